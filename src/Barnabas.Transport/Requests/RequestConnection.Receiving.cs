@@ -17,7 +17,6 @@ public sealed partial class RequestConnection
         var buffer = new byte[ReceiveBufferBytes];
         var start = 0;
         var end = 0;
-        PendingRequest? current = null;
         try
         {
             while (true)
@@ -44,7 +43,6 @@ public sealed partial class RequestConnection
                 var correlationId = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start + sizeof(int)));
                 var pending = Match(length, correlationId);
                 if (pending is null) return;
-                current = pending;
                 start += sizeof(int);
 
                 var frame = pending.WantsPooledFrame ? _options.Frames.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
@@ -64,18 +62,18 @@ public sealed partial class RequestConnection
                 }
 
                 Volatile.Write(ref _lastUsedTimestamp, _time.GetTimestamp());
+                // It stays in flight up to its last byte, so that a response that breaks off times out too.
+                lock (_gate)
+                {
+                    if (!_inFlight.TryDequeue(out _)) return;
+                }
+
                 Complete(pending, frame, length);
-                current = null;
             }
         }
         catch (Exception error)
         {
             Close($"receiving failed ({error.Message})", error);
-        }
-        finally
-        {
-            // Taken out of the queue, so that Close did not see it.
-            if (current is not null) current.Fail(Disconnected(current.Api));
         }
     }
 
@@ -90,7 +88,7 @@ public sealed partial class RequestConnection
         string problem;
         lock (_gate)
         {
-            if (_inFlight.TryPeek(out var pending) && pending.CorrelationId == correlationId) return _inFlight.Dequeue();
+            if (_inFlight.TryPeek(out var pending) && pending.CorrelationId == correlationId) return pending;
             problem = pending is null
                 ? $"a response with correlation id {correlationId} came without a request"
                 : $"a response with correlation id {correlationId} came where {pending.CorrelationId} was due";

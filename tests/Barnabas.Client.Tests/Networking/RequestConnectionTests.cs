@@ -52,6 +52,21 @@ public sealed class RequestConnectionTests
     }
 
     [Fact]
+    public async Task A_response_that_breaks_off_times_out_too()
+    {
+        await using var mock = await MockBroker.StartAsync();
+        await using var listener = await mock.Transport.ListenAsync("localhost", mock.Port + 1);
+        var transport = await mock.Transport.ConnectAsync("localhost", mock.Port + 1, Until.TooLate);
+        await using var node = await listener.AcceptAsync(Until.TooLate);
+        var options = new RequestConnectionOptions { ClientId = "test", RequestTimeout = TimeSpan.FromSeconds(2) };
+        await using var connection = new RequestConnection(transport, "mock", options, TimeProvider.System, NullLogger.Instance);
+        var answer = connection.SendAsync(new HeartbeatRequest(), 0, Until.TooLate);
+        // A length of 100 and the correlation id, and no more.
+        await node.SendAsync([new byte[] { 0, 0, 0, 100, 0, 0, 0, 1 }], Until.TooLate);
+        Assert.Contains("in time", (await Assert.ThrowsAsync<DisconnectedException>(() => answer)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_caller_that_gives_up_leaves_the_connection_to_the_others()
     {
         await using var mock = await MockBroker.StartAsync();
