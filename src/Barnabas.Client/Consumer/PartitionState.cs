@@ -94,8 +94,8 @@ internal sealed class PartitionState(TopicPartition partition)
     public bool MayFetchFrom(int leaderEpoch)
     {
         if (LeaderEpoch == leaderEpoch) return true;
-        // What is fetched and not read yet has the epoch by which the position is validated, once it is read.
-        if (PositionEpoch < 0 && FetchOffset != Position) return false;
+        // What was fetched is read first: the caller may have some of it in hand, and would get that again after the validation.
+        if (FetchOffset != Position) return false;
         if (PositionEpoch >= 0 && leaderEpoch >= 0 && (LeaderEpoch >= 0 || PositionEpoch != leaderEpoch))
         {
             RequestValidation();

@@ -35,8 +35,16 @@ public abstract class ConsumerContract(IClusterUnderTest cluster)
             Assert.All(partition, result => Assert.Equal($"k{result.Partition}", result.Key));
         }
 
-        Assert.Equal(0, consumer.CurrentLag(new TopicPartition(topic, 0)));
+        var first = new TopicPartition(topic, 0);
+        Assert.Equal(0, consumer.CurrentLag(first));
         Assert.Empty(await consumer.PollAsync(TimeSpan.FromMilliseconds(50)));
+
+        // A partition that goes and comes back between two fetches learns its lag again.
+        consumer.Assign([]);
+        consumer.Assign([first]);
+        consumer.Seek(first, 1500);
+        var tooLate = Until.TooLate;
+        while (consumer.CurrentLag(first) is not 0) Assert.Empty(await consumer.PollAsync(TimeSpan.FromMilliseconds(50), tooLate));
     }
 
     [Fact]

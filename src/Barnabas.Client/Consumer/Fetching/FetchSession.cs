@@ -5,7 +5,7 @@ using Barnabas.Protocol.Messages;
 namespace Barnabas.Client.Consumer.Fetching;
 
 /// <summary>What is asked of one partition, and what its state was then.</summary>
-internal readonly record struct FetchTarget(TopicPartition Partition, Uuid TopicId, long Offset, int LeaderEpoch, int Jumps);
+internal readonly record struct FetchTarget(TopicPartition Partition, Uuid TopicId, long Offset, int LeaderEpoch, int Jumps, bool IsEndKnown);
 
 /// <summary>
 /// The fetch session with one node (KIP-227): after a first full request only what changed is sent. Guarded by the
@@ -38,6 +38,8 @@ internal sealed class FetchSession
         var ids = targets.TrueForAll(static target => target.TopicId != Uuid.Zero);
         // A session cannot change between names and ids.
         if (ids != CanUseTopicIds && _epoch > 0) StartAnew();
+        // A node says nothing of a partition that has not changed in its session. One that was revoked and assigned again would never learn its end.
+        if (targets.Exists(target => !target.IsEndKnown && _known.ContainsKey(target.Partition))) _epoch = 0;
         CanUseTopicIds = ids;
         var request = new FetchRequest
         {

@@ -98,13 +98,14 @@ internal sealed class FetchedPartition : IDisposable
             {
                 var batch = _batches.Current;
                 if (_checkCrcs) batch.EnsureValid();
+                // Also of a batch that is skipped: a position past it with an older epoch would look like a truncation.
+                LeaderEpoch = batch.PartitionLeaderEpoch;
                 if ((_aborted?.Hides(batch) ?? false) || batch.IsControl || batch.LastOffset < NextOffset)
                 {
                     NextOffset = Math.Max(NextOffset, batch.NextOffset);
                     continue;
                 }
 
-                LeaderEpoch = batch.PartitionLeaderEpoch;
                 TimestampType = batch.TimestampType;
                 return true;
             }

@@ -8,7 +8,7 @@ namespace Barnabas.Client.Consumer.Fetching;
 /// <summary>
 /// Keeps one fetch in flight to each node that leads (or serves) partitions with room to buffer, whether or not the
 /// caller polls. What it holds is bounded: per partition by one fetch more than <c>max.partition.fetch.bytes</c>, and
-/// in all by about <c>fetch.max.bytes</c> per node. State is guarded by the subscription's lock.
+/// over those that are not paused by about <c>fetch.max.bytes</c> per node. State is guarded by the subscription's lock.
 /// </summary>
 internal sealed partial class Fetcher(ConsumerContext context)
 {
@@ -150,7 +150,8 @@ internal sealed partial class Fetcher(ConsumerContext context)
             if (now < state.NotBeforeTimestamp || !CanAsk(node, now)) continue;
             targets ??= [];
             if (!targets.TryGetValue(node, out var list)) targets[node] = list = [];
-            list.Add(new FetchTarget(state.Partition, snapshot.Topics[state.Partition.Topic].TopicId, state.FetchOffset, metadata.LeaderEpoch, state.Jumps));
+            var topicId = snapshot.Topics[state.Partition.Topic].TopicId;
+            list.Add(new FetchTarget(state.Partition, topicId, state.FetchOffset, metadata.LeaderEpoch, state.Jumps, state.HighWatermark >= 0));
         }
 
         if (missing) context.Cluster.Metadata.RequestUpdate();
@@ -169,10 +170,11 @@ internal sealed partial class Fetcher(ConsumerContext context)
         return !session.IsInFlight && now >= session.NotBeforeTimestamp;
     }
 
+    // Paused partitions do not count: their reader may be waiting for the records of the others.
     private long BufferedBytes()
     {
         var sum = 0L;
-        foreach (var fetched in _buffered) sum += fetched.SizeInBytes;
+        foreach (var fetched in _buffered) sum += fetched.State.IsPaused ? 0 : fetched.SizeInBytes;
         return sum;
     }
 
