@@ -6,230 +6,234 @@ using RocksDbSharp;
 namespace Barnabas.Streams;
 
 /// <summary>
-/// The entries of a store in a database of RocksDB: before each value stands its time, as in Java's stores. Changes wait in memory until there are many, and those that
-/// were changed or read lately are found there.
+/// The entries of a store in a RocksDB database; each value has its timestamp in front, as in Java's stores. Entries that were read or changed lately stay
+/// in memory, and changes are written when that is full or somebody needs the database whole. For one thread.
 /// </summary>
 internal sealed class RocksDbEntries : IEntries
 {
-    private static readonly DbOptions Options = new DbOptions().SetCreateIfMissing(true).SetCompression(Compression.Lz4).SetWriteBufferSize(16 * 1024 * 1024).SetMaxWriteBufferNumber(3);
+    private const int MostRecentBytes = 8 * 1024 * 1024;
+
+    // What an entry takes in memory besides its key and its value.
+    private const int EntryBytes = 130;
+
+    // One block cache for all stores of the process.
+    private static readonly BlockBasedTableOptions Tables = new BlockBasedTableOptions()
+        .SetBlockCache(Cache.CreateLru(128 * 1024 * 1024)).SetFilterPolicy(BloomFilterPolicy.Create(10, false));
+
+    private static readonly DbOptions Options = new DbOptions().SetCreateIfMissing(true).SetKeepLogFileNum(2).SetCompression(Compression.Lz4)
+        .SetBlockBasedTableFactory(Tables).SetWriteBufferSize(16 * 1024 * 1024).SetMaxWriteBufferNumber(3).SetCompactionStyle(Compaction.Universal);
+
+    private static readonly ColumnFamilyOptions TableOptions = new ColumnFamilyOptions().SetCompression(Compression.Lz4).SetBlockBasedTableFactory(Tables);
+    private static readonly EnvOptions Files = new();
+    private static readonly IngestExternalFileOptions Moved = new IngestExternalFileOptions().SetMoveFiles(true);
+    private static readonly FlushOptions Awaited = new FlushOptions().SetWaitForFlush(true);
 
     // What a crash takes away is in the changelog.
     private static readonly WriteOptions Unlogged = new WriteOptions().DisableWal(1);
 
-    // A changelog tells that long of rows that were removed (delete.retention.ms).
-    private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
+    // The value of a key that is known to have none.
+    private static readonly byte[] Missing = [0];
 
-    // A task goes from one thread to the next: the one before has a last commit to make.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
-
-    // How much waits, and how much more is kept of what was there lately: a sixth of what the database itself keeps in memory.
-    private const int MostWaiting = 4 * 1024 * 1024;
-
-    // What an entry takes besides its key and its value.
-    private const int EntrySize = 150;
-
-    private static readonly HashSet<string> InUse = new(StringComparer.Ordinal);
-
-    private readonly string _folder;
-    private readonly string _checkpointFile;
-    private readonly FileStream _lock;
+    private readonly StoreFolder _folder;
     private readonly WriteBatch _batch = new();
-    private Dictionary<byte[], Entry?> _waiting = new(ByteOrder.Instance);
-    private Dictionary<byte[], Entry?> _lately = new(ByteOrder.Instance);
-    private (int Waiting, int Lately) _size;
+    private readonly List<Entry> _unwritten = [];
+
+    private readonly Dictionary<byte[], Entry>.AlternateLookup<ReadOnlySpan<byte>> _recent =
+        new Dictionary<byte[], Entry>(ByteOrder.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+
+    // While there is one, nothing is recent.
+    private RestoreBuffer? _restoring;
+    private long _recentBytes;
     private RocksDb? _database;
     private byte[] _buffer = new byte[256];
 
     public RocksDbEntries(string folder, TimeProvider time)
     {
-        (_folder, _checkpointFile) = (folder, folder + ".checkpoint");
-        Directory.CreateDirectory(Path.GetDirectoryName(folder)!);
-        _lock = Lock(folder);
+        _folder = new StoreFolder(folder);
         try
         {
-            Checkpoint = ReadCheckpoint(time.GetUtcNow() - Lifetime);
-            // It counts once: behind a crash nobody knows what the files have.
-            File.Delete(_checkpointFile);
-            if (Checkpoint is null && Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
-            _database = RocksDb.Open(Options, folder);
+            Checkpoint = _folder.TakeCheckpoint(time.GetUtcNow());
+            if (Checkpoint is null) _folder.Empty();
+            _database = RocksDb.Open(Options, _folder.Database);
         }
         catch
         {
-            _lock.Dispose();
-            Release(folder);
+            Dispose();
             throw;
         }
     }
 
-    public long Count => long.Parse(Written.GetProperty("rocksdb.estimate-num-keys"), CultureInfo.InvariantCulture);
+    public long Count => long.Parse(Whole().GetProperty("rocksdb.estimate-num-keys"), CultureInfo.InvariantCulture);
 
     public long? Checkpoint { get; private set; }
 
-    private RocksDb Database => _database ?? throw new ObjectDisposedException(_folder);
+    public IEnumerable<byte[]> Keys => Scan(null, null).Select(iterator => iterator.Key());
 
-    // The database with all that waited.
-    private RocksDb Written
+    private RocksDb Database => _database ?? throw new ObjectDisposedException(_folder.Database);
+
+    public Entry? Find(ReadOnlySpan<byte> key)
     {
-        get
+        if (!_recent.TryGetValue(key, out var entry))
         {
-            if (_waiting.Count > 0) Write();
-            return Database;
+            EndRestoring();
+            Remember(entry = Database.Get(key) is { } stored ? Read(key.ToArray(), stored) : new Entry(key.ToArray(), Missing, 0));
         }
+        return entry.Value == Missing ? null : entry;
     }
 
-    public Entry? Find(byte[] key)
+    public bool Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestamp)
     {
-        if (_waiting.TryGetValue(key, out var entry) || _lately.TryGetValue(key, out entry)) return entry;
-        entry = Database.Get(key) is { } value ? Read(key, value) : null;
-        if (_size.Lately > MostWaiting) Forget();
-        _lately[key] = entry;
-        _size.Lately += SizeOf(key, entry);
-        return entry;
+        var isKnown = _recent.TryGetValue(key, out var entry) && entry.Value != Missing;
+        if (isKnown && entry!.Value.Length >= value.Length) entry.Overwrite(value, timestamp);
+        else Remember(entry = new Entry(entry?.Key ?? key.ToArray(), value.ToArray(), timestamp));
+        MarkUnwritten(entry);
+        return !isKnown;
     }
 
-    public bool Set(Entry entry) => Change(entry.Key, entry);
-
-    public void Remove(byte[] key) => Change(key, null);
-
-    public bool Load(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value, long timestamp)
+    public void Remove(ReadOnlySpan<byte> key)
     {
-        if (_waiting.Count > 0) Write();
-        if (value is { } bytes) Put(key.Span, bytes.Span, timestamp);
-        else _batch.Delete(key.Span);
-        return value is not null;
-    }
-
-    public void EndLoad()
-    {
-        Database.Write(_batch, Unlogged);
-        _batch.Clear();
-        Forget();
-    }
-
-    public Entry? First(byte[] from, byte[] to)
-    {
-        using var iterator = Written.NewIterator();
-        iterator.Seek(from);
-        return iterator.Valid() && iterator.Key() is var key && ByteOrder.Instance.Compare(key, to) <= 0 ? Read(key, iterator.Value()) : null;
-    }
-
-    public IReadOnlyList<Entry> Range(byte[]? from, byte[]? to, int limit)
-    {
-        var found = new List<Entry>();
-        using var iterator = Written.NewIterator();
-        for (iterator.Seek(from ?? []); iterator.Valid() && found.Count < limit; iterator.Next())
+        if (_restoring is not null)
         {
-            var key = iterator.Key();
-            if (to is not null && ByteOrder.Instance.Compare(key, to) > 0) break;
-            found.Add(Read(key, iterator.Value()));
+            Load(key, default, 0);
+            return;
         }
-        return found;
+        var gone = new Entry(key.ToArray(), Missing, 0);
+        Remember(gone);
+        MarkUnwritten(gone);
     }
+
+    public void Load(ReadOnlySpan<byte> key, LentBytes value, long timestamp)
+    {
+        if (_restoring is null) ForgetRecent();
+        _restoring ??= new();
+        _restoring.Add(key, value.IsThere ? Stored(value.Span, timestamp) : []);
+        if (_restoring.IsFull) Write(_restoring);
+    }
+
+    public Entry? First(byte[] from, byte[] to) => Range(from, to, 1) is [var first] ? first : null;
+
+    public IReadOnlyList<Entry> Range(byte[]? from, byte[]? to, int limit) => [.. Scan(from, to).Take(limit).Select(at => Read(at.Key(), at.GetValueSpan()))];
 
     public void Clear()
     {
-        _waiting.Clear();
-        _size.Waiting = 0;
-        Forget();
+        _unwritten.Clear();
+        ForgetRecent();
         Database.Dispose();
-        Directory.Delete(_folder, recursive: true);
-        (_database, Checkpoint) = (RocksDb.Open(Options, _folder), null);
+        (_database, _restoring, Checkpoint) = (null, null, null);
+        _folder.Empty();
+        _database = RocksDb.Open(Options, _folder.Database);
     }
 
-    public void Keep(long checkpoint)
+    public void Keep(long? checkpoint)
     {
-        Written.Flush(new FlushOptions().SetWaitForFlush(true));
-        File.WriteAllText(_checkpointFile, checkpoint.ToString(CultureInfo.InvariantCulture));
+        if (checkpoint is not null) Whole().Flush(Awaited);
+        _folder.WriteCheckpoint(checkpoint);
     }
 
     public void Dispose()
     {
-        if (_database is null) return;
         _batch.Dispose();
-        _database.Dispose();
+        _database?.Dispose();
         _database = null;
-        _lock.Dispose();
-        Release(_folder);
+        _folder.Dispose();
     }
 
-    private static int SizeOf(byte[] key, Entry? entry) => EntrySize + key.Length + (entry?.Value.Length ?? 0);
+    private static Entry Read(byte[] key, ReadOnlySpan<byte> stored) => new(key, stored[sizeof(long)..].ToArray(), BinaryPrimitives.ReadInt64BigEndian(stored));
 
-    private bool Change(byte[] key, Entry? entry)
-    {
-        var waits = _waiting.TryGetValue(key, out var before);
-        var isKnown = waits || _lately.TryGetValue(key, out before);
-        if (waits) _size.Waiting -= SizeOf(key, before);
-        _waiting[key] = entry;
-        _size.Waiting += SizeOf(key, entry);
-        if (_size.Waiting > MostWaiting) Write();
-        return entry is not null && !(isKnown && before is not null);
-    }
-
-    private void Write()
-    {
-        foreach (var (key, entry) in _waiting)
-        {
-            if (entry is null) _batch.Delete(key);
-            else Put(key, entry.Value, entry.Timestamp);
-        }
-        Database.Write(_batch, Unlogged);
-        _batch.Clear();
-        if (_size.Waiting + _size.Lately > MostWaiting) (_waiting, _lately, _size.Lately) = (_lately, _waiting, _size.Waiting);
-        else
-        {
-            foreach (var (key, entry) in _waiting) _lately[key] = entry;
-            _size.Lately += _size.Waiting;
-        }
-        _waiting.Clear();
-        _size.Waiting = 0;
-    }
-
-    private void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestamp)
+    // Good until the next call.
+    private ReadOnlySpan<byte> Stored(ReadOnlySpan<byte> value, long timestamp)
     {
         var length = sizeof(long) + value.Length;
         if (_buffer.Length < length) _buffer = new byte[Math.Max(length, 2 * _buffer.Length)];
         BinaryPrimitives.WriteInt64BigEndian(_buffer, timestamp);
         value.CopyTo(_buffer.AsSpan(sizeof(long)));
-        _batch.Put(key, _buffer.AsSpan(0, length));
+        return _buffer.AsSpan(0, length);
     }
 
-    private void Forget()
+    private IEnumerable<Iterator> Scan(byte[]? from, byte[]? to)
     {
-        _lately.Clear();
-        _size.Lately = 0;
+        // With a bound it does not walk over the deleted keys after the range.
+        var options = new ReadOptions();
+        if (to is not null) options.SetIterateUpperBound([.. to, 0]);
+        using var iterator = Whole().NewIterator(readOptions: options);
+        for (iterator.Seek(from ?? []); iterator.Valid(); iterator.Next()) yield return iterator;
+        // A file that cannot be read must not look like the end.
+        Native.Instance.rocksdb_iter_get_error(iterator.Handle);
     }
 
-    private static Entry Read(byte[] key, byte[] value) => new(key, value[sizeof(long)..], BinaryPrimitives.ReadInt64BigEndian(value));
-
-    private static FileStream Lock(string folder)
+    // The database, with all that waited in memory.
+    private RocksDb Whole()
     {
-        lock (InUse)
-        {
-            while (!InUse.Add(folder))
-                if (!Monitor.Wait(InUse, Patience)) throw new TimeoutException($"Another thread of this application does not let go of the store in {folder}.");
-        }
-        try
-        {
-            return new FileStream(folder + ".lock", FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-        }
-        catch (Exception exception)
-        {
-            Release(folder);
-            if (exception is IOException && File.Exists(folder + ".lock")) throw new IOException($"Another process uses the store in {folder}. Give each instance of an application a folder of its own.", exception);
-            throw;
-        }
+        EndRestoring();
+        WriteUnwritten();
+        return Database;
     }
 
-    private static void Release(string folder)
+    private void Remember(Entry entry)
     {
-        lock (InUse)
-        {
-            InUse.Remove(folder);
-            Monitor.PulseAll(InUse);
-        }
+        EndRestoring();
+        if (_recentBytes > MostRecentBytes) ForgetRecent();
+        _recent.Dictionary[entry.Key] = entry;
+        _recentBytes += EntryBytes + entry.Key.Length + entry.Value.Length;
     }
 
-    private long? ReadCheckpoint(DateTimeOffset since) =>
-        File.Exists(_checkpointFile) && File.GetLastWriteTimeUtc(_checkpointFile) >= since.UtcDateTime
-        && long.TryParse(File.ReadAllText(_checkpointFile), NumberStyles.None, CultureInfo.InvariantCulture, out var offset) ? offset : null;
+    private void MarkUnwritten(Entry entry)
+    {
+        if (!entry.IsUnwritten) _unwritten.Add(entry);
+        entry.IsUnwritten = true;
+    }
+
+    private void ForgetRecent()
+    {
+        WriteUnwritten();
+        _recent.Dictionary.Clear();
+        _recentBytes = 0;
+    }
+
+    private void WriteUnwritten()
+    {
+        if (_unwritten.Count == 0) return;
+        foreach (var entry in _unwritten)
+        {
+            if (entry.Value == Missing) _batch.Delete(entry.Key);
+            else _batch.Put(entry.Key, Stored(entry.Value, entry.Timestamp));
+            entry.IsUnwritten = false;
+        }
+        WriteBatch();
+        _unwritten.Clear();
+    }
+
+    private void EndRestoring()
+    {
+        if (_restoring is not null) Write(_restoring);
+        _restoring = null;
+    }
+
+    private void Write(RestoreBuffer restored)
+    {
+        if (restored.IsWorthAFile)
+        {
+            // After a crash it may still be a link to a file of the database.
+            File.Delete(_folder.NewTable);
+            using (var table = new SstFileWriter(Files, TableOptions))
+            {
+                table.Open(_folder.NewTable);
+                restored.WriteTo(table);
+                table.Finish();
+            }
+            Database.IngestExternalFiles([_folder.NewTable], Moved);
+        }
+        else
+        {
+            restored.AddTo(_batch);
+            WriteBatch();
+        }
+        restored.Clear();
+    }
+
+    private void WriteBatch()
+    {
+        Database.Write(_batch, Unlogged);
+        _batch.Clear();
+    }
 }

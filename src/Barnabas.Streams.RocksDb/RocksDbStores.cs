@@ -17,4 +17,16 @@ public sealed class RocksDbStores : StoreEngine
     }
 
     internal override IEntries Open(string applicationId, string task, string store) => new RocksDbEntries(Path.Combine(_folder, applicationId, task, store), TimeProvider.System);
+
+    // Only what has the shape of a store: the folder may hold other things, such as those of Java's library.
+    internal override void Delete(string applicationId)
+    {
+        var application = Path.Combine(_folder, applicationId);
+        var stores = Directory.Exists(application) ? Directory.GetDirectories(application).SelectMany(Directory.GetDirectories) : [];
+        foreach (var store in stores.Where(store => File.Exists(Path.Combine(store, StoreFolder.LockName))))
+        {
+            using var folder = new StoreFolder(store);
+            folder.Empty();
+        }
+    }
 }

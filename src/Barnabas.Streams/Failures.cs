@@ -18,7 +18,7 @@ public enum FailureStage
     /// <summary>A node could not process it.</summary>
     Processing,
 
-    /// <summary>What came of it could not be written.</summary>
+    /// <summary>What came of it could not be serialized, or is too large or invalid for its topic.</summary>
     Production,
 }
 
@@ -40,6 +40,9 @@ public enum UncaughtExceptionResponse
 
     /// <summary>It begins anew with its tasks.</summary>
     ReplaceThread,
+
+    /// <summary>It stops, and so do all other instances of the application.</summary>
+    ShutdownApplication,
 }
 
 /// <summary>A record that has failed.</summary>
@@ -69,7 +72,8 @@ internal sealed class Failures(StreamsOptions options, ILogger logger)
         StreamsTelemetry.Blame(Activity.Current, error);
         var response = options.OnFailedRecord?.Invoke(record, error) ?? FailureResponse.Fail;
         StreamsLog.RecordFailed(logger, record.Origin.Topic, record.Origin.Partition, record.Origin.Offset, record.Stage, response, error);
-        if (options.DeadLetterTopic is { } topic)
+        // What that topic itself does not take has no other place.
+        if (options.DeadLetterTopic is { } topic && topic != record.Origin.Topic)
         {
             // The names that Java's library gives them (KIP-1034).
             DeadLetters.Enqueue(new OutputRecord(topic, record.Key?.ToArray(), record.Value?.ToArray(), null,

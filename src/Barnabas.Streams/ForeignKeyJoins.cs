@@ -46,7 +46,7 @@ internal static class ForeignKeyJoins
         var response = Named("-subscription-response", "SUBSCRIPTION-RESPONSE-") + "-topic";
         topology.AddInternalTopic(response);
         topology.AddSink<TKey, SubscriptionAnswer<TForeign>>(
-            builder.NameOr(name is null ? null : name + "-subscription-response-sink", "KTABLE-SINK-"), response, keys, foreigns, record => record.Value.PrimaryPartition is { } partition ? _ => partition : null, answer, foreignJoin);
+            builder.NameOr(name is null ? null : name + "-subscription-response-sink", "KTABLE-SINK-"), response, keys, foreigns, (record, _) => record.Value.PrimaryPartition is { } partition ? _ => partition : null, answer, foreignJoin);
         var answers = builder.NameOr(name is null ? null : name + "-subscription-response-source", "KTABLE-SOURCE-");
         topology.AddSource(answers, [response], keys, foreigns);
         topology.Meet(table.Name, answers);

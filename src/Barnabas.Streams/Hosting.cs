@@ -1,5 +1,4 @@
 using Barnabas.Client;
-using Barnabas.Client.Admin;
 using Barnabas.Streams;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -19,7 +18,14 @@ public static class KafkaStreamsServices
     /// <param name="configuration">The section.</param>
     /// <param name="define">Says what it does.</param>
     /// <param name="configure">Changes what the configuration says.</param>
-    public static IServiceCollection AddKafkaStreams(this IServiceCollection services, IConfiguration configuration, Action<StreamsBuilder> define, Func<StreamsOptions, StreamsOptions>? configure = null)
+    public static IServiceCollection AddKafkaStreams(this IServiceCollection services, IConfiguration configuration, Action<StreamsBuilder> define, Func<StreamsOptions, StreamsOptions>? configure = null) =>
+        AddKafkaStreams(services, configuration, (_, builder) => define(builder), configure);
+
+    /// <summary>The same for a topology that needs services of the program.</summary>
+    /// <inheritdoc cref="AddKafkaStreams(IServiceCollection, IConfiguration, Action{StreamsBuilder}, Func{StreamsOptions, StreamsOptions})"/>
+    public static IServiceCollection AddKafkaStreams(
+        this IServiceCollection services, IConfiguration configuration, Action<IServiceProvider, StreamsBuilder> define,
+        Func<StreamsOptions, StreamsOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         return AddKafkaStreams(services, () => StreamsOptions.Read(configuration) is var options && configure is not null ? configure(options) : options, define);
@@ -29,7 +35,7 @@ public static class KafkaStreamsServices
     /// <param name="services">The program's services.</param>
     /// <param name="options">How it runs.</param>
     /// <param name="define">Says what it does.</param>
-    public static IServiceCollection AddKafkaStreams(this IServiceCollection services, StreamsOptions options, Action<StreamsBuilder> define) => AddKafkaStreams(services, () => options, define);
+    public static IServiceCollection AddKafkaStreams(this IServiceCollection services, StreamsOptions options, Action<StreamsBuilder> define) => AddKafkaStreams(services, () => options, (_, builder) => define(builder));
 
     /// <summary>Adds a check that the application runs: unhealthy when it has failed, degraded while it waits for its tasks.</summary>
     public static IHealthChecksBuilder AddKafkaStreams(this IHealthChecksBuilder builder, string name = "kafka-streams", IEnumerable<string>? tags = null)
@@ -38,42 +44,26 @@ public static class KafkaStreamsServices
         return builder.Add(new HealthCheckRegistration(name, static services => new StateCheck(services.GetRequiredService<KafkaStreams>()), HealthStatus.Unhealthy, tags));
     }
 
-    private static IServiceCollection AddKafkaStreams(IServiceCollection services, Func<StreamsOptions> options, Action<StreamsBuilder> define)
+    private static IServiceCollection AddKafkaStreams(IServiceCollection services, Func<StreamsOptions> options, Action<IServiceProvider, StreamsBuilder> define)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(define);
+        if (services.Any(service => service.ServiceType == typeof(KafkaStreams)))
+            throw new InvalidOperationException("AddKafkaStreams was called before: a host runs one application, so define all streams in one call.");
         services.AddSingleton(provider =>
         {
             var builder = new StreamsBuilder();
-            define(builder);
+            define(provider, builder);
             var known = options();
             return new KafkaStreams(builder.Build(known), known, ClientEnvironment.ForProgram(provider.GetService<ILoggerFactory>()));
         });
         return services.AddSingleton<IHostedService, Runner>();
     }
 
-    private sealed class Runner(KafkaStreams streams, IHostApplicationLifetime program) : BackgroundService
+    // The program starts whether the cluster is there or not; the host ends it when the application has failed.
+    private sealed class Runner(KafkaStreams streams) : BackgroundService
     {
-        // The program starts whether the cluster is there or not, and ends when the application has failed.
-        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-        {
-            await streams.StartAsync(stoppingToken);
-            try
-            {
-                await streams.Completion.WaitAsync(stoppingToken);
-            }
-            catch (Exception) when (!stoppingToken.IsCancellationRequested)
-            {
-                program.StopApplication();
-                throw;
-            }
-        }
-
-        public override async Task StopAsync(CancellationToken cancellationToken)
-        {
-            await streams.DisposeAsync();
-            await base.StopAsync(cancellationToken);
-        }
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => streams.RunAsync(stoppingToken);
     }
 
     private sealed class StateCheck(KafkaStreams streams) : IHealthCheck
@@ -81,7 +71,7 @@ public static class KafkaStreamsServices
         public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) => Task.FromResult(streams.State switch
         {
             KafkaStreamsState.Running => HealthCheckResult.Healthy(),
-            KafkaStreamsState.Error => new HealthCheckResult(context.Registration.FailureStatus, streams.Completion.Exception?.GetBaseException().Message, streams.Completion.Exception),
+            KafkaStreamsState.PendingError or KafkaStreamsState.Error => new HealthCheckResult(context.Registration.FailureStatus, streams.Completion.Exception?.GetBaseException().Message, streams.Completion.Exception),
             var state => HealthCheckResult.Degraded($"The application is {state}."),
         });
     }

@@ -20,6 +20,12 @@ public sealed partial class KStream<TKey, TValue>
 
     internal string Name { get; }
 
+    /// <summary>The same records, with other bytes wherever the next operators write or keep them, as the serdes of Java's <c>Joined</c> say.</summary>
+    /// <param name="keys">The bytes of keys; null to leave them.</param>
+    /// <param name="values">The bytes of values; null to leave them.</param>
+    public KStream<TKey, TValue> WithSerdes(Serde<TKey>? keys = null, Serde<TValue>? values = null) =>
+        new(_builder, Name, keys ?? _keys, values ?? _values, _needsRepartition);
+
     /// <summary>Those for which a condition holds.</summary>
     public KStream<TKey, TValue> Filter(Func<TKey, TValue, bool> condition, string? name = null)
     {
@@ -168,8 +174,12 @@ public sealed partial class KStream<TKey, TValue>
     }
 
     /// <summary>Writes the records into a topic.</summary>
-    public void To(string topic, Produced<TKey, TValue>? produced = null) =>
-        _builder.Topology.AddSink(_builder.NameOr(produced?.Name, "KSTREAM-SINK-"), topic, produced?.Keys ?? _keys, produced?.Values ?? _values, produced?.RecordPartitioner, Name);
+    public void To(string topic, Produced<TKey, TValue>? produced = null)
+    {
+        var keys = produced?.Keys ?? _keys;
+        var partitioner = produced?.RecordPartitioner ?? WindowBytes.Partitioner<TKey, TValue>(keys);
+        _builder.Topology.AddSink(_builder.NameOr(produced?.Name, "KSTREAM-SINK-"), topic, keys, produced?.Values ?? _values, partitioner, Name);
+    }
 
     /// <summary>Writes each record into the topic that is named for it.</summary>
     public void To(Func<TKey, TValue, string> topicOf, Produced<TKey, TValue>? produced = null)

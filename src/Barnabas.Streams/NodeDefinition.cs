@@ -1,3 +1,4 @@
+using Barnabas.Client.Consumer;
 using Barnabas.Streams.Nodes;
 
 namespace Barnabas.Streams;
@@ -30,8 +31,8 @@ internal sealed record NodeDefinition(NodeKind Kind, string Name, IReadOnlyList<
     /// <summary>By what a source finds its topics; null where it knows their names.</summary>
     public TopicPattern? Pattern { get; init; }
 
-    /// <summary>Whether a source begins with what is written next, where there are no offsets yet.</summary>
-    public bool StartsAtLatest { get; init; }
+    /// <summary>Where a source starts without a committed offset; null to go by auto.offset.reset.</summary>
+    public OffsetReset? OffsetReset { get; init; }
 
     /// <summary>What a sink writes; null where that depends on the record.</summary>
     public string? SinkTopic { get; init; }

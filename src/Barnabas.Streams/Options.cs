@@ -1,4 +1,5 @@
-using Barnabas.Streams.Processing;
+using Barnabas.Client.Consumer;
+using Barnabas.Streams.Nodes;
 using Barnabas.Streams.State;
 
 namespace Barnabas.Streams;
@@ -15,11 +16,11 @@ public sealed record Consumed<TKey, TValue>
     /// <summary>The name of the node; null for one that is made up.</summary>
     public string? Name { get; init; }
 
-    /// <summary>When a record is from, by key, value and the time that it has in Kafka; null for that time. A record from before 1970 is passed over.</summary>
+    /// <summary>When a record is from, by key, value and the time that it has in Kafka; null for that time. A negative answer skips the record.</summary>
     public Func<TKey, TValue, long, long>? TimestampExtractor { get; init; }
 
-    /// <summary>Whether an application that has no offsets yet begins with what is written next, instead of with the first record that is there.</summary>
-    public bool StartsAtLatest { get; init; }
+    /// <summary>Where to start without a committed offset; null to go by <c>auto.offset.reset</c>, which is earliest unless it is set.</summary>
+    public OffsetReset? OffsetReset { get; init; }
 }
 
 /// <summary>How a topic is written.</summary>
@@ -37,7 +38,7 @@ public sealed record Produced<TKey, TValue>
     /// <summary>Chooses the partition: by key, value and how many partitions there are; null to find it by the key.</summary>
     public Func<TKey, TValue, int, int>? Partitioner { get; init; }
 
-    internal Func<Record<TKey, TValue>, Func<int, int>?>? RecordPartitioner => Partitioner is not { } choose ? null : record => count => choose(record.Key, record.Value, count);
+    internal RecordPartitioner<TKey, TValue>? RecordPartitioner => Partitioner is not { } choose ? null : (record, _) => count => choose(record.Key, record.Value, count);
 }
 
 /// <summary>How records go through a topic of the application's own.</summary>
@@ -58,7 +59,7 @@ public sealed record Repartitioned<TKey, TValue>
     /// <summary>Chooses the partition: by key, value and how many partitions there are; null to find it by the key.</summary>
     public Func<TKey, TValue, int, int>? Partitioner { get; init; }
 
-    internal Func<Record<TKey, TValue>, Func<int, int>?>? RecordPartitioner => Partitioner is not { } choose ? null : record => count => choose(record.Key, record.Value, count);
+    internal RecordPartitioner<TKey, TValue>? RecordPartitioner => Partitioner is not { } choose ? null : (record, _) => count => choose(record.Key, record.Value, count);
 }
 
 /// <summary>How records are brought together by their keys.</summary>
@@ -95,6 +96,9 @@ public sealed record Materialized<TKey, TValue>
     /// <summary>Kafka's properties of the topic with its changes, such as <c>min.insync.replicas</c>.</summary>
     public IReadOnlyDictionary<string, string> TopicProperties { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Whether it stays in memory, whatever the application's <see cref="StreamsOptions.StoreEngine"/> is.</summary>
+    public bool IsInMemory { get; init; }
+
     /// <summary>How long windows are kept; null for as long as they take records.</summary>
     public TimeSpan? Retention { get; init; }
 
@@ -110,7 +114,7 @@ public sealed record Materialized<TKey, TValue>
     /// <summary>Has a store be kept as this says.</summary>
     internal void Settle(StoreDefinition store)
     {
-        (store.IsLogged, store.TopicProperties) = (IsLogged, TopicProperties);
+        (store.IsLogged, store.TopicProperties, store.IsInMemory) = (IsLogged, TopicProperties, IsInMemory);
         store.IsCached &= IsCached;
     }
 }

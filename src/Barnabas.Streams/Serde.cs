@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Barnabas.Client.Serialization;
 using Barnabas.Streams.State;
@@ -15,16 +16,23 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
 internal static class SerdeExtensions
 {
     /// <summary>The bytes of some data; null where it has none.</summary>
-    public static byte[]? BytesOf<T>(this Serde<T> serde, T data, ArrayBufferWriter<byte> buffer, SerializationContext context)
+    public static byte[]? BytesOf<T>(this Serde<T> serde, T data, ArrayBufferWriter<byte> buffer, SerializationContext context) =>
+        serde.Lend(data, buffer, context).ToArray();
+
+    /// <summary>The same without a copy, until the buffer is used again.</summary>
+    public static LentBytes Lend<T>(this Serde<T> serde, T data, ArrayBufferWriter<byte> buffer, SerializationContext context)
     {
         buffer.ResetWrittenCount();
-        return serde.Serializer.Serialize(data, buffer, context) ? buffer.WrittenSpan.ToArray() : null;
+        return serde.Serializer.Serialize(data, buffer, context) ? new(buffer.WrittenMemory) : default;
     }
 }
 
 /// <summary>Serdes for common types; the bytes are those of Kafka's Java serdes. What is not named is taken by its type: see <see cref="For{T}"/>.</summary>
 public static class Serdes
 {
+    // Without fields a tuple would be "{}", and an aggregate would start from zero with each record.
+    private static readonly JsonSerializerOptions WithFields = new(JsonSerializerDefaults.Web) { IncludeFields = true };
+
     /// <summary>Text in UTF-8.</summary>
     public static Serde<string?> String { get; } = new(Serializers.Utf8, Deserializers.Utf8);
 
@@ -40,9 +48,9 @@ public static class Serdes
     /// <summary>Eight bytes, as Java's Double.</summary>
     public static Serde<double> Double { get; } = new(Serializers.Double, Deserializers.Double);
 
-    /// <summary>What a type has by itself: one of these, and JSON for all types that Kafka has none for.</summary>
+    /// <summary>What a type has by itself: one of these, and JSON of its public properties and fields for all types that Kafka has none for.</summary>
     /// <exception cref="NotSupportedException">The type needs JSON by reflection, which this program was published without.</exception>
-    public static Serde<T> For<T>() => new(Serializers.For<T>(), Deserializers.For<T>());
+    public static Serde<T> For<T>() => new(SerializersByType.SerializerOf<T>(WithFields), SerializersByType.DeserializerOf<T>(WithFields));
 
     /// <summary>What a producer and a consumer take, such as <c>SchemaSerializers</c> and <c>SchemaDeserializers</c> of the package Barnabas.SchemaRegistry.</summary>
     /// <param name="serializer">From the data.</param>

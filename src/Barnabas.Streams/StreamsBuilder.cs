@@ -56,12 +56,14 @@ public sealed class StreamsBuilder
     /// <param name="materialized">Where the rows are kept; null for a store of its own.</param>
     public KTable<TKey, TValue> Table<TKey, TValue>(string topic, Consumed<TKey, TValue>? consumed = null, Materialized<TKey, TValue>? materialized = null)
     {
-        var store = NewStore(materialized, $"{topic}-", consumed?.Keys, consumed?.Values);
-        var source = NameOr(consumed?.Name is { } given ? given + "-source" : null, "KSTREAM-SOURCE-");
-        var name = NameOr(consumed?.Name, "KTABLE-SOURCE-");
+        // Topic and store have the same bytes, as in Java's library: one may be restored from the other.
+        consumed = (consumed ?? new()) with { Keys = consumed?.Keys ?? materialized?.Keys, Values = consumed?.Values ?? materialized?.Values };
+        var store = NewStore((materialized ?? new()) with { Keys = null, Values = null }, $"{topic}-", consumed.Keys, consumed.Values);
+        var source = NameOr(consumed.Name is { } given ? given + "-source" : null, "KSTREAM-SOURCE-");
+        var name = NameOr(consumed.Name, "KTABLE-SOURCE-");
         Topology.AddSource(source, [topic], consumed);
         _tables.Add((store, topic));
-        return AddTable(name, source, store, consumed?.Keys, consumed?.Values, materialized?.IsKept is true);
+        return AddTable(name, source, store, consumed.Keys, consumed.Values, materialized?.IsKept is true);
     }
 
     /// <summary>A topic as a table that every instance has all of.</summary>
@@ -71,8 +73,9 @@ public sealed class StreamsBuilder
     public GlobalKTable<TKey, TValue> GlobalTable<TKey, TValue>(string topic, Consumed<TKey, TValue>? consumed = null, Materialized<TKey, TValue>? materialized = null)
     {
         if (materialized?.HistoryRetention is not null) throw new TopologyException($"The global table of {topic} cannot have versions.");
-        var (keys, values) = (materialized?.Keys ?? consumed?.Keys ?? Serdes.For<TKey>(), materialized?.Values ?? consumed?.Values ?? Serdes.For<TValue>());
+        var (keys, values) = (consumed?.Keys ?? materialized?.Keys ?? Serdes.For<TKey>(), consumed?.Values ?? materialized?.Values ?? Serdes.For<TValue>());
         var store = new StoreDefinition<TKey, TValue>(materialized?.Name ?? NewStoreName($"{topic}-"), keys, values) { IsLogged = false, IsCached = false, IsGlobal = true };
+        store.IsInMemory = materialized?.IsInMemory is true;
         var source = NameOr(consumed?.Name is { } given ? given + "-source" : null, "KSTREAM-SOURCE-");
         var name = NameOr(consumed?.Name, "KTABLE-SOURCE-");
         var rows = new StoredRows<TKey, TValue>(store, keep: null);
@@ -166,7 +169,7 @@ public sealed class StreamsBuilder
     /// <param name="partitioner">Which partition a record goes to; null for that of its key.</param>
     /// <returns>The name of the source behind it.</returns>
     internal string Repartition<TKey, TValue>(
-        string prefix, string parent, Serde<TKey>? keys, Serde<TValue>? values, bool isNeeded = false, int? partitions = null, Func<Record<TKey, TValue>, Func<int, int>?>? partitioner = null)
+        string prefix, string parent, Serde<TKey>? keys, Serde<TValue>? values, bool isNeeded = false, int? partitions = null, RecordPartitioner<TKey, TValue>? partitioner = null)
     {
         var topic = prefix.EndsWith("-repartition", StringComparison.Ordinal) ? prefix : prefix + "-repartition";
         var (sink, filter, source) = (NewName("KSTREAM-SINK-"), NewName("KSTREAM-FILTER-"), NewName("KSTREAM-SOURCE-"));

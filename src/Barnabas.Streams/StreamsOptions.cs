@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Client.Options;
 using Barnabas.Configuration;
+using Barnabas.Streams.Running;
 using Barnabas.Streams.State;
 using Microsoft.Extensions.Configuration;
 
@@ -15,7 +16,10 @@ public sealed record StreamsOptions
     /// <summary>bootstrap.servers.</summary>
     public required IReadOnlyList<string> BootstrapServers { get; init; }
 
-    /// <summary>Kafka's properties of the clients that it works with, such as security.protocol.</summary>
+    /// <summary>
+    /// Kafka's properties of its clients, such as security.protocol. With the prefix <c>consumer.</c>, <c>main.consumer.</c>, <c>restore.consumer.</c>,
+    /// <c>global.consumer.</c>, <c>producer.</c> or <c>admin.</c> one is for those alone; with <c>topic.</c> it configures the application's own topics.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Properties { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
@@ -62,6 +66,32 @@ public sealed record StreamsOptions
     /// </summary>
     public long CacheMaxBytes { get; init; } = DefaultCacheMaxBytes;
 
+    /// <summary>
+    /// max.task.idle.ms: how long a task that reads several topics waits for new records of each, so that the oldest goes first. What the cluster has already is always
+    /// waited for, but with null.
+    /// </summary>
+    public TimeSpan? MaxTaskIdle { get; init; } = TimeSpan.Zero;
+
+    /// <summary>
+    /// num.standby.replicas: how many other instances follow the state of each task, in a classic group. A streams group goes by its own
+    /// streams.num.standby.replicas.
+    /// </summary>
+    public int StandbyReplicas { get; init; }
+
+    /// <summary>task.timeout.ms: how long a thread starts again after time-outs, without a commit in between, before that counts as a failure.</summary>
+    public TimeSpan TaskTimeout { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>repartition.purge.interval.ms: how often, at most once a commit, processed records are deleted from repartition topics.</summary>
+    public TimeSpan RepartitionPurgeInterval { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>windowstore.changelog.additional.retention.ms: how much longer than their stores the changelogs of windows keep records.</summary>
+    public TimeSpan AdditionalChangelogRetention { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>How long the last commit may take when it stops.</summary>
+    public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    internal const string LegalNames = "use ASCII letters, digits, '.', '_' and '-'";
+
     private const long DefaultCacheMaxBytes = 64 * 1024 * 1024;
 
     // Its own keys, and those of its clients.
@@ -76,22 +106,33 @@ public sealed record StreamsOptions
     public static StreamsOptions Parse(IReadOnlyDictionary<string, string> properties)
     {
         ArgumentNullException.ThrowIfNull(properties);
-        return new StreamsOptions
+        var options = new StreamsOptions
         {
             ApplicationId = (string?)Find("application.id") ?? throw new ConfigException("Missing required configuration \"application.id\" which has no default value."),
             BootstrapServers = properties.GetValueOrDefault("bootstrap.servers") is { Length: > 0 } servers ? servers.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
                 : throw new ConfigException("Missing required configuration \"bootstrap.servers\" which has no default value."),
-            CommitInterval = Find("commit.interval.ms") is long milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null,
+            CommitInterval = Duration("commit.interval.ms"),
             ProcessingGuarantee = Find("processing.guarantee") is "exactly_once_v2" ? ProcessingGuarantee.ExactlyOnceV2 : ProcessingGuarantee.AtLeastOnce,
             ThreadCount = (int?)Find("num.stream.threads") ?? 1,
-            ReplicationFactor = Find("replication.factor") is int and > 0 and var replicas ? (short)replicas : null,
+            ReplicationFactor = Find("replication.factor") is int replicas and > 0 ? short.CreateSaturating(replicas) : null,
             CacheMaxBytes = (long?)Find("statestore.cache.max.bytes") ?? DefaultCacheMaxBytes,
+            MaxTaskIdle = Find("max.task.idle.ms") is -1L ? null : Duration("max.task.idle.ms") ?? TimeSpan.Zero,
             TopologyOptimization = Find("topology.optimization") is string optimization ? TopologyOptimizations.Parse(optimization) : TopologyOptimization.None,
             GroupProtocol = Find("group.protocol") is string protocol ? Enum.Parse<StreamsGroupProtocol>(protocol, ignoreCase: true) : null,
             ApplicationServer = Find("application.server") as string is { Length: > 0 } server ? server : null,
             DeadLetterTopic = (string?)Find("errors.dead.letter.queue.topic.name"),
             Properties = properties.Where(property => !ConfigDefinitions.Streams.Contains(property.Key) && property.Key != "bootstrap.servers").ToDictionary(),
+            StandbyReplicas = (int?)Find("num.standby.replicas") ?? 0,
         };
+        return options with
+        {
+            TaskTimeout = Duration("task.timeout.ms") ?? options.TaskTimeout,
+            RepartitionPurgeInterval = Duration("repartition.purge.interval.ms") ?? options.RepartitionPurgeInterval,
+            AdditionalChangelogRetention = Duration("windowstore.changelog.additional.retention.ms") ?? options.AdditionalChangelogRetention,
+        };
+
+        // Java's programs say Long.MAX_VALUE for never.
+        TimeSpan? Duration(string name) => Find(name) is long given ? TimeSpan.FromMilliseconds(Math.Min(given, (long)TimeSpan.MaxValue.TotalMilliseconds / 2)) : null;
 
         object? Find(string name) => properties.TryGetValue(name, out var text) ? ConfigDefinitions.Streams.Get(name).Parse(text) : null;
     }
@@ -100,19 +141,34 @@ public sealed record StreamsOptions
     /// Reads a section of a program's configuration, as the clients' options do: <c>"Kafka": { "BootstrapServers": "localhost:9092", "ApplicationId": "billing" }</c>.
     /// </summary>
     /// <exception cref="ConfigException">There is no setting of that name, or its value is missing or invalid.</exception>
-    public static StreamsOptions Read(IConfiguration section) => Parse(SectionReader.Read(section, "Streams", AllKeys.Value));
+    public static StreamsOptions Read(IConfiguration section) => Parse(SectionReader.Read(section, "Streams", AllKeys.Value, ClientSettings.HasPrefix));
 
     internal (string Host, ushort Port)? Endpoint => ApplicationServer is not { } server ? null
         : server.LastIndexOf(':') is > 0 and var colon && ushort.TryParse(server[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? (server[..colon], port)
         : throw new ConfigException($"Invalid value {server} for configuration application.server: it is a host and a port, like localhost:7070");
 
-    internal TimeSpan TimeBetweenCommits => CommitInterval ?? (ProcessingGuarantee == ProcessingGuarantee.ExactlyOnceV2 ? TimeSpan.FromMilliseconds(100) : TimeSpan.FromSeconds(30));
+    internal TimeSpan TimeBetweenCommits => CommitInterval ?? (IsExactlyOnce ? TimeSpan.FromMilliseconds(100) : TimeSpan.FromSeconds(30));
 
-    internal Dictionary<string, string> ClientProperties(params IEnumerable<(string Name, string Value)> own)
+    internal bool IsExactlyOnce => ProcessingGuarantee == ProcessingGuarantee.ExactlyOnceV2;
+
+    /// <summary>Whether a name may be part of the name of a topic, and name a folder.</summary>
+    internal static bool IsLegalName(string? name) => name is not (null or "" or "." or "..") && name.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-');
+
+    /// <summary>The properties that have a prefix, without it.</summary>
+    internal IEnumerable<KeyValuePair<string, string>> PropertiesWith(string prefix) => Properties
+        .Where(property => property.Key.StartsWith(prefix, StringComparison.Ordinal))
+        .Select(property => KeyValuePair.Create(property.Key[prefix.Length..], property.Value));
+
+    /// <exception cref="ConfigException">A value is invalid.</exception>
+    internal void Validate()
     {
-        var properties = new Dictionary<string, string>(Properties) { ["bootstrap.servers"] = string.Join(',', BootstrapServers) };
-        foreach (var (name, value) in own) properties[name] = value;
-        return properties;
+        if (!IsLegalName(ApplicationId)) throw new ConfigException("application.id", ApplicationId, $"It is part of the names of topics: {LegalNames}");
+        if (ThreadCount < 1) throw new ConfigException("num.stream.threads", ThreadCount, "Value must be at least 1");
+        if (CacheMaxBytes < 0) throw new ConfigException("statestore.cache.max.bytes", CacheMaxBytes, "Value must be at least 0");
+        // It would be ignored there, and processing.guarantee with it.
+        if (Properties.Keys.FirstOrDefault(ConfigDefinitions.Streams.Contains) is { } own)
+            throw new ConfigException($"{own} is no property of a client: set its option, or give all properties to StreamsOptions.Parse.");
+        _ = Endpoint;
     }
 }
 

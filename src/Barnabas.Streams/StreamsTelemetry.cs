@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Barnabas.Client.Consumer;
+using Barnabas.Streams.Running;
 
 namespace Barnabas.Streams;
 
@@ -16,13 +17,15 @@ public static class StreamsTelemetry
     private static readonly Meter Meter = new(Name);
     private static readonly Counter<long> ProcessedRecords = Meter.CreateCounter<long>("kafka.streams.processed.records", "{record}", "Records that tasks have processed.");
     private static readonly Counter<long> FailedRecords = Meter.CreateCounter<long>("kafka.streams.failed.records", "{record}", "Records that could not be read, processed or written.");
+    private static readonly Counter<long> DroppedRecords = Meter.CreateCounter<long>("kafka.streams.dropped.records", "{record}", "Records that were late, or lacked a key, a value or a timestamp.");
+    private static readonly Counter<long> RestoredRecords = Meter.CreateCounter<long>("kafka.streams.restored.records", "{record}", "Changelog records that active and standby tasks have applied.");
     private static readonly Histogram<double> CommitDuration = Meter.CreateHistogram<double>("kafka.streams.commit.duration", "s", "How long a commit takes.");
 
     internal static ActivitySource Source { get; } = new(Name);
 
     /// <summary>Starts the span of a record, which goes on with the trace in its headers. Null where nobody collects it.</summary>
-    internal static Activity? Start(in ConsumeResult<byte[]?, byte[]?> record, string applicationId, string task) =>
-        record.StartActivity(Source, applicationId)?.SetTag("task.id", task);
+    internal static Activity? Start(in InputRecord record, StreamTask task) =>
+        new ConsumeResult<byte[]?, byte[]?>(record.TopicPartition, record.Offset, null, null, record.Timestamp, record.Headers).StartActivity(Source, task.ApplicationId)?.SetTag("task.id", task.Id);
 
     /// <summary>Notes in the span of a record why it has failed.</summary>
     internal static void Blame(Activity? span, Exception error)
@@ -32,9 +35,13 @@ public static class StreamsTelemetry
         span.SetStatus(ActivityStatusCode.Error, error.Message).SetTag("error.type", error.GetType().FullName).AddException(error);
     }
 
-    internal static void Processed(string applicationId, string task, int records)
+    internal static void Processed(StreamTask task, int records) => Add(ProcessedRecords, task, records);
+
+    internal static void Restored(StreamTask task, int records) => Add(RestoredRecords, task, records);
+
+    internal static void Dropped(StreamTask task, DropReason reason)
     {
-        if (ProcessedRecords.Enabled) ProcessedRecords.Add(records, new("application.id", applicationId), new("task.id", task));
+        if (DroppedRecords.Enabled) DroppedRecords.Add(1, new("application.id", task.ApplicationId), new("task.id", task.Id), new("reason", reason.ToString()));
     }
 
     internal static void Failed(string applicationId, string task, string stage)
@@ -46,4 +53,17 @@ public static class StreamsTelemetry
     {
         if (CommitDuration.Enabled) CommitDuration.Record(took.TotalSeconds, new KeyValuePair<string, object?>("application.id", applicationId));
     }
+
+    private static void Add(Counter<long> counter, StreamTask task, int records)
+    {
+        if (counter.Enabled && records > 0) counter.Add(records, new("application.id", task.ApplicationId), new("task.id", task.Id));
+    }
+}
+
+/// <summary>Why a node has no use for a record.</summary>
+internal enum DropReason
+{
+    Late,
+    NullKeyOrValue,
+    NoTimestamp,
 }

@@ -92,7 +92,7 @@ public sealed class Topology
     public Topology AddSink<TKey, TValue>(string name, string topic, Serde<TKey>? keys, Serde<TValue>? values, params IReadOnlyList<string> parents) => AddSink(name, topic, keys, values, null, parents);
 
     internal Topology AddSink<TKey, TValue>(
-        string name, string topic, Serde<TKey>? keys, Serde<TValue>? values, Func<Record<TKey, TValue>, Func<int, int>?>? partitioner, params IReadOnlyList<string> parents)
+        string name, string topic, Serde<TKey>? keys, Serde<TValue>? values, RecordPartitioner<TKey, TValue>? partitioner, params IReadOnlyList<string> parents)
     {
         var (keysOrOwn, valuesOrOwn) = (keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
         return Add(new NodeDefinition(NodeKind.Sink, name, parents, applicationId =>
@@ -113,7 +113,8 @@ public sealed class Topology
     {
         ArgumentNullException.ThrowIfNull(topicOf);
         var (keys, values) = (produced?.Keys ?? Serdes.For<TKey>(), produced?.Values ?? Serdes.For<TValue>());
-        return Add(new NodeDefinition(NodeKind.Sink, name, parents, _ => new SinkNode<TKey, TValue>(name, record => topicOf(record.Key, record.Value), keys, values, produced?.RecordPartitioner)));
+        var partitioner = produced?.RecordPartitioner ?? WindowBytes.Partitioner<TKey, TValue>(keys);
+        return Add(new NodeDefinition(NodeKind.Sink, name, parents, _ => new SinkNode<TKey, TValue>(name, record => topicOf(record.Key, record.Value), keys, values, partitioner)));
     }
 
     /// <summary>Gives processors a store.</summary>
@@ -184,6 +185,8 @@ public sealed class Topology
 
     internal void AddStore(StoreDefinition store)
     {
+        // It is part of the names of a topic and of a folder.
+        if (!StreamsOptions.IsLegalName(store.Name)) throw new TopologyException($"Store name '{store.Name}' is illegal: {StreamsOptions.LegalNames}.");
         if (!Stores.TryAdd(store.Name, store)) throw new TopologyException($"StateStore {store.Name} is already added.");
     }
 
@@ -239,23 +242,6 @@ public sealed class Topology
     internal bool TakesNullKeysBehind(string name) => _nodes.Values.Any(node =>
         (node.Parents.Contains(name) || node.Topics.Any(topic => IsInternal(topic) && topic == _nodes[name].SinkTopic)) && (node.TakesNullKeys || TakesNullKeysBehind(node.Name)));
 
-    /// <summary>Topics whose records meet in a store: they need as many partitions as each other.</summary>
-    internal IReadOnlyList<IReadOnlySet<string>> TopicsTogether()
-    {
-        var groups = new List<HashSet<string>>();
-        foreach (var store in Stores.Values.Where(store => !store.IsGlobal))
-        {
-            var group = _nodes.Values.Where(node => node.Stores.Contains(store.Name)).SelectMany(node => SourcesBefore(node.Name)).SelectMany(source => source.Topics).ToHashSet(StringComparer.Ordinal);
-            foreach (var other in groups.Where(other => other.Overlaps(group)).ToList())
-            {
-                group.UnionWith(other);
-                groups.Remove(other);
-            }
-            groups.Add(group);
-        }
-        return groups;
-    }
-
     /// <summary>Says that the records of some nodes meet, as Java's library says it: by the sources that they hear of.</summary>
     /// <param name="nodes">The nodes; null for one whose source Java's library has lost sight of.</param>
     internal void Meet(params IEnumerable<string?> nodes) => _meetings.Add([.. nodes.OfType<string>().SelectMany(SourcesBefore).Select(source => source.Name)]);
@@ -295,7 +281,7 @@ public sealed class Topology
     private Topology AddSource<TKey, TValue>(string name, Consumed<TKey, TValue>? consumed, IReadOnlyList<string> topics, TopicPattern? pattern)
     {
         var (keys, values) = (consumed?.Keys ?? Serdes.For<TKey>(), consumed?.Values ?? Serdes.For<TValue>());
-        return Add(new NodeDefinition(NodeKind.Source, name, [], _ => new SourceNode<TKey, TValue>(name, keys, values, consumed?.TimestampExtractor)) { Topics = topics, Pattern = pattern, StartsAtLatest = consumed?.StartsAtLatest is true });
+        return Add(new NodeDefinition(NodeKind.Source, name, [], _ => new SourceNode<TKey, TValue>(name, keys, values, consumed?.TimestampExtractor)) { Topics = topics, Pattern = pattern, OffsetReset = consumed?.OffsetReset });
     }
 
     /// <summary>How long behind its end a window may still change, as far as a node hears of windows.</summary>
@@ -317,7 +303,7 @@ public sealed class Topology
     internal Subtopology Whole() => new(0, [.. Subtopologies().Where(part => !part.IsGlobal).SelectMany(part => part.Nodes)]);
 
     /// <summary>The global tables as one part; null without any.</summary>
-    internal Subtopology? Globals() => Subtopologies().Where(part => part.IsGlobal).SelectMany(part => part.Nodes).ToList() is { Count: > 0 } nodes ? new(-1, nodes) : null;
+    internal Subtopology? Globals() => Subtopologies().Where(part => part.IsGlobal).SelectMany(part => part.Nodes).ToList() is { Count: > 0 } nodes ? new(-1, nodes) { IsGlobal = true } : null;
 
     /// <summary>The parts that have nothing to do with each other but by topics, numbered as Java's library does it.</summary>
     internal IReadOnlyList<Subtopology> Subtopologies()

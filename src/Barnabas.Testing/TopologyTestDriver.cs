@@ -87,6 +87,7 @@ public sealed class TopologyTestDriver : IDisposable
 
     internal void Pipe(OutputRecord record)
     {
+        if (!Reads(record.Topic)) throw new ArgumentException($"The topology does not read topic {record.Topic}.");
         _own.Add(record.Topic, record);
         Finish();
     }
@@ -98,12 +99,15 @@ public sealed class TopologyTestDriver : IDisposable
     private TStore Store<TStore>(string name)
         where TStore : class => (_globals?.Has(name) is true ? _globals : _task).View<TStore>(name) ?? throw new TopologyException($"Store {name} is no {typeof(TStore).Name}.");
 
-    private void Take(OutputRecord record)
+    private void Take(in OutputRecord lent)
     {
+        var record = lent.Copied();
         if (!_written.TryGetValue(record.Topic, out var records)) _written[record.Topic] = records = new();
         records.Enqueue(record);
-        if (_task.Reads(record.Topic)) _own.Add(record.Topic, record);
+        if (Reads(record.Topic)) _own.Add(record.Topic, record);
     }
+
+    private bool Reads(string topic) => _task.Reads(topic) || _globals?.Reads(topic) is true;
 
     private void Finish()
     {
@@ -111,7 +115,7 @@ public sealed class TopologyTestDriver : IDisposable
         {
             var offset = _offsets.GetValueOrDefault(record.Topic);
             _offsets[record.Topic] = offset + 1;
-            (_globals?.Reads(record.Topic) is true ? _globals : _task).Process(record.Topic, 0, offset, record.Key, record.Value, record.Timestamp ?? -1, record.Headers);
+            (_globals?.Reads(record.Topic) is true ? _globals : _task).Process(new(record.Topic, 0, offset, record.Key, record.Value, record.Timestamp ?? -1, record.Headers));
             _task.Flush();
             while (_failures.DeadLetters.TryDequeue(out var letter)) Take(letter);
         }
@@ -158,7 +162,7 @@ public sealed class TestOutputTopic<TKey, TValue>
     public Record<TKey, TValue> ReadRecord()
     {
         var record = _driver.Next(_topic) ?? throw new InvalidOperationException($"Topic {_topic} has no more records.");
-        return new Record<TKey, TValue>(Read(_keys, record.Key, isKey: true), Read(_values, record.Value, isKey: false), record.Timestamp ?? -1, record.Headers, record.Key is null, record.Value is null);
+        return new Record<TKey, TValue>(Read(_keys, record.Key, isKey: true), Read(_values, record.Value, isKey: false), record.Timestamp ?? -1, record.Headers, !record.Key.IsThere, !record.Value.IsThere);
     }
 
     /// <summary>The key and the value of the next record.</summary>
@@ -173,5 +177,5 @@ public sealed class TestOutputTopic<TKey, TValue>
         return all;
     }
 
-    private T Read<T>(Serde<T> serde, byte[]? bytes, bool isKey) => bytes is null ? default! : serde.Deserializer.Deserialize(bytes, isNull: false, new SerializationContext(_topic, isKey));
+    private T Read<T>(Serde<T> serde, LentBytes bytes, bool isKey) => !bytes.IsThere ? default! : serde.Deserializer.Deserialize(bytes.Span, isNull: false, new SerializationContext(_topic, isKey));
 }

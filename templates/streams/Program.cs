@@ -1,42 +1,47 @@
-// Judges each machine by the last minute of its readings: NORMAL or CRITICAL. usage: dotnet run [SERVER:PORT]
+// Judges each machine by the moving average of its readings: NORMAL or CRITICAL. usage: dotnet run [SERVER:PORT]
+// It needs the topics sensor-data ({"deviceId": 7, "sensor1": 95.5, "isFail": false}), machines (key 7, value press) and verdicts.
+using System.Runtime.InteropServices;
 using Barnabas.Streams;
 
-const double Highest = 90;
+const int Window = 10;
+const double Threshold = 90;
 
 var builder = new StreamsBuilder();
-var machines = builder.GlobalTable<string, string>("machines");
+var machines = builder.Table<string, string>("machines");
 builder.Stream<string?, Reading>("sensor-data")
+    .Filter((_, reading) => reading is not null)
     .GroupBy((_, reading) => $"{reading.DeviceId}")
-    .WindowedBy(TimeWindows.OfSizeAndGrace(TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(10)))
-    .Aggregate(() => new Minute(0, 0, false), (_, reading, minute) => minute.With(reading))
+    .Aggregate<Reading[]>(() => [], (_, reading, last) => [.. last.TakeLast(Window - 1), reading], new() { Name = "last-readings", IsCached = false })
     .ToStream()
-    .Map((device, minute) => (device.Key, new Verdict("", minute.Average > Highest || minute.HasFailed ? "CRITICAL" : "NORMAL", Math.Round(minute.Average, 2))))
-    .LeftJoin(machines, (device, _) => device, (verdict, name) => verdict with { Machine = name ?? "unknown" })
+    .LeftJoin(machines, (last, name) => Judge(name ?? "unknown", last.Average(reading => reading.Sensor1), last[^1].IsFail))
     .To("verdicts");
 
 await using var streams = new KafkaStreams(builder.Build(), new StreamsOptions
 {
     ApplicationId = "judge",
     BootstrapServers = [args.Length > 0 ? args[0] : "localhost:9092"],
-    CommitInterval = TimeSpan.FromSeconds(1),
+    ProcessingGuarantee = ProcessingGuarantee.ExactlyOnceV2,
+    OnFailedRecord = (record, error) =>
+    {
+        Console.Error.WriteLine($"{record.Origin}: {error.Message}");
+        return record.Stage == FailureStage.Deserialization ? FailureResponse.Continue : FailureResponse.Fail;
+    },
 });
-await streams.StartAsync();
+using var stop = new CancellationTokenSource();
+using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 Console.WriteLine("It judges; Ctrl+C ends it.");
-var stopped = new TaskCompletionSource();
-Console.CancelKeyPress += (_, signal) =>
+await streams.RunAsync(stop.Token);
+
+static Verdict Judge(string machine, double average, bool hasFailed) =>
+    new(machine, average > Threshold || hasFailed ? "CRITICAL" : "NORMAL", Math.Round(average, 2));
+
+void Stop(PosixSignalContext signal)
 {
     signal.Cancel = true;
-    stopped.TrySetResult();
-};
-await await Task.WhenAny(stopped.Task, streams.Completion);
+    stop.Cancel();
+}
 
 internal sealed record Reading(int DeviceId, double Sensor1, bool IsFail);
-
-internal sealed record Minute(int Count, double Sum, bool HasFailed)
-{
-    public double Average => Count == 0 ? 0 : Sum / Count;
-
-    public Minute With(Reading reading) => new(Count + 1, Sum + reading.Sensor1, HasFailed || reading.IsFail);
-}
 
 internal sealed record Verdict(string Machine, string Status, double Average);

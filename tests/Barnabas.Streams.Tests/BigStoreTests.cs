@@ -17,6 +17,7 @@ public sealed class BigStoreTests
             builder.Stream<string, string>("rows").MapValues(text => text == "" ? null : text).ToTable(new() { Name = "all" });
             builder.Stream<string, string>("commits").Process(() => new Committing()).To("committed");
         }, options => options with { CommitInterval = TimeSpan.FromHours(1), StoreEngine = isOnDisk ? RocksDbStores.In(cluster.Folder) : null });
+        await Place.WaitUntilRunningAsync(streams);
         var store = streams.Store<string, string>("all");
         var rows = new SortedDictionary<string, string>(StringComparer.Ordinal);
         await WriteAsync(Enumerable.Range(0, 5_000).Where(number => number % 2 == 0), "written");
@@ -30,6 +31,7 @@ public sealed class BigStoreTests
         Assert.Equal(rows, await store.ReadAllAsync(TestContext.Current.CancellationToken).ToListAsync(TestContext.Current.CancellationToken));
         Assert.Equal(rows.Where(row => string.CompareOrdinal(row.Key, Key(77)) >= 0 && string.CompareOrdinal(row.Key, Key(6_500)) <= 0), store.Range(Key(77), Key(6_500)));
         Assert.Empty(store.Range(Key(2), Key(1)));
+        Assert.Equal(rows.Where(row => row.Key.StartsWith("06", StringComparison.Ordinal)), store.PrefixScan("06"));
 
         async Task WriteAsync(IEnumerable<int> numbers, string value)
         {
@@ -47,7 +49,7 @@ public sealed class BigStoreTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Its_task_goes_on_while_a_store_is_read_and_ends_its_part_when_it_goes(bool isOnDisk)
+    public async Task Its_task_goes_on_while_a_store_is_read_and_the_reader_is_told_when_it_goes(bool isOnDisk)
     {
         await using var cluster = await Place.StartAsync(("clicks", 1), ("counts", 1));
         await using var streams = await cluster.RunAsync(
@@ -67,9 +69,7 @@ public sealed class BigStoreTests
         Assert.Equal(KeyValuePair.Create(Key(2_499), 2L), last);
 
         await streams.DisposeAsync();
-        var read = 1;
-        while (others.MoveNext()) read++;
-        Assert.InRange(read, 1, 2_499);
+        Assert.Throws<InvalidStateStoreException>(() => Enumerable.Range(0, 2_500).Count(_ => others.MoveNext()));
     }
 
     [Fact]

@@ -30,6 +30,34 @@ public sealed class ConfigurationTests
         Assert.Equal([new("security.protocol", "SSL")], options.Properties);
     }
 
+    [Fact]
+    public void Properties_with_a_prefix_are_for_one_kind_of_client_and_those_of_none_are_named()
+    {
+        var options = Place.With(
+            ("client.id", "shop"), ("linger.ms", "1"), ("max.poll.records", "1"), ("consumer.max.poll.records", "2"), ("restore.consumer.max.poll.records", "3"),
+            ("group.instance.id", "here"), ("enable.auto.commit", "true"), ("default.key.serde", "a class"))(new() { ApplicationId = "a", BootstrapServers = ["b:1"] });
+        var clients = new Running.ClientSettings(options, "process");
+        var main = clients.MainConsumer(2);
+        Assert.Equal(("shop-StreamThread-2-consumer", "here-2", 2, false), (main.ClientId, main.GroupInstanceId, main.MaxPollRecords, main.EnableAutoCommit));
+        Assert.Equal(3, clients.RestoreConsumer(1).MaxPollRecords);
+        Assert.Equal(TimeSpan.FromMilliseconds(1), clients.Producer(1).Linger);
+        Assert.Equal(["default.key.serde"], clients.Unused);
+    }
+
+    [Fact]
+    public void Options_that_would_not_work_are_refused_before_the_start()
+    {
+        var topology = new Topology().AddSource<string, string>("source", ["in"]);
+        var options = new StreamsOptions { ApplicationId = "billing", BootstrapServers = ["localhost:9092"] };
+        Refuses(options with { ApplicationId = "my app" }, "application.id");
+        Refuses(options with { ProcessingGuarantee = ProcessingGuarantee.ExactlyOnceV2, CommitInterval = TimeSpan.FromMinutes(1) }, "transaction.timeout.ms");
+        Refuses(Place.With(("processing.guarantee", "exactly_once_v2"))(options), "StreamsOptions.Parse");
+        Refuses(Place.With(("producer.acks", "some"))(options), "acks");
+
+        void Refuses(StreamsOptions wrong, string named) =>
+            Assert.Contains(named, Assert.Throws<ConfigException>(() => new KafkaStreams(topology, wrong)).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("processing.guarantee", "twice", "processing.guarantee")]
     [InlineData("num.stream.threads", "0", "num.stream.threads")]
@@ -48,13 +76,14 @@ public sealed class ConfigurationTests
         await using var cluster = await Place.StartAsync(("lines", 1), ("long", 1));
         await cluster.WriteAsync("lines", ("a", "short"), ("b", "a long line"));
         var builder = Host.CreateApplicationBuilder();
-        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?> { ["Kafka:BootstrapServers"] = cluster.Bootstrap, ["Kafka:ApplicationId"] = "hosted", ["Kafka:NumStreamThreads"] = "2" });
+        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?> { ["Kafka:BootstrapServers"] = cluster.Bootstrap, ["Kafka:ApplicationId"] = "hosted", ["Kafka:ThreadCount"] = "2", ["Kafka:producer.linger.ms"] = "5" });
         builder.Services.AddKafkaStreams(builder.Configuration.GetSection("Kafka"), streams => streams.Stream<string, string>("lines").Filter((_, line) => line.Length > 5).To("long"));
         builder.Services.AddHealthChecks().AddKafkaStreams();
         using var host = builder.Build();
         await host.StartAsync(TestContext.Current.CancellationToken);
         await cluster.ReadUntilAsync<string, string>("long", ("b", "a long line"));
-        Assert.Equal(HealthStatus.Healthy, (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(TestContext.Current.CancellationToken)).Status);
+        var health = host.Services.GetRequiredService<HealthCheckService>();
+        await Place.WaitUntilAsync(async () => (await health.CheckHealthAsync()).Status == HealthStatus.Healthy);
         await host.StopAsync(TestContext.Current.CancellationToken);
         Assert.Equal(KafkaStreamsState.NotRunning, host.Services.GetRequiredService<KafkaStreams>().State);
     }

@@ -1,4 +1,3 @@
-using Barnabas.Client.Admin;
 using Barnabas.Streams.Processing;
 using Barnabas.Streams.State;
 
@@ -8,18 +7,19 @@ namespace Barnabas.Streams.Tests;
 public sealed class HandOverTests
 {
     [Theory]
-    [InlineData("at_least_once", "none")]
-    [InlineData("exactly_once_v2", "all")]
-    public async Task Java_and_this_library_go_on_from_each_other_and_share_their_tasks(string guarantee, string optimization)
+    [InlineData("at_least_once", "none", "classic")]
+    [InlineData("exactly_once_v2", "all", "streams")]
+    public async Task Java_and_this_library_go_on_from_each_other_and_share_their_tasks(string guarantee, string optimization, string protocol)
     {
         var kafka = Path.Combine(Peers.Folder(), "kafka");
         await using var cluster = await Place.StartAsync(("lines", 3), ("counts", 1), ("names", 3), ("others", 3), ("joined", 1), ("rates", 1));
-        await using (await RunAsync())
+        // Java checks the topics that a classic group has made here, and the coordinator does later.
+        await using (await RunAsync(isClassic: protocol == "classic"))
         {
             await cluster.WriteAsync("lines", (null, "all streams lead to kafka"), (null, "hello kafka streams"));
             await cluster.ReadUntilAsync<string, long>("counts", ("kafka", 2), ("streams", 2), ("hello", 1));
         }
-        using (var java = await RunJavaAsync())
+        using (var java = await RunJavaAsync(protocol))
         {
             await cluster.WriteAsync("lines", (null, "kafka summit"));
             await cluster.ReadUntilAsync<string, long>("counts", ("kafka", 3), ("summit", 1));
@@ -27,15 +27,16 @@ public sealed class HandOverTests
             await java.WaitForAsync(line => line == "closed");
         }
 
+        // A classic member of Java's stays in the group until its session ends.
         await using var here = await RunAsync();
-        using var there = await RunJavaAsync();
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [cluster.Bootstrap] });
-        while ((await admin.DescribeStreamsGroupsAsync(["words"]))["words"].Value.Members is var members && !(members.Count == 2 && members.All(member => member.Assignment.Active.Count > 0)))
+        await Place.WaitUntilRunningAsync(here);
+        using var there = await RunJavaAsync("streams");
+        while ((await cluster.Admin.DescribeStreamsGroupsAsync(["words"]))["words"].Value.Members is var members && !(members.Count == 2 && members.All(member => member.Assignment.Active.Count > 0)))
             await Task.Delay(100, TestContext.Current.CancellationToken);
         await cluster.WriteAsync("lines", [.. Enumerable.Range(0, 30).Select(number => ((string?)null, $"kafka word{number}"))]);
         await cluster.ReadUntilAsync<string, long>("counts", [("kafka", 33), ("hello", 1), .. Enumerable.Range(0, 30).Select(number => ($"word{number}", 1L))]);
 
-        Task<KafkaStreams> RunAsync() => cluster.RunAsync("words", builder =>
+        Task<KafkaStreams> RunAsync(bool isClassic = false) => cluster.RunAsync("words", builder =>
             {
                 var lines = builder.Stream<string?, string>("lines");
                 lines.FlatMapValues(line => line.Split(' ')).GroupBy((_, word) => word).Count().ToStream().To("counts");
@@ -57,13 +58,14 @@ public sealed class HandOverTests
             {
                 ProcessingGuarantee = guarantee == "exactly_once_v2" ? ProcessingGuarantee.ExactlyOnceV2 : ProcessingGuarantee.AtLeastOnce,
                 TopologyOptimization = TopologyOptimizations.Parse(optimization),
-                OnUncaughtException = e => { File.AppendAllText("/tmp/str-a-ex.txt", e.ToString()); return UncaughtExceptionResponse.ReplaceThread; },
+                GroupProtocol = isClassic ? StreamsGroupProtocol.Classic : null,
+                Properties = new Dictionary<string, string> { ["topic.retention.ms"] = "86400001" },
             });
 
-        async Task<PrintingProcess> RunJavaAsync()
+        async Task<PrintingProcess> RunJavaAsync(string groupProtocol)
         {
             var java = new PrintingProcess(
-                "java", ["-Xmx512M", .. JavaTools.Options.Split(' '), "-cp", Path.Combine(kafka, "libs", "*"), Path.Combine(AppContext.BaseDirectory, "StreamsApp.java"), cluster.Bootstrap, "words", guarantee, optimization]);
+                "java", ["-Xmx512M", .. JavaTools.Options.Split(' '), "-cp", Path.Combine(kafka, "libs", "*"), Path.Combine(AppContext.BaseDirectory, "StreamsApp.java"), cluster.Bootstrap, "words", guarantee, optimization, groupProtocol, cluster.Folder]);
             await java.WaitForAsync(line => line == "RUNNING");
             return java;
         }

@@ -15,6 +15,7 @@ public sealed class OptimizationTests
         await cluster.WriteAsync("pets", ("anna", "cat"));
         await using var streams = await StartAsync();
         await cluster.ReadUntilAsync<string, long>("counts", ("dog", 1), ("cat", 1));
+        await Place.WaitUntilRunningAsync(streams);
         Assert.True(streams.Store<string, string>("all").TryGet("minjun", out _));
         Assert.DoesNotContain("pets-all-changelog", await cluster.ListTopicsAsync());
 

@@ -21,6 +21,7 @@ public sealed class OwnStoreTests
         await using var streams = await StartAsync();
         await cluster.WriteAsync("clicks", time, ("a", "4"));
         await cluster.ReadUntilAsync<string, string>("seen", ("a", "134 134"));
+        await Place.WaitUntilRunningAsync(streams);
         Assert.Equal(["134"], streams.WindowStore<string, string>("windows").Fetch("a", time.AddMinutes(-2), time).Select(window => window.Value));
         Assert.Equal(["134"], streams.WindowStore<string, string>("sessions").Fetch("a", time.AddMinutes(-2), time).Select(window => window.Value));
 

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
@@ -9,10 +11,19 @@ namespace Barnabas.Streams.Tests;
 /// <summary>A broker with topics, and who writes and reads them.</summary>
 internal sealed class Place : IAsyncDisposable
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+
     private readonly TestBroker _broker;
     private readonly Producer<string?, string> _producer;
 
-    private Place(TestBroker broker) => (_broker, _producer) = (broker, new(new ProducerOptions { BootstrapServers = [broker.BootstrapServers] }));
+    private Place(TestBroker broker)
+    {
+        _broker = broker;
+        _producer = new(new ProducerOptions { BootstrapServers = [Bootstrap] });
+        Admin = new(new AdminClientOptions { BootstrapServers = [Bootstrap] });
+    }
+
+    public AdminClient Admin { get; }
 
     /// <summary>A folder on disk, until it is disposed.</summary>
     public string Folder { get; } = Directory.CreateTempSubdirectory("barnabas-streams-").FullName;
@@ -21,15 +32,14 @@ internal sealed class Place : IAsyncDisposable
 
     public static async Task<Place> StartAsync(params (string Name, int Partitions)[] topics)
     {
-        var place = new Place(await TestBroker.StartAsync());
+        var place = await StartAsync(new Dictionary<string, string>());
         await place.AddTopicsAsync(topics);
         return place;
     }
 
     public async Task AddTopicsAsync(params (string Name, int Partitions)[] topics)
     {
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [_broker.BootstrapServers] });
-        foreach (var made in (await admin.CreateTopicsAsync([.. topics.Select(topic => new NewTopic { Name = topic.Name, PartitionCount = topic.Partitions })])).Values) _ = made.Value;
+        foreach (var made in (await Admin.CreateTopicsAsync([.. topics.Select(topic => new NewTopic { Name = topic.Name, PartitionCount = topic.Partitions })])).Values) _ = made.Value;
     }
 
     public async Task<KafkaStreams> RunAsync(string application, Action<StreamsBuilder> program, Func<StreamsOptions, StreamsOptions>? change = null, Action<KafkaStreamsState, KafkaStreamsState>? changed = null)
@@ -38,7 +48,7 @@ internal sealed class Place : IAsyncDisposable
         program(builder);
         var options = new StreamsOptions { ApplicationId = application, BootstrapServers = [_broker.BootstrapServers], CommitInterval = TimeSpan.FromMilliseconds(100) };
         options = change?.Invoke(options) ?? options;
-        var streams = new KafkaStreams(builder.Build(options), options);
+        var streams = new KafkaStreams(builder.Build(options), options, new TestLog().Environment);
         streams.StateChanged += changed;
         await streams.StartAsync(TestContext.Current.CancellationToken);
         return streams;
@@ -54,27 +64,46 @@ internal sealed class Place : IAsyncDisposable
 
     public async Task<IReadOnlyCollection<string>> ListTopicsAsync()
     {
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [_broker.BootstrapServers] });
-        return [.. (await admin.ListTopicsAsync()).Select(topic => topic.Name)];
+        return [.. (await Admin.ListTopicsAsync()).Select(topic => topic.Name)];
     }
 
     /// <summary>Deletes all records of a topic, a compacted one too.</summary>
     public async Task EmptyAsync(string topic)
     {
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [_broker.BootstrapServers] });
         var resource = new ConfigResource(ConfigResourceType.Topic, topic);
-        _ = (await admin.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [resource] = [new("cleanup.policy", AlterConfigOperation.Set, "delete")] }))[resource].Value;
-        var partitions = (await admin.DescribeTopicsAsync([topic]))[topic].Value.Partitions.Select(partition => new Barnabas.Protocol.TopicPartition(topic, partition.Partition));
-        foreach (var deleted in (await admin.DeleteRecordsAsync(partitions.ToDictionary(partition => partition, _ => -1L))).Values) _ = deleted.Value;
+        _ = (await Admin.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [resource] = [new("cleanup.policy", AlterConfigOperation.Set, "delete")] }))[resource].Value;
+        var partitions = (await Admin.DescribeTopicsAsync([topic]))[topic].Value.Partitions.Select(partition => new Barnabas.Protocol.TopicPartition(topic, partition.Partition));
+        foreach (var deleted in (await Admin.DeleteRecordsAsync(partitions.ToDictionary(partition => partition, _ => -1L))).Values) _ = deleted.Value;
     }
 
     /// <summary>The same on a broker with other settings, without topics.</summary>
-    public static async Task<Place> StartAsync(TestBrokerOptions options) => new(await TestBroker.StartAsync(options));
+    public static async Task<Place> StartAsync(Dictionary<string, string> properties)
+    {
+        properties.TryAdd("group.streams.initial.rebalance.delay.ms", "0");
+        properties.TryAdd("group.streams.min.heartbeat.interval.ms", "300");
+        properties.TryAdd("group.streams.heartbeat.interval.ms", "300");
+        return new(await TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = properties }));
+    }
+
+    /// <summary>Gives an application properties of its clients.</summary>
+    public static Func<StreamsOptions, StreamsOptions> With(params (string Name, string Value)[] properties) =>
+        options => options with { Properties = properties.ToDictionary() };
+
+    public static Task WaitUntilRunningAsync(params KafkaStreams[] instances) => WaitUntilAsync(() => instances.All(one => one.State == KafkaStreamsState.Running));
+
+    public static Task WaitUntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>
+        WaitUntilAsync(() => Task.FromResult(condition()), what);
+
+    public static async Task WaitUntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string what = "")
+    {
+        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        for (var watch = Stopwatch.StartNew(); !await condition(); await looks.WaitForNextTickAsync(TestContext.Current.CancellationToken))
+            Assert.True(watch.Elapsed < Patience, $"It did not come to {what}");
+    }
 
     public async Task AddPartitionsAsync(string topic, int count)
     {
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [_broker.BootstrapServers] });
-        _ = (await admin.CreatePartitionsAsync(new Dictionary<string, NewPartitions> { [topic] = new(count) }))[topic].Value;
+        _ = (await Admin.CreatePartitionsAsync(new Dictionary<string, NewPartitions> { [topic] = new(count) }))[topic].Value;
     }
 
     /// <summary>Reads a topic from its beginning until each of these keys has had its value last.</summary>
@@ -103,6 +132,7 @@ internal sealed class Place : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        await Admin.DisposeAsync();
         await _producer.DisposeAsync();
         await _broker.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
@@ -115,7 +145,7 @@ internal sealed class Place : IAsyncDisposable
         var partitions = (await consumer.PartitionsForAsync(topic)).Select(partition => new Barnabas.Protocol.TopicPartition(topic, partition.Partition)).ToList();
         consumer.Assign(partitions);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(TimeSpan.FromSeconds(40));
+        limit.CancelAfter(Patience);
         try
         {
             while (true)

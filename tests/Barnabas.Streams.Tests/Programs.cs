@@ -41,10 +41,10 @@ internal static class Programs
 
     private static readonly string[] Words = ["", "tea", "coffee", "zebra", "rice", "a b", "kimchi", "zoo"];
 
-    /// <summary>A program that makes sense, with its input: late and equal times, null keys, and values that delete.</summary>
+    /// <summary>A program that makes sense, with its input: late, equal and missing times, null keys, and values that delete.</summary>
     public static IReadOnlyList<string> Random(Random random, int steps = 8, int records = 30)
     {
-        var program = new List<string> { "stream s0 in0", "stream s1 in1", random.Next(2) == 0 ? "table t0 in2" : "versionedtable t0 in2", "global in3", "globalstore in4", "pattern s2 [pq]in" };
+        var program = new List<string> { "stream s0 in0", "timedstream s1 in1", random.Next(2) == 0 ? "table t0 in2" : "versionedtable t0 in2", "global in3", "globalstore in4", "pattern s2 [pq]in" };
         var (streams, tables, versioned) = (new List<string> { "s0", "s1", "s2" }, new List<string> { "t0" }, new List<string>());
         if (program[2].StartsWith("versioned", StringComparison.Ordinal)) versioned.Add("t0");
         var optimization = random.Next(2) == 0 ? Optimizations[random.Next(Optimizations.Length)] : null;
@@ -130,6 +130,9 @@ internal static class Programs
             switch (word[0])
             {
                 case "stream": streams[word[1]] = builder.Stream<string?, string?>(word[2]); break;
+                case "timedstream":
+                    streams[word[1]] = builder.Stream<string?, string?>(word[2], new() { TimestampExtractor = (_, _, time) => time % 5 == 0 ? -1 : time - time % 20 });
+                    break;
                 case "pattern": streams[word[1]] = builder.Stream<string?, string?>(new Regex(word[2])); break;
                 case "table": tables[word[1]] = builder.Table<string?, string?>(word[2]); break;
                 case "filter": streams[word[1]] = stream.Filter((_, value) => value is not null && Sum(value) % 3 != 0); break;

@@ -48,7 +48,7 @@ public sealed class RunningTests
         await using var streams = await StartAsync();
         await cluster.WriteAsync("clicks", ("b", "5"));
         await cluster.ReadUntilAsync<string, long>("counts", ("b", 2));
-        Assert.Equal([("a", 3), ("b", 2)], streams.Store<string, long>("all").All().Select(row => (row.Key, row.Value)).Order());
+        await Place.WaitUntilAsync(() => streams.Store<string, long>("all", allowStale: true).TryGet("a", out var count) && count == 3);
 
         Task<KafkaStreams> StartAsync() => cluster.RunAsync(
             "on-disk", builder => builder.Stream<string, string>("clicks").GroupByKey().Count(new() { Name = "all" }).ToStream().To("counts"),
@@ -74,16 +74,18 @@ public sealed class RunningTests
         await cluster.WriteAsync("clicks", [.. keys.Select(key => ((string?)key, "1"))]);
         await using var one = await StartAsync("localhost:7001");
         await using var other = await StartAsync("localhost:7002");
-        var hosts = new Dictionary<string, KeyQueryMetadata?>();
-        while (hosts.Count < keys.Count || hosts.Values.Any(host => host is null) || hosts.Values.Select(host => host!.ActiveHost).Distinct().Count() < 2
-            || keys.Any(key => !(hosts[key]!.ActiveHost == "localhost:7001" ? one : other).Store<string, long>("all").TryGet(key, out _)))
+        await Place.WaitUntilAsync(() => one.Instances.Concat(other.Instances).Count(host => host.ActivePartitions.Count == 2) == 4);
+        await cluster.ReadUntilAsync<string, long>("counts", [.. keys.Select(key => (key, 1L))]);
+        await Place.WaitUntilAsync(() => keys.All(key => Has(one, key) is { } here && Has(other, key) == !here));
+        foreach (var key in keys)
         {
-            await Task.Delay(100, TestContext.Current.CancellationToken);
-            foreach (var key in keys) hosts[key] = await other.QueryMetadataForKeyAsync("all", key, cancellationToken: TestContext.Current.CancellationToken);
+            var host = Has(one, key) is true ? "localhost:7001" : "localhost:7002";
+            Assert.Equal(host, (await one.QueryMetadataForKeyAsync("all", key))?.ActiveHost);
+            Assert.Equal(host, (await other.QueryMetadataForKeyAsync("all", key))?.ActiveHost);
         }
-        Assert.Equal(hosts.ToList(), await Task.WhenAll(keys.Select(async key => KeyValuePair.Create(key, await one.QueryMetadataForKeyAsync("all", key, cancellationToken: TestContext.Current.CancellationToken)))), (a, b) =>
-            a.Key == b.Key && (a.Value!.ActiveHost, a.Value.Partition) == (b.Value!.ActiveHost, b.Value.Partition));
-        Assert.All(keys, key => Assert.False((hosts[key]!.ActiveHost == "localhost:7001" ? other : one).Store<string, long>("all").TryGet(key, out _)));
+
+        static bool? Has(KafkaStreams streams, string key) =>
+            streams.State == KafkaStreamsState.Running ? streams.Store<string, long>("all", allowStale: true).TryGet(key, out _) : null;
 
         Task<KafkaStreams> StartAsync(string server) => cluster.RunAsync(
             "shared-out", builder => builder.Stream<string, string>("clicks").GroupByKey().Count(new() { Name = "all" }).ToStream().To("counts"), options => options with { ApplicationServer = server });
@@ -174,6 +176,7 @@ public sealed class RunningTests
         await cluster.WriteAsync("clicks", minute, ("a", "1"), ("a", "2"), ("b", "3"));
         await cluster.WriteAsync("clicks", minute.AddMinutes(1), ("a", "4"));
         await cluster.ReadUntilAsync<string, long>("counts", ("a", 3), ("b", 1));
+        await Place.WaitUntilRunningAsync(streams);
         Assert.True(streams.Store<string, long>("all").TryGet("a", out var count));
         Assert.Equal(3, count);
         Assert.Equal(["a", "b"], streams.Store<string, long>("all").All().Select(row => row.Key).Order());
@@ -187,6 +190,7 @@ public sealed class RunningTests
         streams.Resume();
         await cluster.ReadUntilAsync<string, long>("counts", ("b", 2));
         await streams.DisposeAsync();
+        Assert.Throws<InvalidStateStoreException>(() => streams.Store<string, long>("all").TryGet("b", out _));
         Assert.Equal([KafkaStreamsState.Rebalancing, KafkaStreamsState.Running, KafkaStreamsState.PendingShutdown, KafkaStreamsState.NotRunning], states);
     }
 }

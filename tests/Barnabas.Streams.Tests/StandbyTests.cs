@@ -8,7 +8,6 @@ using Barnabas.Protocol;
 using Barnabas.Testing;
 using Barnabas.Transport;
 using Barnabas.Transport.Sockets;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Streams.Tests;
 
@@ -25,13 +24,14 @@ public sealed class StandbyTests
         using var followed = new ReadRecords("standby-all-changelog");
         await using var cluster = await StartAsync("standby");
         await using var second = new Instance(cluster, "standby", isOnDisk);
+        int before;
         await using (var first = new Instance(cluster, "standby", isOnDisk))
         {
             await StartAsync(cluster, "standby", first, second);
             await CountAsync(cluster, 1);
             await followed.WaitForAsync(Keys.Count);
+            before = second.Restored.Count;
         }
-        var before = second.Restored.Count;
         await CountAsync(cluster, 2);
         Assert.Equal([0, 0], second.Restored.Skip(before).Select(task => task.Changes));
 
@@ -65,22 +65,12 @@ public sealed class StandbyTests
 
     private static async Task<Place> StartAsync(string application)
     {
-        var cluster = await Place.StartAsync(TestBrokerOptions.Default with
-        {
-            Properties = new Dictionary<string, string>
-            {
-                ["group.streams.initial.rebalance.delay.ms"] = "0",
-                ["group.streams.min.heartbeat.interval.ms"] = "500",
-                ["group.streams.heartbeat.interval.ms"] = "500",
-                ["group.streams.min.session.timeout.ms"] = "5000",
-                ["group.streams.session.timeout.ms"] = "5000",
-            },
-        });
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [cluster.Bootstrap] });
-        foreach (var made in (await admin.CreateTopicsAsync([new NewTopic { Name = "clicks", PartitionCount = 4 }, new NewTopic { Name = "counts", PartitionCount = 1 }])).Values) _ = made.Value;
+        var cluster = await Place.StartAsync(
+            new Dictionary<string, string> { ["group.streams.min.session.timeout.ms"] = "10000", ["group.streams.session.timeout.ms"] = "10000" });
+        await cluster.AddTopicsAsync(("clicks", 4), ("counts", 1));
         var group = new ConfigResource(ConfigResourceType.Group, application);
         IReadOnlyList<AlterConfig> standbys = [new("streams.num.standby.replicas", AlterConfigOperation.Set, "1")];
-        _ = (await admin.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [group] = standbys }))[group].Value;
+        _ = (await cluster.Admin.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [group] = standbys }))[group].Value;
         return cluster;
     }
 
@@ -93,9 +83,8 @@ public sealed class StandbyTests
     // Until there are two that have half of the tasks each, and keep those of the other one at hand.
     private static async Task WaitForBothAsync(Place cluster, string application)
     {
-        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [cluster.Bootstrap] });
         // Before the first one has joined there is no group.
-        while ((await admin.DescribeStreamsGroupsAsync([application]))[application] is var group
+        while ((await cluster.Admin.DescribeStreamsGroupsAsync([application]))[application] is var group
             && !(group.IsSuccess && group.Value.Members.Count(member => CountOf(member.Assignment.Active) == 2 && CountOf(member.Assignment.Standby) == 2) == 2))
             await Task.Delay(100, TestContext.Current.CancellationToken);
 
@@ -110,7 +99,7 @@ public sealed class StandbyTests
     }
 
     /// <summary>An instance of an application that counts clicks, and what it says of its tasks.</summary>
-    private sealed class Instance : ILoggerFactory, ILogger, IAsyncDisposable
+    private sealed class Instance : IAsyncDisposable
     {
         private readonly ConcurrentQueue<(string Task, long Changes)> _restored = new();
         private readonly KafkaStreams _streams;
@@ -127,7 +116,7 @@ public sealed class StandbyTests
                 ProcessingGuarantee = guarantee,
                 StoreEngine = isOnDisk ? RocksDbStores.In(Path.Combine(cluster.Folder, Guid.NewGuid().ToString())) : null,
             };
-            _streams = new KafkaStreams(builder.Build(), options, ClientEnvironment.ForProgram(this) with { Transport = Network });
+            _streams = new KafkaStreams(builder.Build(), options, new TestLog(Note).Environment with { Transport = Network });
         }
 
         public Network Network { get; } = new();
@@ -139,25 +128,9 @@ public sealed class StandbyTests
 
         public ValueTask DisposeAsync() => _streams.DisposeAsync();
 
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        private void Note(string? entry, IReadOnlyDictionary<string, object?> told)
         {
-            if (eventId.Name != "TaskBegins" || state is not IReadOnlyList<KeyValuePair<string, object?>> values) return;
-            var told = values.ToDictionary();
-            _restored.Enqueue(((string)told["Task"]!, (long)told["Records"]!));
-        }
-
-        public void Dispose()
-        {
-            // The instance goes asynchronously.
+            if (entry == "TaskBegins") _restored.Enqueue(((string)told["Task"]!, (long)told["Records"]!));
         }
     }
 

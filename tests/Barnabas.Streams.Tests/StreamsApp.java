@@ -1,4 +1,4 @@
-// Counts words as the applications of HandOverTests.cs do. usage: java StreamsApp.java BOOTSTRAP APPLICATION GUARANTEE OPTIMIZATION
+// Counts words as the applications of HandOverTests.cs do. usage: java StreamsApp.java BOOTSTRAP APPLICATION GUARANTEE OPTIMIZATION PROTOCOL FOLDER
 import java.time.Duration;
 import java.util.*;
 import org.apache.kafka.common.serialization.*;
@@ -14,9 +14,11 @@ public class StreamsApp {
         config.put("application.id", args[1]);
         config.put("processing.guarantee", args[2]);
         config.put("topology.optimization", args[3]);
-        config.put("group.protocol", "streams");
+        config.put("group.protocol", args[4]);
+        if (args[4].equals("classic")) config.put("session.timeout.ms", "10000");
+        config.put("topic.retention.ms", "86400001");
         config.put("commit.interval.ms", "100");
-        config.put("state.dir", System.getProperty("java.io.tmpdir") + "/streams-" + ProcessHandle.current().pid());
+        config.put("state.dir", args[5] + "/streams-" + ProcessHandle.current().pid());
         config.put("default.key.serde", Serdes.StringSerde.class.getName());
         config.put("default.value.serde", Serdes.StringSerde.class.getName());
         StreamsBuilder builder = new StreamsBuilder();

@@ -59,6 +59,8 @@ public class StreamsTwin {
             KTable<String, String> table = word.length > 2 ? tables.get(word[2]) : null;
             switch (word[0]) {
                 case "stream" -> streams.put(word[1], builder.stream(word[2]));
+                case "timedstream" -> streams.put(word[1], builder.stream(word[2], Consumed.with((org.apache.kafka.streams.processor.TimestampExtractor)
+                    (record, newest) -> record.timestamp() % 5 == 0 ? -1 : record.timestamp() - record.timestamp() % 20)));
                 case "pattern" -> streams.put(word[1], builder.stream(java.util.regex.Pattern.compile(word[2])));
                 case "table" -> tables.put(word[1], builder.table(word[2]));
                 case "filter" -> streams.put(word[1], stream.filter((key, value) -> value != null && sum(value) % 3 != 0));

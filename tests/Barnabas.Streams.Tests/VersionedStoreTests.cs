@@ -71,6 +71,7 @@ public sealed class VersionedStoreTests
         await using var streams = await StartAsync();
         await cluster.WriteAsync("orders", Noon.AddMinutes(40), ("tea", "two"));
         await cluster.ReadUntilAsync<string, string>("sold", ("tea", "one for 3"));
+        await Place.WaitUntilRunningAsync(streams);
         var store = streams.VersionedStore<string, string>("prices");
         Assert.Equal(("3", "5"), (store.Get("tea", At(10))?.Value, store.Get("tea")?.Value));
 

@@ -7,7 +7,7 @@ namespace Barnabas.Bench.Clients;
 /// <summary>Applications of Barnabas.Streams, as StreamsLoad.java has them with Kafka's own library. Each runs in a process of its own.</summary>
 internal static class StreamsLoad
 {
-    /// <summary>Runs <c>map|count|window|join|count-on-disk at_least_once|exactly_once_v2 SERVERS INPUT OUTPUT TABLE RECORDS</c>, and prints what it cost.</summary>
+    /// <summary>Runs <c>map|count|window|join at_least_once|exactly_once_v2 SERVERS INPUT OUTPUT TABLE RECORDS</c>, and prints what it cost.</summary>
     public static async Task RunAsync(string[] arguments)
     {
         if (arguments[0] == "table")
@@ -29,14 +29,14 @@ internal static class StreamsLoad
         switch (kind)
         {
             case "map": stream.MapValues(value => value + "!").To(output); break;
-            case "count" or "count-on-disk": stream.GroupByKey().Count().ToStream().To(output); break;
+            case "count": stream.GroupByKey().Count().ToStream().To(output); break;
             case "window": stream.GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMinutes(1))).Count().ToStream((key, _) => key.Key).To(output); break;
             case "join": stream.Join(builder.Table<string, string>(table), (value, row) => value + row).To(output); break;
             default: throw new ArgumentException(kind);
         }
-        var options = Options(topic + "-here", arguments[2], ("processing.guarantee", arguments[1]));
+        var options = Options(topic + "-here", arguments[2], ("processing.guarantee", arguments[1]), ("statestore.cache.max.bytes", "67108864"));
         using var folder = new TemporaryFolder();
-        await using var streams = new KafkaStreams(builder.Build(), kind == "count-on-disk" ? options with { StoreEngine = RocksDbStores.In(folder.Path) } : options);
+        await using var streams = new KafkaStreams(builder.Build(), options with { StoreEngine = RocksDbStores.In(folder.Path) });
         await streams.StartAsync();
         await await Task.WhenAny(end.Task, streams.Completion);
         meter.Print();
@@ -61,7 +61,7 @@ internal static class StreamsLoad
 
     private static StreamsOptions Options(string application, string servers, params (string Name, string Value)[] more) => StreamsOptions.Parse(new Dictionary<string, string>(
         more.Select(one => KeyValuePair.Create(one.Name, one.Value)))
-    { ["application.id"] = application, ["bootstrap.servers"] = servers, ["num.stream.threads"] = "2" });
+    { ["application.id"] = application, ["bootstrap.servers"] = servers, ["num.stream.threads"] = "2", ["batch.size"] = "65536" });
 
     private sealed class TemporaryFolder : IDisposable
     {

@@ -1,4 +1,4 @@
-// What StreamsLoad.cs does, with Kafka's own library. usage: java StreamsLoad.java map|count|window|join|count-on-disk GUARANTEE SERVERS INPUT OUTPUT TABLE RECORDS
+// What StreamsLoad.cs does, with Kafka's own library. usage: java StreamsLoad.java map|count|window|join GUARANTEE SERVERS INPUT OUTPUT TABLE RECORDS
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.*;
@@ -32,13 +32,14 @@ public class StreamsLoad {
         });
         switch (args[0]) {
             case "map" -> stream.mapValues(value -> value + "!").to(output);
-            case "count", "count-on-disk" -> stream.groupByKey().count().toStream().to(output, Produced.with(Serdes.String(), Serdes.Long()));
+            case "count" -> stream.groupByKey().count().toStream().to(output, Produced.with(Serdes.String(), Serdes.Long()));
             case "window" -> stream.groupByKey().windowedBy(TimeWindows.ofSizeWithNoGrace(Duration.ofMinutes(1))).count().toStream((key, count) -> key.key()).to(output, Produced.with(Serdes.String(), Serdes.Long()));
             case "join" -> stream.join(builder.<String, String>table(args[5]), (value, row) -> value + row).to(output);
             default -> throw new IllegalArgumentException(args[0]);
         }
         Properties config = config(topic + "-there", args[2]);
         config.put("processing.guarantee", args[1]);
+        config.put("statestore.cache.max.bytes", "67108864");
         KafkaStreams streams = new KafkaStreams(builder.build(), config);
         streams.start();
         end.await();
@@ -74,6 +75,7 @@ public class StreamsLoad {
         config.put("application.id", application);
         config.put("bootstrap.servers", servers);
         config.put("num.stream.threads", "2");
+        config.put("batch.size", "65536");
         config.put("auto.offset.reset", "earliest");
         config.put("state.dir", System.getProperty("java.io.tmpdir") + "/" + application);
         config.put("default.key.serde", Serdes.StringSerde.class.getName());

@@ -49,7 +49,7 @@ internal static class RowCatalog
         }
         foreach (var isExactlyOnce in (bool[])[false, true])
         {
-            foreach (var kind in (string[])["map", "count", "count-on-disk", "window", "join"])
+            foreach (var kind in (string[])["map", "count", "window", "join"])
                 yield return new StreamsRow(kind, isExactlyOnce);
         }
         yield return new StreamsRestoreRow();

@@ -32,6 +32,18 @@ public sealed partial class Consumer<TKey, TValue>
         return await WaitAsync(timeout, static consumer => consumer._fetcher.Take() is { } fetched ? new FetchedBatches(fetched, consumer._options.GroupId, consumer.Release) : null, cancellationToken);
     }
 
+    /// <summary>Returns at most <c>max.poll.records</c> records of one partition without copying them; null when the time is over first.</summary>
+    /// <exception cref="KafkaException">As <see cref="PollAsync"/>.</exception>
+    internal async ValueTask<FetchedRecords?> PollInPlaceAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        OneThread.LeaveCallersContext();
+        using var entry = Enter();
+        return await WaitAsync(
+            timeout,
+            static consumer => consumer._fetcher.Take() is { } fetched ? new FetchedRecords(fetched, consumer._options, consumer.ReleaseRead) : null,
+            cancellationToken);
+    }
+
     /// <summary>
     /// Reads on and on, record by record, until cancelled. The position moves with each record, so a commit in the loop
     /// covers exactly those before the current one; the current one counts when the next is asked for, and comes again
@@ -224,6 +236,12 @@ public sealed partial class Consumer<TKey, TValue>
         {
             if (fetched.IsCurrent) fetched.State.SeekTo(fetched.State.Position, fetched.State.PositionEpoch);
         }
+    }
+
+    private void ReleaseRead(FetchedPartition fetched, bool isDone)
+    {
+        if (!isDone) Advance(fetched);
+        Release(fetched, isDone);
     }
 
     private void Release(FetchedPartition fetched, bool isDone)

@@ -74,6 +74,12 @@ public sealed partial class Consumer<TKey, TValue>
         }
     }
 
+    /// <summary>The offset of the next record; null while it is being found.</summary>
+    internal long? KnownPosition(TopicPartition partition)
+    {
+        lock (_context.Subscription.Gate) return _context.Subscription.Get(partition) is { Phase: PositionPhase.Known } state ? state.Position : null;
+    }
+
     /// <summary>How many records of a partition lie between the position and what can be read; null while that is not known (KIP-691).</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned.</exception>
     public long? CurrentLag(TopicPartition partition)

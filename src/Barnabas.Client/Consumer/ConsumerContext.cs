@@ -49,7 +49,10 @@ internal sealed class ConsumerContext(ConsumerOptions options, ClusterClient clu
     /// <summary>No position, and no policy to find one.</summary>
     public void ResetOrReport(PartitionState state, Func<KafkaException> error)
     {
-        if (Options.AutoOffsetReset == OffsetReset.None) Report(error());
-        else state.RequestReset(Options.AutoOffsetReset);
+        if (ResetOf(state) == OffsetReset.None) Report(error());
+        else state.RequestReset(ResetOf(state));
     }
+
+    /// <summary>Where a partition starts that has no position.</summary>
+    public OffsetReset ResetOf(PartitionState state) => Options.OffsetResetOfTopic?.Invoke(state.Partition.Topic) ?? Options.AutoOffsetReset;
 }

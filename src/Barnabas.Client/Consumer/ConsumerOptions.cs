@@ -151,6 +151,12 @@ public sealed record ConsumerOptions : ClientOptions
     /// <summary>Whether a record that cannot be deserialized ends the read with an exception, instead of being delivered with its error.</summary>
     public bool StopOnDeserializationError { get; init; }
 
+    /// <summary>Takes the place of <see cref="AssignmentStrategies"/>, for a streams application.</summary>
+    internal Assignors.IPartitionAssignor? Assignor { get; init; }
+
+    /// <summary>Names another policy than <see cref="AutoOffsetReset"/> for some topics, for a streams application.</summary>
+    internal Func<string, OffsetReset?>? OffsetResetOfTopic { get; init; }
+
     /// <summary>
     /// Reads a section of a program's configuration, such as <c>"Kafka": { "BootstrapServers": "localhost:9092" }</c> in <c>appsettings.json</c>: the names of
     /// these options or Kafka's, lists as arrays or with commas, durations as 00:00:05 or in milliseconds. What is in a section

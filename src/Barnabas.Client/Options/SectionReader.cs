@@ -30,14 +30,18 @@ internal static partial class SectionReader
         ["partitioner"] = "partitioner.class",
         ["ignore.keys"] = "partitioner.ignore.keys",
         ["adaptive.partitioning"] = "partitioner.adaptive.partitioning.enable",
+        ["thread.count"] = "num.stream.threads",
+        ["standby.replicas"] = "num.standby.replicas",
+        ["cache.max.bytes"] = "statestore.cache.max.bytes",
+        ["dead.letter.topic"] = "errors.dead.letter.queue.topic.name",
     };
 
     private static readonly string[] Kinds = ["Producer", "Consumer", "Admin", "Streams"];
-    private static readonly ConfigDefinition[] All = [ConfigDefinitions.Producer, ConfigDefinitions.Consumer, ConfigDefinitions.Admin];
+    private static readonly ConfigDefinition[] All = [ConfigDefinitions.Producer, ConfigDefinitions.Consumer, ConfigDefinitions.Admin, ConfigDefinitions.Streams];
 
     /// <summary>The settings of one kind of client. One section may serve several: what only others have is passed over, and what is in a section <c>Producer</c>, <c>Consumer</c> or <c>Admin</c> is for that kind alone.</summary>
     /// <exception cref="ConfigException">No client has a setting of that name, or its value is none.</exception>
-    public static Dictionary<string, string> Read(IConfiguration section, string kind, ConfigDefinition definition)
+    public static Dictionary<string, string> Read(IConfiguration section, string kind, ConfigDefinition definition, Func<string, bool>? isTakenAsItIs = null)
     {
         ArgumentNullException.ThrowIfNull(section);
         var found = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -47,6 +51,7 @@ internal static partial class SectionReader
             if (name == "sasl.username") user = text;
             else if (name == "sasl.password") password = text;
             else if (KeyOf(name, definition) is { } key) found[key.Name] = Text(key, text, path);
+            else if (isTakenAsItIs?.Invoke(name) is true) found[name] = text;
             else if (!All.Any(other => KeyOf(name, other) is not null)) throw new ConfigException($"{path} is no setting of a Kafka client: {UnknownKeys.DescribeOfClient([name])}");
         }
 

@@ -114,6 +114,16 @@ public sealed partial class Producer<TKey, TValue>
         }
     }
 
+    /// <summary>Takes a record that is bytes already and has passed <see cref="RequireSize"/>, if that needs no waiting. It gets no span.</summary>
+    /// <exception cref="KafkaException">The producer or its transaction has failed.</exception>
+    internal bool TryEnqueueBytes(string name, int? partition, in SerializedRecord record)
+    {
+        _transactions?.OnProduce();
+        var (queues, now, reserved) = (_accumulator.Topic(name), _sender.NowMs, 0);
+        return queues.Line.IsEmpty && FindTopic(name, partition, queues, now) is { } topic
+            && Append(record, partition, topic, queues, now, ref reserved, out _) == EnqueueStatus.Taken;
+    }
+
     // As in Kafka's own producer, what is refused for the record's or the cluster's sake ends its transaction; what the caller did wrong does not.
     private void OnRefused(Exception error)
     {
@@ -131,21 +141,10 @@ public sealed partial class Producer<TKey, TValue>
 
     private EnqueueStatus TryEnqueue(in ProducerRecord<TKey, TValue> record, TopicQueues queues, IDeliveryHandler? handler, object? state, ref int reservedBytes, out int neededBytes)
     {
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed) != 0, this);
-        if (_sender.Fatal is { } fatal)
-            throw fatal;
         neededBytes = 0;
         var now = _sender.NowMs;
-        if (queues.ShouldTouch(now))
-            Touch(record.Topic);
-        if (!_cluster.Metadata.Current.Topics.TryGetValue(record.Topic, out var topic) || topic.Partitions.Count == 0)
+        if (FindTopic(record.Topic, record.Partition, queues, now) is not { } topic)
             return EnqueueStatus.NeedsMetadata;
-        if (record.Partition is { } wanted)
-        {
-            ArgumentOutOfRangeException.ThrowIfNegative(wanted, nameof(record));
-            if (wanted >= topic.Partitions.Count)
-                return EnqueueStatus.NeedsMetadata;
-        }
         var scratch = SerializationScratch.Take();
         try
         {
@@ -163,13 +162,27 @@ public sealed partial class Producer<TKey, TValue>
                 State = state,
                 UpperBoundBytes = RecordSizes.RecordSizeUpperBound(hasKey ? key.Length : -1, hasValue ? value.Length : -1, record.Headers),
             };
-            RequireSize(serialized.UpperBoundBytes + RecordBatchLayout.HeaderBytes);
+            RequireSize(serialized.UpperBoundBytes);
             return Append(serialized, record.Partition, topic, queues, now, ref reservedBytes, out neededBytes);
         }
         finally
         {
             scratch.GiveBack();
         }
+    }
+
+    // Null while the topic, or the partition that is wanted, is not known.
+    private TopicMetadata? FindTopic(string name, int? partition, TopicQueues queues, long now)
+    {
+        ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed) != 0, this);
+        if (_sender.Fatal is { } fatal)
+            throw fatal;
+        if (queues.ShouldTouch(now))
+            Touch(name);
+        if (!_cluster.Metadata.Current.Topics.TryGetValue(name, out var topic))
+            return null;
+        ArgumentOutOfRangeException.ThrowIfNegative(partition ?? 0, "record");
+        return (partition ?? 0) < topic.Partitions.Count ? topic : null;
     }
 
     private static bool Serialize<T>(ISerializer<T> serializer, T data, PooledBuffer scratch, SerializationContext context, out ReadOnlySpan<byte> bytes)
@@ -215,8 +228,11 @@ public sealed partial class Producer<TKey, TValue>
         return queues.Sticky.Current(topic, queues);
     }
 
-    private void RequireSize(int bytes)
+    /// <summary>Refuses a record that no request can hold.</summary>
+    /// <exception cref="KafkaException">It is too large.</exception>
+    internal void RequireSize(int recordBytes)
     {
+        var bytes = recordBytes + RecordBatchLayout.HeaderBytes;
         if (bytes > _options.MaxRequestSizeBytes)
         {
             throw new KafkaException(

@@ -58,17 +58,17 @@ internal static class SerializersByType
     /// <exception cref="NotSupportedException">The type needs JSON by reflection, which this program was published without.</exception>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Programs that are trimmed have no reflection for JSON, and get the exception.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Programs without a compiler at run time have no reflection for JSON, and get the exception.")]
-    public static ISerializer<T> SerializerOf<T>() =>
+    public static ISerializer<T> SerializerOf<T>(JsonSerializerOptions? json = null) =>
         KnownSerializers.TryGetValue(typeof(T), out var known) ? (ISerializer<T>)known
-        : JsonSerializer.IsReflectionEnabledByDefault ? Serializers.Json<T>()
+        : JsonSerializer.IsReflectionEnabledByDefault ? Serializers.Json<T>(json)
         : throw WithoutReflection<T>("Serializers");
 
     /// <inheritdoc cref="SerializerOf"/>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Programs that are trimmed have no reflection for JSON, and get the exception.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Programs without a compiler at run time have no reflection for JSON, and get the exception.")]
-    public static IDeserializer<T> DeserializerOf<T>() =>
+    public static IDeserializer<T> DeserializerOf<T>(JsonSerializerOptions? json = null) =>
         KnownDeserializers.TryGetValue(typeof(T), out var known) ? (IDeserializer<T>)known
-        : JsonSerializer.IsReflectionEnabledByDefault ? (IDeserializer<T>)Deserializers.Json<T>()
+        : JsonSerializer.IsReflectionEnabledByDefault ? (IDeserializer<T>)Deserializers.Json<T>(json)
         : throw WithoutReflection<T>("Deserializers");
 
     private static NotSupportedException WithoutReflection<T>(string side) => new(

@@ -53,6 +53,7 @@ internal sealed class AggregateNode<TKey, TValue, TAggregate>(string name, Store
     public void Receive(in Record<TKey, TValue> record)
     {
         if (record.HasKey && record.HasValue) combination.AddTo(record, record.Key, _aggregates);
+        else Task.Drop(DropReason.NullKeyOrValue);
     }
 }
 

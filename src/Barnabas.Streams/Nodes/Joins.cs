@@ -29,10 +29,16 @@ internal sealed class StreamTableJoinNode<TKey, TValue, TRowKey, TRow, TResult>(
 
     public void Receive(in Record<TKey, TValue> record)
     {
-        if (!record.HasValue) return;
+        if (!record.HasValue) Task.Drop(DropReason.NullKeyOrValue);
         // No row will ever come for a record without a key.
-        if (_waiting is null || !record.HasKey || !_waiting.TryAdd(record, Task.Origin ?? new RecordOrigin("", -1, -1))) Join(record);
-        else _waiting.TakeDue((due, origin) => Task.Within(origin, () => Join(due)));
+        else if (_waiting is null || !record.HasKey || !_waiting.TryAdd(record, Task.Origin ?? new RecordOrigin("", -1, -1))) Join(record);
+        else _waiting.TakeDue(JoinDue);
+    }
+
+    private void JoinDue(Record<TKey, TValue> record, RecordOrigin origin)
+    {
+        using var _ = Task.From(origin);
+        Join(record);
     }
 
     private void Join(in Record<TKey, TValue> record)
@@ -40,6 +46,7 @@ internal sealed class StreamTableJoinNode<TKey, TValue, TRowKey, TRow, TResult>(
         var key = keyOf(record);
         var row = key.IsThere ? _table(key.Value, record.Timestamp) : default;
         if (row.IsThere || isLeft) Forward(record.WithValue(join(record.Key, record.Value, row.Value.Value)));
+        else if (!key.IsThere) Task.Drop(DropReason.NullKeyOrValue);
     }
 }
 

@@ -58,7 +58,7 @@ internal abstract class Node<TKey, TValue>(string name) : Node(name)
         }
         catch (Exception error)
         {
-            if (!Task.GoesOnAfter(error, FailureStage.Processing, ((Node)child).Name)) throw;
+            if (!Task.GoesOnAfter(error, child is SinkNode<TKey, TValue> ? FailureStage.Production : FailureStage.Processing, ((Node)child).Name)) throw;
         }
     }
 }

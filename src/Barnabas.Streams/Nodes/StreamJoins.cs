@@ -55,6 +55,7 @@ internal sealed class StreamJoinNode<TKey, TValue, TOther, TResult>(
         var time = record.Timestamp;
         _times.Newest = Math.Max(_times.Newest, time);
         if (side.IsOuter && !record.HasKey && record.HasValue) Forward(record.WithValue(join(record.Key, record.Value, default!)));
+        else if (!record.HasKey || !record.HasValue) Task.Drop(DropReason.NullKeyOrValue);
         if (!record.HasKey || !record.HasValue) return;
         if (time == _times.Newest && _lonely is not null) ForwardLonely(record, _lonely);
         var last = Math.Max(0, time + side.After);

@@ -48,6 +48,7 @@ internal sealed class SuppressNode<TKey, TValue>(string name, string store, long
     // Of a window that has gone before anybody heard of it there is nothing to say.
     private void Emit(Record<TKey, Change<TValue>> change, RecordOrigin origin)
     {
-        if (!isFinal || change.Value.New.IsThere) Task.Within(origin, () => Forward(change));
+        using var _ = Task.From(origin);
+        if (!isFinal || change.Value.New.IsThere) Forward(change);
     }
 }

@@ -14,7 +14,11 @@ internal sealed class TableNode<TKey, TValue>(string name, StoredRows<TKey, TVal
     public void Receive(in Record<TKey, TValue> record)
     {
         // Without a key it is no row.
-        if (!record.HasKey) return;
+        if (!record.HasKey)
+        {
+            Task.Drop(DropReason.NullKeyOrValue);
+            return;
+        }
         if (_store is null)
         {
             Forward(record.WithValue(new Change<TValue>(new(record.Value, record.HasValue), default)));

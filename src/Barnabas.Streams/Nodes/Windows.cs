@@ -26,7 +26,11 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
 
     public void Receive(in Record<TKey, TValue> record)
     {
-        if (!Takes(record)) return;
+        if (!Takes(record))
+        {
+            Task.Drop(DropReason.NullKeyOrValue);
+            return;
+        }
         Newest = Math.Max(Newest, record.Timestamp);
         if (!Add(record) || !isAtClose || Task.WallClockTime < _nextLook) return;
         _nextLook = Task.WallClockTime + Task.EmitInterval;
@@ -66,7 +70,10 @@ internal sealed class TimeWindowNode<TKey, TValue, TAggregate>(
     protected override bool Add(in Record<TKey, TValue> record)
     {
         foreach (var window in windows.For(record.Timestamp))
+        {
             if (window.End > ClosedUntil) combination.AddTo(record, new Windowed<TKey>(record.Key, window), Results);
+            else Task.Drop(DropReason.Late);
+        }
         return true;
     }
 
@@ -99,7 +106,11 @@ internal sealed class SessionNode<TKey, TValue, TAggregate>(
             aggregate = Maybe.Of(combination.Merge!(key, aggregate, result.Value));
             window = new Window(Math.Min(window.Start, session.Window.Start), Math.Max(window.End, session.Window.End));
         }
-        if (window.End < ClosedUntil) return true;
+        if (window.End < ClosedUntil)
+        {
+            Task.Drop(DropReason.Late);
+            return true;
+        }
         if (window != new Window(time, time))
         {
             foreach (var (session, result) in near) Results.Change(record.WithKey(session).WithoutValue<TAggregate>().At(session.Window.End), time, Maybe.Of(result.Value));
@@ -124,7 +135,11 @@ internal sealed class SlidingWindowNode<TKey, TValue, TAggregate>(
     protected override bool Add(in Record<TKey, TValue> record)
     {
         var (time, size) = (record.Timestamp, windows.DifferenceMilliseconds);
-        if (time + size < ClosedUntil) return false;
+        if (time + size < ClosedUntil)
+        {
+            Task.Drop(DropReason.Late);
+            return false;
+        }
         if (time < size)
         {
             AddEarly(record);

@@ -27,17 +27,20 @@ internal static class CommitMetadata
     }
 
     /// <summary>Gives a task what was committed. Metadata of others says nothing.</summary>
-    public static void Read(string? metadata, StreamTask task)
+    /// <returns>The newest time of the partition; -1 for none.</returns>
+    public static long Read(string? metadata, StreamTask task)
     {
         var bytes = new byte[metadata?.Length ?? 0];
-        if (string.IsNullOrEmpty(metadata) || !Convert.TryFromBase64String(metadata, bytes, out var length) || length <= sizeof(long) || bytes[0] is not (1 or WithMarks)) return;
+        if (string.IsNullOrEmpty(metadata) || !Convert.TryFromBase64String(metadata, bytes, out var length) || length <= sizeof(long) || bytes[0] is not (1 or WithMarks)) return -1;
         var reader = new JavaReader(bytes.AsSpan(1, length - 1));
-        task.GoOnFrom(reader.Int64());
-        if (reader.Rest.IsEmpty) return;
+        var time = reader.Int64();
+        task.GoOnFrom(time);
+        if (reader.Rest.IsEmpty) return time;
         for (var left = reader.Int32(); left > 0; left--)
         {
             var (name, mark) = (reader.Text(), reader.Int64());
             task.Marks[name] = Math.Max(mark, task.Marks.GetValueOrDefault(name, long.MinValue));
         }
+        return time;
     }
 }

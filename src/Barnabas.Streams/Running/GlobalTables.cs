@@ -1,66 +1,72 @@
-using Barnabas.Client;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Streams.Running;
 
-/// <summary>Keeps the global tables of an instance: reads all partitions of their topics, to the end before anything begins, and then on.</summary>
+/// <summary>Keeps the global stores of an instance: reads all partitions of their topics, to the end before any task begins, and then on.</summary>
 internal sealed class GlobalTables : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(100);
 
-    private readonly CancellationTokenSource _stopping = new();
+    private readonly OwnThread _own;
     private readonly Consumer<byte[]?, byte[]?> _consumer;
-    private Task _reading = System.Threading.Tasks.Task.CompletedTask;
 
-    /// <param name="topology">The topology.</param>
-    /// <param name="part">Its part with the global tables.</param>
-    /// <param name="options">The application.</param>
-    /// <param name="environment">Network, clock and log.</param>
-    public GlobalTables(Topology topology, Subtopology part, StreamsOptions options, ClientEnvironment environment)
+    public GlobalTables(StreamsInstance instance, Subtopology part)
     {
-        Task = new StreamTask(topology, part, 0, options, _ => { }, () => environment.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        _consumer = new(ConsumerOptions.Parse(options.ClientProperties(("auto.offset.reset", "earliest"))), Deserializers.ByteArray, Deserializers.ByteArray, environment);
+        // Every instance reads the same records, and would write the same dead letters.
+        var failures = new Failures(instance.Options with { DeadLetterTopic = null }, instance.Logger);
+        Task = new StreamTask(instance.Topology, part, 0, instance.Options, RefuseOutput, instance.Now, failures: failures);
+        _consumer = new(instance.Clients.GlobalConsumer, Deserializers.ByteArray, Deserializers.ByteArray, instance.Environment);
+        _own = new("GlobalStreamThread");
     }
 
-    /// <summary>Has their stores.</summary>
+    /// <summary>Has the stores.</summary>
     public StreamTask Task { get; }
 
-    /// <summary>Returns when they have all that is there now.</summary>
-    public async Task StartAsync(CancellationToken stop)
+    /// <summary>Whether the stores have all that was there at the start.</summary>
+    public bool IsLoaded { get; private set; }
+
+    public async Task LoadAsync(CancellationToken stop)
     {
         var partitions = new List<TopicPartition>();
-        foreach (var topic in Task.Topics) partitions.AddRange((await _consumer.PartitionsForAsync(topic, Patience, stop)).Select(partition => new TopicPartition(topic, partition.Partition)));
-        var ends = await _consumer.EndOffsetsAsync(partitions, Patience, stop);
+        foreach (var topic in Task.Topics)
+            partitions.AddRange((await _consumer.PartitionsForAsync(topic, cancellationToken: stop)).Select(one => new TopicPartition(topic, one.Partition)));
+        var ends = await _consumer.EndOffsetsAsync(partitions, cancellationToken: stop);
         _consumer.Assign(partitions);
-        _consumer.SeekToBeginning(partitions);
         Task.Begin();
         foreach (var partition in partitions)
         {
-            while (await _consumer.PositionAsync(partition, Patience, stop) < ends[partition]) await ReadAsync(stop);
+            while (await _consumer.PositionAsync(partition, cancellationToken: stop) < ends[partition]) await ReadAsync(stop);
         }
-        _reading = ReadOnAsync(_stopping.Token);
+        IsLoaded = true;
+        // Whoever waits for this goes on elsewhere than on this thread.
+        await System.Threading.Tasks.Task.Yield();
+    }
+
+    /// <summary>Reads on until it is to stop.</summary>
+    public async Task FollowAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            await ReadAsync(CancellationToken.None);
+            Task.PunctuateByClock();
+        }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelAsync();
-        await _reading.Ended();
+        _own.Dispose();
         await _consumer.DisposeAsync();
-        _stopping.Dispose();
+        Task.Dispose();
     }
 
-    private async Task ReadOnAsync(CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested) await ReadAsync(stop);
-    }
+    private static void RefuseOutput(in OutputRecord record) => throw new TopologyException($"The processor of a global store cannot write to {record.Topic}.");
 
     private async Task ReadAsync(CancellationToken stop)
     {
-        foreach (var record in await _consumer.PollAsync(PollTime, stop))
-            Task.Process(record.Topic, record.Partition, record.Offset, record.Key, record.Value, record.Timestamp, record.Headers);
+        using var records = await _consumer.PollInPlaceAsync(PollTime, stop);
+        await _own;
+        while (records?.MoveNext() is true) Task.Process(InputRecord.Of(records.TopicPartition, records.Current));
     }
 }

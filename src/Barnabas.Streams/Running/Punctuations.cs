@@ -26,7 +26,18 @@ internal sealed class Punctuations
     /// <summary>Calls those whose time has come, each once: intervals that were slept through are not made up for.</summary>
     public void Run(PunctuationType type, long time)
     {
-        if (_entries.Count == 0) return;
+        foreach (var entry in _entries)
+        {
+            if (entry.Type != type || entry.Next > time) continue;
+            RunDue(type, time);
+            return;
+        }
+    }
+
+    public void Clear() => _entries.Clear();
+
+    private void RunDue(PunctuationType type, long time)
+    {
         foreach (var entry in _entries.Where(entry => entry.Type == type && entry.Next <= time).OrderBy(entry => entry.Next).ToList())
         {
             if (entry.IsOver) continue;

@@ -1,31 +1,70 @@
 using System.Runtime.CompilerServices;
-using Barnabas.Streams.Processing;
 using Barnabas.Streams.State;
 
 namespace Barnabas.Streams.Running;
 
-/// <summary>A store as all tasks of this instance have it, for those who ask from elsewhere. Safe from any thread.</summary>
-/// <param name="tasks">The tasks that are ready.</param>
+/// <summary>The parts of a store that the tasks of this instance have. Safe from any thread: a task waits while its part is asked.</summary>
 /// <param name="name">The store's name.</param>
-internal sealed class SharedStore<TKey, TValue>(Func<IEnumerable<StreamTask>> tasks, string name) : IReadOnlyKeyValueStore<TKey, TValue>
+/// <param name="allowStale">Whether parts that are behind count too, and those that are missing do not matter.</param>
+/// <param name="threads">The tasks of all threads.</param>
+internal sealed class StoreTasks(string name, bool allowStale, Func<ThreadTasks[]> threads)
 {
-    public long ApproximateCount => Ask(store => store.ApproximateCount).Sum();
+    /// <summary>Asks each part.</summary>
+    /// <exception cref="InvalidStateStoreException">Parts are missing. Who has found a key before the last answer does not get this far.</exception>
+    public IEnumerable<T> Ask<TStore, T>(Func<TStore, T> question) => AskInPages<TStore, T>(store => [question(store)]);
+
+    /// <summary>Asks each part for several answers; its task works on between them.</summary>
+    /// <inheritdoc cref="Ask" path="/exception"/>
+    public IEnumerable<T> AskInPages<TStore, T>(Func<TStore, IEnumerable<T>> question)
+    {
+        var all = threads();
+        var isComplete = all.All(thread => thread.IsSettled);
+        foreach (var task in all.SelectMany(thread => allowStale ? thread.Running.Concat(thread.Behind) : thread.Running).Where(task => task.Has(name)))
+        {
+            IEnumerator<T>? pages = null;
+            while (true)
+            {
+                lock (task.Gate)
+                {
+                    isComplete &= !task.IsDisposed;
+                    if (task.IsDisposed) break;
+                    pages ??= question(task.Store(name) is TStore store ? store : throw WrongKind(typeof(TStore))).GetEnumerator();
+                    if (!pages.MoveNext()) break;
+                }
+                yield return pages.Current;
+            }
+        }
+        if (!isComplete && !allowStale)
+            throw new InvalidStateStoreException($"Store {name} is not complete on this instance: ask again when its state is {KafkaStreamsState.Running}.");
+    }
+
+    private TopologyException WrongKind(Type asked) =>
+        new($"Store {name} is of another kind, or has other keys or values than {string.Join(" and ", asked.GenericTypeArguments.Select(type => type.Name))}.");
+}
+
+/// <summary>A store of keys and values as other threads read it.</summary>
+internal sealed class SharedStore<TKey, TValue>(StoreTasks tasks) : IReadOnlyKeyValueStore<TKey, TValue>
+{
+    public long ApproximateCount => tasks.Ask((KeyValueStore<TKey, TValue> store) => store.ApproximateCount).Sum();
 
     public bool TryGet(TKey key, out TValue value)
     {
-        var found = Ask(store => store.Find(key)).FirstOrDefault(row => row.IsThere);
+        var found = tasks.Ask((KeyValueStore<TKey, TValue> store) => store.Find(key)).FirstOrDefault(row => row.IsThere);
         value = found.Value.Value;
         return found.IsThere;
     }
 
-    public IEnumerable<KeyValuePair<TKey, TValue>> All() => Pages(default).SelectMany(page => page);
+    public IEnumerable<KeyValuePair<TKey, TValue>> All() => Pages(_ => default).SelectMany(page => page);
 
-    public IEnumerable<KeyValuePair<TKey, TValue>> Range(TKey from, TKey to) => Pages(Maybe.Of((from, to))).SelectMany(page => page);
+    public IEnumerable<KeyValuePair<TKey, TValue>> Range(TKey from, TKey to) => Pages(store => store.KeysBetween(from, to)).SelectMany(page => page);
+
+    public IEnumerable<KeyValuePair<TKey, TValue>> PrefixScan<TPrefix>(TPrefix prefix, Serde<TPrefix>? prefixes = null) =>
+        Pages(store => store.KeysWith(prefix, prefixes)).SelectMany(page => page);
 
     public async IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        using var pages = Pages(default).GetEnumerator();
-        while (await Task.Run(pages.MoveNext, cancellationToken))
+        using var pages = Pages(_ => default).GetEnumerator();
+        while (await Task.Factory.StartNew(pages.MoveNext, cancellationToken, TaskCreationOptions.None, Protocol.Threading.OneThread.Scheduler))
         {
             foreach (var entry in pages.Current)
             {
@@ -35,78 +74,33 @@ internal sealed class SharedStore<TKey, TValue>(Func<IEnumerable<StreamTask>> ta
         }
     }
 
-    public IEnumerable<T> Ask<T>(Func<KeyValueStore<TKey, TValue>, T> question)
-    {
-        foreach (var task in tasks().Where(task => task.Has(name)))
-        {
-            T answer;
-            lock (task.Gate)
-            {
-                if (task.IsDisposed) continue;
-                answer = question(StoreOf(task));
-            }
-            yield return answer;
-        }
-    }
-
-    // A task waits for one page at a time.
-    private IEnumerable<IReadOnlyList<KeyValuePair<TKey, TValue>>> Pages(Maybe<(TKey From, TKey To)> range)
-    {
-        foreach (var task in tasks().Where(task => task.Has(name)))
-        {
-            IEnumerator<IReadOnlyList<KeyValuePair<TKey, TValue>>>? pages = null;
-            while (true)
-            {
-                lock (task.Gate)
-                {
-                    if (task.IsDisposed) break;
-                    pages ??= StoreOf(task).Pages(range).GetEnumerator();
-                    if (!pages.MoveNext()) break;
-                }
-                yield return pages.Current;
-            }
-        }
-    }
-
-    private KeyValueStore<TKey, TValue> StoreOf(StreamTask task) =>
-        task.Store(name) as KeyValueStore<TKey, TValue> ?? throw new TopologyException($"Store {name} has other keys or values than {typeof(TKey).Name} and {typeof(TValue).Name}.");
+    private IEnumerable<IReadOnlyList<KeyValuePair<TKey, TValue>>> Pages(Func<KeyValueStore<TKey, TValue>, KeyRange> rangeOf) =>
+        tasks.AskInPages((KeyValueStore<TKey, TValue> store) => store.Pages(rangeOf(store)));
 }
 
-/// <summary>The same for a store of windows.</summary>
-internal sealed class SharedWindowStore<TKey, TValue>(SharedStore<Windowed<TKey>, TValue> store) : IReadOnlyWindowStore<TKey, TValue>
+/// <summary>The same for a store of windows or sessions.</summary>
+internal sealed class SharedWindowStore<TKey, TValue>(StoreTasks tasks) : IReadOnlyWindowStore<TKey, TValue>
 {
-    public IReadOnlyList<KeyValuePair<Window, TValue>> Fetch(TKey key, DateTimeOffset from, DateTimeOffset to)
-    {
-        var (first, last) = (from.ToUnixTimeMilliseconds(), to.ToUnixTimeMilliseconds());
-        // Sessions are kept by their ends: each that begins in time ends behind it.
-        return [.. store.Ask(own => own.Windows(new(key, new(first, first)), new(key, new(own.TimeOf is null ? last : long.MaxValue, long.MaxValue)))).SelectMany(rows => rows)
-            .Where(row => row.Key.Window.Start >= first && row.Key.Window.Start <= last).Select(row => KeyValuePair.Create(row.Key.Window, row.Value.Value)).OrderBy(row => row.Key.Start)];
-    }
+    public IReadOnlyList<KeyValuePair<Window, TValue>> Fetch(TKey key, DateTimeOffset from, DateTimeOffset to) =>
+        [.. Ask(store => store.Fetch(key, from, to)).OrderBy(row => row.Key.Start)];
 
-    public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FetchAll(DateTimeOffset from, DateTimeOffset to) =>
-        [.. store.All().Where(row => row.Key.Window.Start >= from.ToUnixTimeMilliseconds() && row.Key.Window.Start <= to.ToUnixTimeMilliseconds())];
+    public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FetchAll(DateTimeOffset from, DateTimeOffset to) => [.. Ask(store => store.FetchAll(from, to))];
+
+    private IEnumerable<T> Ask<T>(Func<IReadOnlyWindowStore<TKey, TValue>, IReadOnlyList<T>> question) => tasks
+        .Ask((KeyValueStore<Windowed<TKey>, TValue> store) =>
+            question(store.View as IReadOnlyWindowStore<TKey, TValue> ?? throw new TopologyException("This is a store of keys and values: use Store.")))
+        .SelectMany(rows => rows);
 }
 
 /// <summary>The same for a store that knows what its keys had before.</summary>
-internal sealed class SharedVersionedStore<TKey, TValue>(Func<IEnumerable<StreamTask>> tasks, string name) : IReadOnlyVersionedKeyValueStore<TKey, TValue>
+internal sealed class SharedVersionedStore<TKey, TValue>(StoreTasks tasks) : IReadOnlyVersionedKeyValueStore<TKey, TValue>
 {
     public VersionedRecord<TValue>? Get(TKey key) => Ask(store => store.Get(key)).FirstOrDefault(found => found is not null);
 
     public VersionedRecord<TValue>? Get(TKey key, long asOf) => Ask(store => store.Get(key, asOf)).FirstOrDefault(found => found is not null);
 
-    public IReadOnlyList<VersionedRecord<TValue>> History(TKey key, long from, long to) => [.. Ask(store => store.History(key, from, to)).SelectMany(found => found)];
+    public IReadOnlyList<VersionedRecord<TValue>> History(TKey key, long from, long to) =>
+        [.. Ask(store => store.History(key, from, to)).SelectMany(found => found)];
 
-    private IEnumerable<T> Ask<T>(Func<IReadOnlyVersionedKeyValueStore<TKey, TValue>, T> question)
-    {
-        foreach (var task in tasks().Where(task => task.Has(name)))
-        {
-            T answer;
-            lock (task.Gate)
-            {
-                if (task.IsDisposed) continue;
-                answer = question(task.Store(name) as IReadOnlyVersionedKeyValueStore<TKey, TValue> ?? throw new TopologyException($"Store {name} has no versions, or other keys or values than {typeof(TKey).Name} and {typeof(TValue).Name}."));
-            }
-            yield return answer;
-        }
-    }
+    private IEnumerable<T> Ask<T>(Func<IReadOnlyVersionedKeyValueStore<TKey, TValue>, T> question) => tasks.Ask(question);
 }

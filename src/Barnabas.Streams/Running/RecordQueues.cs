@@ -11,6 +11,13 @@ internal sealed class RecordQueues<TRecord>(Func<TRecord, long> timeOf)
     private readonly Dictionary<string, Queue<TRecord>> _queues = new(StringComparer.Ordinal);
     private readonly List<Queue<TRecord>> _heap = [];
 
+    /// <summary>Of how many topics records wait.</summary>
+    public int TopicCount => _heap.Count;
+
+    public int CountOf(string topic) => _queues.TryGetValue(topic, out var queue) ? queue.Count : 0;
+
+    public TRecord Peek(string topic) => _queues[topic].Peek();
+
     public void Add(string topic, TRecord record)
     {
         if (!_queues.TryGetValue(topic, out var queue)) _queues[topic] = queue = new();

@@ -1,110 +1,123 @@
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 
 namespace Barnabas.Streams.Running;
 
-/// <summary>Restores the stores of tasks from their changelogs, while other tasks go on; those of standby tasks follow them. For one thread.</summary>
-/// <param name="consumer">Reads the changelogs, and nothing else; owned.</param>
-/// <param name="admin">Tells where they end; owned.</param>
-/// <param name="application">The application's id.</param>
-/// <param name="isRead">Whether tasks read a topic too: as a changelog that ends with what they have committed.</param>
-internal sealed class Restorer(Consumer<byte[]?, byte[]?> consumer, IAdminClient admin, string application, Func<string, bool> isRead) : IAsyncDisposable
+/// <summary>Restores the stores of active tasks from their changelogs, and has those of standby tasks follow them. For one thread.</summary>
+internal sealed class Restorer(StreamsInstance instance, int thread) : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private const long NoEnd = long.MaxValue;
 
-    private readonly Dictionary<TopicPartition, Changelog> _open = [];
-    private readonly Dictionary<StreamTask, long> _restored = [];
+    private readonly Consumer<byte[]?, byte[]?> _consumer =
+        new(instance.Clients.RestoreConsumer(thread), Deserializers.ByteArray, Deserializers.ByteArray, instance.Environment);
 
-    /// <summary>Whether tasks wait for it.</summary>
-    public bool IsBusy => _restored.Count > 0;
+    private readonly Dictionary<TopicPartition, (StreamTask Task, Changelog Changelog, long End)> _open = [];
+    private readonly Dictionary<StreamTask, long> _restoredRecords = [];
 
-    /// <summary>Whether there is anything to read.</summary>
-    public bool HasWork => _open.Count > 0;
+    /// <summary>Whether active tasks wait for it.</summary>
+    public bool IsBusy => _restoredRecords.Count > 0;
 
-    public bool IsRestoring(StreamTask task) => _restored.ContainsKey(task);
-
-    /// <summary>Restores the stores of a task to where their changelogs end now. Those that were followed need what is new alone.</summary>
-    /// <param name="task">The task.</param>
-    /// <param name="changelogs">The names of its stores by their changelogs.</param>
-    /// <param name="stop">Gives up.</param>
-    public async Task RestoreAsync(StreamTask task, IReadOnlyDictionary<TopicPartition, string> changelogs, CancellationToken stop)
+    /// <summary>Restores the stores of tasks to where their changelogs end now, each from what it has already.</summary>
+    public async Task RestoreAsync(IReadOnlyCollection<ActiveTask> tasks, CancellationToken abort)
     {
-        if (changelogs.Count == 0) return;
-        // Where they really end: a transaction that was committed counts there a moment later.
-        var ends = await EndsAsync([.. changelogs.Keys], stop);
-        Open(task, changelogs, partition => ends[partition]);
-        _restored[task] = 0;
-    }
-
-    /// <summary>Where changelogs really end, transactions included that are still open.</summary>
-    public async Task<IReadOnlyDictionary<TopicPartition, long>> EndsAsync(IReadOnlyCollection<TopicPartition> changelogs, CancellationToken stop)
-    {
-        var ends = await admin.ListOffsetsAsync(changelogs.ToDictionary(partition => partition, _ => OffsetSpec.Latest), IsolationLevel.ReadUncommitted, Patience, stop);
-        var read = changelogs.Where(partition => isRead(partition.Topic)).ToList();
-        var committed = read.Count == 0 ? null
-            : (await admin.ListGroupOffsetsAsync(new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [application] = read }, requireStable: true, Patience, stop))[application].Value;
-        return ends.ToDictionary(one => one.Key, one => isRead(one.Key.Topic) ? Math.Min(one.Value.Value.Offset, committed!.GetValueOrDefault(one.Key)?.Offset ?? 0) : one.Value.Value.Offset);
-    }
-
-    /// <summary>Follows the changelogs of a standby task, but for topics that tasks read too: there it would run ahead of them.</summary>
-    public void Follow(StreamTask task, IReadOnlyDictionary<TopicPartition, string> changelogs) =>
-        Open(task, changelogs.Where(one => !isRead(one.Key.Topic)).ToDictionary(), _ => long.MaxValue);
-
-    /// <summary>Reads on.</summary>
-    /// <returns>The tasks that are restored, with how many changes each had.</returns>
-    public async Task<IReadOnlyList<(StreamTask Task, long Records)>> PollAsync(TimeSpan timeout, CancellationToken stop)
-    {
-        using (var batches = await consumer.PollBatchesAsync(timeout, stop))
+        var latest = tasks.SelectMany(active => active.Task.Changelogs).ToDictionary(changelog => changelog.Partition, _ => OffsetSpec.Latest);
+        // Not the last stable offset: the marker of a committed transaction may still be on its way.
+        var ends = latest.Count == 0 ? null : await instance.Admin.ListOffsetsAsync(latest, IsolationLevel.ReadUncommitted, cancellationToken: abort);
+        foreach (var active in tasks)
         {
-            // One that was restored may bring more while others are not.
-            if (batches is not null && _open.TryGetValue(batches.TopicPartition, out var changelog))
+            _restoredRecords[active.Task] = 0;
+            foreach (var changelog in active.Task.Changelogs)
             {
-                // A topic that is its own changelog has records that are not processed yet.
-                var count = changelog.Task.Restore(changelog.Store, batches, isRead(batches.TopicPartition.Topic) ? changelog.End : long.MaxValue);
-                if (_restored.ContainsKey(changelog.Task)) _restored[changelog.Task] += count;
+                var end = ends![changelog.Partition].Value.Offset;
+                Open(active.Task, changelog, changelog.IsSource ? Math.Min(end, active.CommittedOf(changelog.Partition.Topic)) : end);
             }
         }
-        foreach (var (partition, changelog) in _open.Where(one => one.Value.End != long.MaxValue).ToList())
+    }
+
+    /// <summary>Follows the changelogs of a standby task, except input topics: there it would run ahead of the active task.</summary>
+    public void Follow(StreamTask task)
+    {
+        foreach (var changelog in task.Changelogs.Where(changelog => !changelog.IsSource)) Open(task, changelog, NoEnd);
+    }
+
+    /// <summary>Applies what one fetch has brought of one changelog.</summary>
+    /// <returns>Whether there was anything.</returns>
+    public async ValueTask<bool> PollAsync(TimeSpan timeout, CancellationToken abort)
+    {
+        if (_open.Count == 0) return false;
+        try
         {
-            // By the position: the last offsets may belong to records that nobody sees.
-            if (await consumer.PositionAsync(partition, Patience, stop) >= changelog.End) _open.Remove(partition);
+            var hasRead = await ApplyAsync(timeout, abort);
+            // By the position: the last offsets may be markers or aborted records.
+            foreach (var (partition, (_, changelog, end)) in _open)
+            {
+                if (_consumer.KnownPosition(partition) is { } position) changelog.Offset = changelog.IsSource ? Math.Min(position, end) : position;
+                if (changelog.Offset >= end) Close(partition);
+            }
+            return hasRead;
         }
-        var done = _restored.Where(one => _open.Values.All(changelog => changelog.Task != one.Key)).Select(one => (one.Key, one.Value)).ToList();
-        foreach (var (task, _) in done) _restored.Remove(task);
-        if (done.Count > 0) consumer.Assign([.. _open.Keys]);
+        catch (OffsetOutOfRangeException error)
+        {
+            StartOver(error.Partition);
+        }
+        catch (LogTruncationException error)
+        {
+            StartOver(error.Partition);
+        }
+        return true;
+    }
+
+    /// <summary>The tasks whose stores have become complete, each with the number of records that it took.</summary>
+    public IReadOnlyList<(StreamTask Task, long Records)> TakeRestored()
+    {
+        var done = _restoredRecords.Keys.Except(_open.Values.Select(open => open.Task)).Select(task => (task, _restoredRecords[task])).ToList();
+        foreach (var (task, _) in done) _restoredRecords.Remove(task);
         return done;
     }
 
-    /// <summary>Leaves a task alone that has gone elsewhere.</summary>
+    /// <summary>Stops reading for a task.</summary>
     public void Remove(StreamTask task)
     {
-        _restored.Remove(task);
-        foreach (var partition in _open.Where(one => one.Value.Task == task).Select(one => one.Key).ToList()) _open.Remove(partition);
-        consumer.Assign([.. _open.Keys]);
+        _restoredRecords.Remove(task);
+        foreach (var changelog in task.Changelogs) Close(changelog.Partition);
     }
 
-    private void Open(StreamTask task, IReadOnlyDictionary<TopicPartition, string> changelogs, Func<TopicPartition, long> endOf)
+    public ValueTask DisposeAsync() => _consumer.DisposeAsync();
+
+    private async ValueTask<bool> ApplyAsync(TimeSpan timeout, CancellationToken abort)
     {
-        var begun = _open.Keys.ToHashSet();
-        foreach (var (partition, store) in changelogs) _open[partition] = new(task, store, endOf(partition));
-        consumer.Assign([.. _open.Keys]);
-        foreach (var (partition, store) in changelogs.Where(one => !begun.Contains(one.Key)))
-        {
-            // What is there from the last time needs what came since, unless its changelog is another one now.
-            var checkpoint = task.Entries(store).Checkpoint;
-            if (checkpoint > endOf(partition)) task.Forget(store);
-            if (checkpoint <= endOf(partition)) consumer.Seek(partition, checkpoint.Value);
-            else consumer.SeekToBeginning(partition);
-        }
+        using var batches = await _consumer.PollBatchesAsync(timeout, abort);
+        if (batches is null) return false;
+        var (task, changelog, end) = _open[batches.TopicPartition];
+        var count = task.Restore(changelog, batches, changelog.IsSource ? end : NoEnd);
+        if (_restoredRecords.ContainsKey(task)) _restoredRecords[task] += count;
+        StreamsTelemetry.Restored(task, count);
+        return true;
     }
 
-    public async ValueTask DisposeAsync()
+    private void Open(StreamTask task, Changelog changelog, long end)
     {
-        await consumer.DisposeAsync();
-        await admin.DisposeAsync();
+        _open[changelog.Partition] = (task, changelog, end);
+        _consumer.Assign([.. _open.Keys]);
+        if (changelog.Offset > end) StartOver(changelog.Partition);
+        else if (changelog.Offset >= 0) _consumer.Seek(changelog.Partition, changelog.Offset);
+        else _consumer.SeekToBeginning(changelog.Partition);
+        if (Math.Max(0, changelog.Offset) == end) Close(changelog.Partition);
     }
 
-    private sealed record Changelog(StreamTask Task, string Store, long End);
+    private void Close(TopicPartition partition)
+    {
+        if (_open.Remove(partition)) _consumer.Assign([.. _open.Keys]);
+    }
+
+    private void StartOver(TopicPartition partition)
+    {
+        if (!_open.TryGetValue(partition, out var open)) return;
+        StreamsLog.StoreStartsOver(instance.Logger, open.Changelog.Store, open.Task.Id, open.Changelog.Offset, partition);
+        open.Task.Forget(open.Changelog);
+        _consumer.SeekToBeginning(partition);
+    }
 }

@@ -6,19 +6,6 @@ using Barnabas.Streams.State;
 
 namespace Barnabas.Streams.Running;
 
-/// <summary>A record that a task writes.</summary>
-/// <param name="Topic">The topic, as the cluster knows it.</param>
-/// <param name="Key">The key's bytes; null for none.</param>
-/// <param name="Value">The value's bytes; null for none.</param>
-/// <param name="Timestamp">In milliseconds since 1970; null for when it is written.</param>
-/// <param name="Headers">The headers.</param>
-/// <param name="Partition">The partition; null to find it by the key.</param>
-internal readonly record struct OutputRecord(string Topic, byte[]? Key, byte[]? Value, long? Timestamp, IReadOnlyList<RecordHeader> Headers, int? Partition = null)
-{
-    /// <summary>Chooses the partition, by how many there are; null to find it by the key.</summary>
-    public Func<int, int>? Partitioner { get; init; }
-}
-
 /// <summary>
 /// A sub-topology at work on one partition of each of its topics: its nodes, its stores, and its time. It reads no clock and no network: records and time come
 /// from whoever runs it, and what it writes goes to them. For one thread.
@@ -28,13 +15,14 @@ internal sealed class StreamTask : IDisposable
     private readonly List<Node> _nodes;
     private readonly Dictionary<string, ISource> _sources = new(StringComparer.Ordinal);
     private readonly List<(TopicPattern Pattern, ISource Source)> _patterns = [];
-    private readonly Dictionary<string, (ByteStore Bytes, object Typed)> _stores = new(StringComparer.Ordinal);
-    private readonly Action<OutputRecord> _send;
+    private readonly Dictionary<string, TaskStore> _stores = new(StringComparer.Ordinal);
+    private readonly SendRecord _send;
     private readonly Func<long> _now;
     private readonly Failures? _failures;
-    private (byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers) _record = (null, null, []);
+    private readonly bool _isExactlyOnce;
+    private (string? Topic, ISource? Source) _lastRead;
+    private (LentBytes Key, LentBytes Value, IReadOnlyList<RecordHeader>? Headers) _inHand;
     private Exception? _failed;
-    private bool _hasBegun;
 
     /// <param name="topology">The topology.</param>
     /// <param name="subtopology">Which part of it.</param>
@@ -45,22 +33,23 @@ internal sealed class StreamTask : IDisposable
     /// <param name="globals">The one that has the global stores; null without any.</param>
     /// <param name="failures">Decides about records that fail; null to stop at each.</param>
     /// <exception cref="TopologyException">Parts of it do not fit together.</exception>
-    public StreamTask(Topology topology, Subtopology subtopology, int partition, StreamsOptions options, Action<OutputRecord> send, Func<long> now, StreamTask? globals = null, Failures? failures = null)
+    public StreamTask(Topology topology, Subtopology subtopology, int partition, StreamsOptions options, SendRecord send, Func<long> now, StreamTask? globals = null, Failures? failures = null)
     {
-        (Id, _send, _now, Globals, _failures, IsCaching) = ($"{subtopology.Id}_{partition}", send, now, globals, failures, options.CacheMaxBytes > 0);
+        (Id, Partition, ApplicationId) = (subtopology.IsGlobal ? "global" : $"{subtopology.Id}_{partition}", partition, options.ApplicationId);
+        (_send, _now, Globals, _failures, IsCaching, _isExactlyOnce) = (send, now, globals, failures, options.CacheMaxBytes > 0, options.IsExactlyOnce);
         Punctuations = new Punctuations();
         EmitInterval = (long)options.EmitInterval.TotalMilliseconds;
-        var applicationId = options.ApplicationId;
-        var nodes = subtopology.Nodes.ToDictionary(node => node.Name, node => node.Create(applicationId), StringComparer.Ordinal);
+        var nodes = subtopology.Nodes.ToDictionary(node => node.Name, node => node.Create(ApplicationId), StringComparer.Ordinal);
         foreach (var definition in subtopology.Nodes)
         {
             foreach (var parent in definition.Parents) nodes[parent].Connect(nodes[definition.Name]);
             if (definition.Pattern is { } pattern) _patterns.Add((pattern, (ISource)nodes[definition.Name]));
-            else foreach (var topic in definition.Topics) _sources[topology.NameOf(topic, applicationId)] = (ISource)nodes[definition.Name];
+            else foreach (var topic in definition.Topics) _sources[topology.NameOf(topic, ApplicationId)] = (ISource)nodes[definition.Name];
         }
         try
         {
-            foreach (var store in topology.StoresOf(subtopology).Where(store => !store.IsGlobal || globals is null)) Open(store, options, partition);
+            foreach (var store in topology.StoresOf(subtopology).Where(store => !store.IsGlobal || globals is null))
+                _stores[store.Name] = new(this, store, options.StoreEngine);
         }
         catch
         {
@@ -68,6 +57,7 @@ internal sealed class StreamTask : IDisposable
             throw;
         }
         _nodes = [.. nodes.Values];
+        Changelogs = [.. _stores.Values.Select(store => store.Changelog).OfType<Changelog>()];
         foreach (var node in _nodes) node.Task = this;
     }
 
@@ -76,10 +66,31 @@ internal sealed class StreamTask : IDisposable
     {
         lock (Gate)
         {
+            if (_isExactlyOnce) foreach (var store in _stores.Values) store.DropCheckpoint();
             foreach (var node in _nodes) node.Open(this);
-            _hasBegun = true;
+            IsRunning = true;
         }
     }
+
+    /// <summary>Empties its caches and closes its processors, before the last commit. It may begin again.</summary>
+    public void Suspend()
+    {
+        lock (Gate)
+        {
+            if (IsRunning) Flush();
+            CloseNodes();
+        }
+    }
+
+    /// <summary>Whether its processors are open.</summary>
+    public bool IsRunning { get; private set; }
+
+    /// <summary>Whether it has written anything since this was reset.</summary>
+    public bool HasWritten { get; set; }
+
+    public string ApplicationId { get; }
+
+    public IReadOnlyList<Changelog> Changelogs { get; }
 
     /// <summary>Held by whoever works with the task or its stores: others may ask these.</summary>
     public Lock Gate { get; } = new();
@@ -95,6 +106,8 @@ internal sealed class StreamTask : IDisposable
 
     public string Id { get; }
 
+    public int Partition { get; }
+
     public long StreamTime { get; private set; } = -1;
 
     public long WallClockTime => _now();
@@ -108,7 +121,7 @@ internal sealed class StreamTask : IDisposable
     /// <summary>When the record is from that a processor has in hand, in milliseconds since 1970: what it puts into stores is as old. 0 outside of that.</summary>
     public long RecordTime { get; private set; }
 
-    /// <summary>Called when it ends.</summary>
+    /// <summary>Raised once, when its processors are closed.</summary>
     public event Action? Closing;
 
     /// <summary>Whether tables hold changes back until a commit.</summary>
@@ -128,63 +141,59 @@ internal sealed class StreamTask : IDisposable
     public bool IsGlobal(string store) => Globals?.Has(store) is true;
 
     /// <summary>A store, as its processors see it.</summary>
-    public object Store(string name) => _stores.TryGetValue(name, out var store) ? store.Typed : Globals!.Store(name);
+    public object Store(string name) => _stores.TryGetValue(name, out var store) ? store.Typed
+        : Globals?.Store(name) ?? throw new TopologyException($"There is no store {name}.");
 
     /// <summary>A store as a processor sees it; null where it is no such store. A global one, which another thread fills, can only be read.</summary>
     public TStore? View<TStore>(string name)
         where TStore : class
     {
         var store = Store(name);
-        if (IsGlobal(name) && Globals is { } globals) return (store as IViewedStore)?.Shared(() => [globals], name) as TStore;
+        if (IsGlobal(name) && Globals is { } globals) return (store as IViewedStore)?.Shared(new(name, allowStale: false, () => [ThreadTasks.Of(globals)])) as TStore;
         return store as TStore ?? (store as IViewedStore)?.View as TStore;
     }
 
-    /// <summary>Where the entries of a store are.</summary>
-    public IEntries Entries(string name) => _stores[name].Bytes.Entries;
-
-    /// <summary>Forgets what a store has.</summary>
-    public void Forget(string name)
+    /// <inheritdoc cref="TaskStore.Forget"/>
+    public void Forget(Changelog changelog)
     {
-        lock (Gate) _stores[name].Bytes.Clear();
+        lock (Gate) _stores[changelog.Store].Forget();
     }
 
-    /// <summary>Gives a store changes that its changelog has already, up to an offset.</summary>
-    /// <returns>How many there were.</returns>
-    public int Restore(string name, FetchedBatches changes, long end)
+    /// <inheritdoc cref="TaskStore.Restore"/>
+    public int Restore(Changelog changelog, FetchedBatches changes, long end)
     {
-        var (count, (bytes, typed)) = (0, _stores[name]);
+        lock (Gate) return _stores[changelog.Store].Restore(changes, end);
+    }
+
+    /// <inheritdoc cref="TaskStore.Checkpoint"/>
+    public void Checkpoint(bool isClosing)
+    {
         lock (Gate)
-        {
-            while (changes.MoveNext())
-            {
-                foreach (var change in changes.Current.Records())
-                {
-                    // A topic that others write too has records that are no rows.
-                    if (change.Offset < changes.FirstOffset || change.Offset >= end || !change.HasKey) continue;
-                    if (typed is IRestoredStore own) own.Restore(change.KeyBytes.ToArray(), change.Value?.ToArray(), change.Timestamp, change.Headers.ToArray());
-                    else bytes.Load(change.KeyBytes, change.Value, change.Timestamp);
-                    count++;
-                }
-            }
-            bytes.Entries.EndLoad();
-        }
-        return count;
+            foreach (var store in _stores.Values) store.Checkpoint(isClosing);
     }
 
     public bool Reads(string topic) => SourceOf(topic) is not null;
 
-    public void Process(string topic, int partition, long offset, byte[]? key, byte[]? value, long timestamp, IReadOnlyList<RecordHeader> headers)
+    /// <summary>A record with the time that its source gives it, by which it waits for others.</summary>
+    public InputRecord WithExtractedTime(in InputRecord record) => SourceOf(record.Topic)!.WithExtractedTime(record);
+
+    /// <returns>The record's time; negative where it was skipped.</returns>
+    public long Process(in InputRecord record)
     {
+        if (!ReferenceEquals(record.Topic, _lastRead.Topic)) _lastRead = (record.Topic, SourceOf(record.Topic));
         lock (Gate)
         {
-            _record = (key, value, headers);
-            Origin = new RecordOrigin(topic, partition, offset);
-            SourceOf(topic)!.Receive(topic, key, value, timestamp, headers);
-            Origin = null;
-            _record = (null, null, []);
+            _inHand = (record.Key, record.Value, record.Headers);
+            Origin = new RecordOrigin(record.Topic, record.Partition, record.Offset);
+            var time = _lastRead.Source!.Receive(record);
+            (Origin, _inHand) = (null, default);
             Punctuate(PunctuationType.StreamTime, StreamTime);
+            return time;
         }
     }
+
+    /// <summary>Counts a record that a node has no use for.</summary>
+    public void Drop(DropReason reason) => StreamsTelemetry.Dropped(this, reason);
 
     /// <summary>Calls back what waits for the clock.</summary>
     public void PunctuateByClock()
@@ -200,21 +209,26 @@ internal sealed class StreamTask : IDisposable
     {
         // Whoever comes by on its way out has nothing more to say.
         if (_failures is null || ReferenceEquals(error, _failed)) return false;
-        if (_failures.GoesOnWithout(new FailedRecord(stage, Id, node, Origin ?? new RecordOrigin("", -1, -1), _record.Key, _record.Value, _record.Headers), error)) return true;
+        LentBytes key = _inHand.Key.ToArray(), value = _inHand.Value.ToArray();
+        var failed = new FailedRecord(stage, Id, node, Origin ?? new RecordOrigin("", -1, -1), key.Memory, value.Memory, _inHand.Headers ?? []);
+        if (_failures.GoesOnWithout(failed, error)) return true;
         _failed = error;
         return false;
     }
 
-    /// <summary>Does what a record has led to.</summary>
-    public void Within(RecordOrigin? origin, Action action)
+    /// <summary>Has what is done be the result of an earlier record, until the answer is disposed of.</summary>
+    public Cause From(RecordOrigin? origin)
     {
         var before = Origin;
         Origin = origin;
-        action();
-        Origin = before;
+        return new Cause(this, before);
     }
 
-    public void Send(OutputRecord record) => _send(record);
+    public void Send(in OutputRecord record)
+    {
+        HasWritten = true;
+        _send(record);
+    }
 
     public void RequestCommit() => WantsCommit = true;
 
@@ -227,9 +241,14 @@ internal sealed class StreamTask : IDisposable
         lock (Gate)
         {
             WantsCommit = false;
-            foreach (var (_, store) in _stores.Values) (store as ICachedStore)?.Flush();
+            // What leaves one cache may enter another that was emptied before.
+            do
+            {
+                foreach (var store in _stores.Values) (store.Typed as ICachedStore)?.Flush();
+            }
+            while (HeldBytes > 0);
             // These are told of changes by the others.
-            foreach (var (_, store) in _stores.Values) (store as ILateStore)?.WriteChanges();
+            foreach (var store in _stores.Values) (store.Typed as ILateStore)?.WriteChanges();
         }
     }
 
@@ -241,18 +260,19 @@ internal sealed class StreamTask : IDisposable
         return new Moment(this, before);
     }
 
-    private void Open(StoreDefinition store, StreamsOptions options, int partition)
+    private void CloseNodes()
     {
-        var changelog = store.ChangelogOf(options.ApplicationId);
-        LogChange? log = store.IsLogged ? (key, value, timestamp, headers) => _send(new OutputRecord(changelog, key, value, timestamp, headers, partition)) : null;
-        var bytes = new ByteStore(
-            store.MayBeElsewhere && options.StoreEngine is { } engine ? engine.Open(options.ApplicationId, Id, store.Name) : new MemoryEntries(), store.Retention, log);
-        _stores[store.Name] = (bytes, store.Open(bytes, log, changelog, this));
+        if (!IsRunning) return;
+        IsRunning = false;
+        foreach (var node in _nodes) node.Close();
+        Closing?.Invoke();
+        Closing = null;
+        Punctuations.Clear();
     }
 
     private void CloseStores()
     {
-        foreach (var (bytes, _) in _stores.Values) bytes.Dispose();
+        foreach (var store in _stores.Values) store.Dispose();
     }
 
     private ISource? SourceOf(string topic)
@@ -269,13 +289,25 @@ internal sealed class StreamTask : IDisposable
 
     public void Dispose()
     {
-        if (_hasBegun) foreach (var node in _nodes) node.Close();
-        Closing?.Invoke();
         lock (Gate)
         {
+            if (IsDisposed) return;
             IsDisposed = true;
-            CloseStores();
+            try
+            {
+                CloseNodes();
+            }
+            finally
+            {
+                CloseStores();
+            }
         }
+    }
+
+    /// <summary>An earlier record whose results are being forwarded.</summary>
+    public readonly struct Cause(StreamTask task, RecordOrigin? before) : IDisposable
+    {
+        public void Dispose() => task.Origin = before;
     }
 
     /// <summary>A record that a processor has in hand.</summary>

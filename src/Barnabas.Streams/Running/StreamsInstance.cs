@@ -1,25 +1,65 @@
-using Barnabas.Protocol.Messages;
+using Barnabas.Client;
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
+using Barnabas.Streams.Groups;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Streams.Running;
 
-/// <summary>What the threads of an instance have in common.</summary>
-/// <param name="ProcessId">Its id in the group.</param>
-/// <param name="Endpoint">Where others can ask for what it has; null for nowhere.</param>
-internal sealed record StreamsInstance(string ProcessId, (string Host, ushort Port)? Endpoint)
+/// <summary>What the threads of one <see cref="KafkaStreams"/> share. Safe from any thread.</summary>
+internal sealed class StreamsInstance : IAsyncDisposable
 {
-    /// <summary>Whether it shares tasks by the classic protocol, for clusters without streams groups.</summary>
-    public bool IsClassic { get; set; }
+    private readonly Lazy<AdminClient> _admin;
+    private volatile bool _isPaused;
+    private volatile IReadOnlyList<StreamsMetadata> _instances = [];
 
-    /// <summary>Which instance has which partitions, as the coordinator has told last.</summary>
-    public IReadOnlyList<StreamsGroupHeartbeatResponse.EndpointToPartitions> Endpoints { get; set; } = [];
-
-    /// <summary>Who has a partition of some topics that are read together; null while nobody is known to have it.</summary>
-    public KeyQueryMetadata? Find(IReadOnlyCollection<string> topics, int partition)
+    /// <exception cref="Configuration.ConfigException">A property is invalid.</exception>
+    public StreamsInstance(Topology topology, StreamsOptions options, ClientEnvironment environment)
     {
-        var all = Endpoints;
-        return HostsOf(one => one.ActivePartitions) is [var active, ..] ? new KeyQueryMetadata(active, HostsOf(one => one.StandbyPartitions), partition) : null;
+        (Topology, Options, Environment) = (topology, options, environment);
+        Logger = environment.LoggerFactory.CreateLogger("Barnabas.Streams");
+        lock (environment.Random) ProcessId = Uuid.Random(environment.Random).ToString();
+        Layout = new(topology, options.ApplicationId);
+        Clients = new(options, ProcessId);
+        _admin = new(() => new(Clients.Admin, environment));
+    }
 
-        List<string> HostsOf(Func<StreamsGroupHeartbeatResponse.EndpointToPartitions, List<StreamsGroupHeartbeatResponse.TopicPartition>> partitionsOf) =>
-            [.. all.Where(one => partitionsOf(one).Exists(topic => topics.Contains(topic.Topic) && topic.Partitions.Contains(partition))).Select(one => $"{one.UserEndpoint.Host}:{one.UserEndpoint.Port}")];
+    public Topology Topology { get; }
+
+    public StreamsOptions Options { get; }
+
+    public ClientEnvironment Environment { get; }
+
+    public TimeProvider Time => Environment.Time;
+
+    public ILogger Logger { get; }
+
+    /// <summary>Its id in the group.</summary>
+    public string ProcessId { get; }
+
+    public TaskLayout Layout { get; }
+
+    public ClientSettings Clients { get; }
+
+    public AdminClient Admin => _admin.Value;
+
+    /// <summary>The global stores; null without any, and before the start.</summary>
+    public GlobalTables? Globals { get; set; }
+
+    /// <summary>Whether it does not even try a streams group: those have neither patterns nor static members.</summary>
+    public bool StartsClassic => Options.GroupProtocol == StreamsGroupProtocol.Classic || Topology.HasPatterns || Clients.IsStaticMember;
+
+    public bool IsPaused { get => _isPaused; set => _isPaused = value; }
+
+    /// <summary>Which instance has which partitions, as the group has told last.</summary>
+    public IReadOnlyList<StreamsMetadata> Instances { get => _instances; set => _instances = value; }
+
+    /// <summary>The time, in milliseconds since 1970.</summary>
+    public long Now() => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_admin.IsValueCreated) await Admin.DisposeAsync();
+        if (Globals is not null) await Globals.DisposeAsync();
     }
 }

@@ -3,12 +3,30 @@ using Barnabas.Protocol.Records;
 namespace Barnabas.Streams.State;
 
 /// <summary>An entry of a store. It has a time of its own, as in Java's timestamped stores.</summary>
-internal sealed record Entry(byte[] Key, byte[] Value, long Timestamp);
+internal sealed class Entry(byte[] key, byte[] value, long timestamp)
+{
+    public byte[] Key => key;
+
+    public byte[] Value { get; private set; } = value;
+
+    public long Timestamp { get; private set; } = timestamp;
+
+    /// <summary>For engines that keep entries in memory before they write them.</summary>
+    public bool IsUnwritten { get; set; }
+
+    /// <summary>Reuses the array where it fits: a counter that changes makes no garbage.</summary>
+    public void Overwrite(ReadOnlySpan<byte> value, long timestamp)
+    {
+        if (Value.Length == value.Length) value.CopyTo(Value);
+        else Value = value.ToArray();
+        Timestamp = timestamp;
+    }
+}
 
 /// <summary>How long a store shows its entries, by the newest that it has had. They go some time later, many at once.</summary>
 /// <param name="Milliseconds">For how long.</param>
 /// <param name="TimeOf">When an entry is from, by its key.</param>
-internal sealed record Retention(long Milliseconds, Func<byte[], long> TimeOf)
+internal sealed record Retention(long Milliseconds, Func<ReadOnlySpan<byte>, long> TimeOf)
 {
     // How much time the files of Java's stores have in common at least.
     private const long LeastSegment = 60_000;
@@ -29,7 +47,7 @@ internal sealed record Retention(long Milliseconds, Func<byte[], long> TimeOf)
 }
 
 /// <summary>Takes a change for the changelog; without a time it is from when it is written.</summary>
-internal delegate void LogChange(byte[] key, byte[]? value, long? timestamp, IReadOnlyList<RecordHeader> headers);
+internal delegate void LogChange(LentBytes key, LentBytes value, long? timestamp, IReadOnlyList<RecordHeader> headers);
 
 /// <summary>Keys and values as bytes, sorted as Kafka sorts them. Each change is told to the changelog. For one thread.</summary>
 internal sealed class ByteStore : IDisposable
@@ -48,7 +66,7 @@ internal sealed class ByteStore : IDisposable
     {
         (Entries, _retention, _log) = (entries, retention, log);
         if (retention is null || entries.Checkpoint is null) return;
-        foreach (var key in entries.Keys) Retain(retention, key, isThere: true);
+        foreach (var key in entries.Keys.ToList()) Retain(retention, key, isThere: true);
     }
 
     public IEntries Entries { get; }
@@ -59,39 +77,38 @@ internal sealed class ByteStore : IDisposable
     public long Count => Entries.Count;
 
     /// <summary>What an entry is kept by, in a store that keeps them for a while.</summary>
-    public long TimeOf(byte[] key) => _retention!.TimeOf(key);
+    public long TimeOf(ReadOnlySpan<byte> key) => _retention!.TimeOf(key);
 
-    public Entry? Find(byte[] key) => Entries.Find(key) is { } entry && !IsHidden(key) ? entry : null;
+    public Entry? Find(ReadOnlySpan<byte> key) => Entries.Find(key) is { } entry && !IsHidden(key) ? entry : null;
 
     /// <summary>An entry that is to be shown still, also by a cache.</summary>
-    public Entry? FindFresh(byte[] key) => Entries.Find(key) is { } entry && _retention?.IsOver(_retention.TimeOf(key), _newest) is not true ? entry : null;
+    public Entry? FindFresh(ReadOnlySpan<byte> key) => Entries.Find(key) is { } entry && _retention?.IsOver(_retention.TimeOf(key), _newest) is not true ? entry : null;
 
     /// <summary>Whether an entry is there that is not to be shown any more.</summary>
-    public bool IsHidden(byte[] key) => HidesOld && _retention is not null && _retention.IsOver(_retention.TimeOf(key), _newest);
+    public bool IsHidden(ReadOnlySpan<byte> key) => HidesOld && _retention is not null && _retention.IsOver(_retention.TimeOf(key), _newest);
 
-    public void Put(byte[] key, byte[]? value, long timestamp)
+    public void Put(LentBytes key, LentBytes value, long timestamp)
     {
-        Restore(key, value, timestamp);
+        Restore(key.Span, value, timestamp);
         Log(key, value, timestamp);
     }
 
     /// <summary>Tells the changelog alone.</summary>
-    public void Log(byte[] key, byte[]? value, long timestamp) => _log?.Invoke(key, value, timestamp, []);
+    public void Log(LentBytes key, LentBytes value, long timestamp) => _log?.Invoke(key, value, timestamp, []);
 
     /// <summary>Takes a change that the changelog has already.</summary>
-    public void Restore(byte[] key, byte[]? value, long timestamp)
+    public void Restore(ReadOnlySpan<byte> key, LentBytes value, long timestamp)
     {
-        var isNew = false;
-        if (value is null) Entries.Remove(key);
-        else isNew = Entries.Set(new Entry(key, value, timestamp));
-        if (_retention is not null && (isNew || value is null)) Retain(_retention, key, isNew);
+        if (!value.IsThere) Entries.Remove(key);
+        else if (!Entries.Put(key, value.Span, timestamp)) return;
+        if (_retention is not null) Retain(_retention, key.ToArray(), value.IsThere);
     }
 
-    /// <summary>Takes one of many changes that the changelog has already: nobody looks it up before <see cref="IEntries.EndLoad"/>.</summary>
-    public void Load(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value, long timestamp)
+    /// <summary>The same for one of many changes, between which nothing is looked up.</summary>
+    public void Load(ReadOnlySpan<byte> key, LentBytes value, long timestamp)
     {
-        var isNew = Entries.Load(key, value, timestamp);
-        if (_retention is not null && (isNew || value is null)) Retain(_retention, key.ToArray(), isNew);
+        Entries.Load(key, value, timestamp);
+        if (_retention is not null) Retain(_retention, key.ToArray(), value.IsThere);
     }
 
     /// <summary>The entries from one key to another, both included; null for no bound.</summary>
@@ -130,12 +147,9 @@ internal sealed class ByteStore : IDisposable
 }
 
 /// <summary>Keys in the order of their bytes, as Kafka's stores have them.</summary>
-internal sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>
+internal sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static ByteOrder Instance { get; } = new();
-
-    /// <summary>Whether a key lies between two others, both included; null for no bound.</summary>
-    public static bool IsBetween(byte[] key, byte[]? from, byte[]? to) => (from is null || key.AsSpan().SequenceCompareTo(from) >= 0) && (to is null || key.AsSpan().SequenceCompareTo(to) <= 0);
 
     /// <summary>The first key behind all that begin with a prefix, which has a byte that is not the highest one.</summary>
     public static byte[] EndOf(byte[] prefix)
@@ -150,10 +164,16 @@ internal sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>
 
     public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
 
-    public int GetHashCode(byte[] obj)
+    public bool Equals(ReadOnlySpan<byte> alternate, byte[] other) => alternate.SequenceEqual(other);
+
+    public byte[] Create(ReadOnlySpan<byte> alternate) => alternate.ToArray();
+
+    public int GetHashCode(byte[] obj) => GetHashCode(obj.AsSpan());
+
+    public int GetHashCode(ReadOnlySpan<byte> alternate)
     {
         var hash = default(HashCode);
-        hash.AddBytes(obj);
+        hash.AddBytes(alternate);
         return hash.ToHashCode();
     }
 }

@@ -12,7 +12,7 @@ public interface IReadOnlyKeyValueStore<TKey, TValue>
 
     /// <summary>
     /// All entries, in the order of their keys' bytes. Of a running application (<see cref="KafkaStreams.Store"/>) each task has an order of its own, and works on meanwhile:
-    /// an entry is as it is when its turn comes, a new one may be missing, and where a task goes elsewhere, its part ends.
+    /// an entry is as it is when its turn comes, and a new one may be missing.
     /// </summary>
     IEnumerable<KeyValuePair<TKey, TValue>> All();
 
@@ -39,8 +39,7 @@ public interface IReadOnlyKeyValueStore<TKey, TValue>
     /// <summary>The entries whose keys' bytes begin with those of a prefix, in their order.</summary>
     /// <param name="prefix">The prefix.</param>
     /// <param name="prefixes">The bytes of prefixes; null to take those of their type.</param>
-    /// <exception cref="NotSupportedException">This store cannot do that.</exception>
-    IEnumerable<KeyValuePair<TKey, TValue>> PrefixScan<TPrefix>(TPrefix prefix, Serde<TPrefix>? prefixes = null) => throw new NotSupportedException($"{GetType().Name} does not search by prefix.");
+    IEnumerable<KeyValuePair<TKey, TValue>> PrefixScan<TPrefix>(TPrefix prefix, Serde<TPrefix>? prefixes = null);
 
     /// <summary>About how many entries there are.</summary>
     long ApproximateCount { get; }

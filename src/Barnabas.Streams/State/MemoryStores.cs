@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Runtime.InteropServices;
 
 namespace Barnabas.Streams.State;
 
@@ -17,6 +16,8 @@ internal sealed class MemoryStores(TimeProvider time) : StoreEngine
     internal override IEntries Open(string applicationId, string task, string store) =>
         _left.TryRemove((task, store), out var entries) ? entries : new MemoryEntries(left => _ = KeepAsync((task, store), left));
 
+    internal override void Delete(string applicationId) => _left.Clear();
+
     private async Task KeepAsync((string Task, string Store) place, MemoryEntries entries)
     {
         _left[place] = entries;
@@ -31,52 +32,58 @@ internal sealed class MemoryEntries(Action<MemoryEntries>? leave = null) : IEntr
 {
     private static readonly Comparer<Entry> Order = Comparer<Entry>.Create((one, other) => ByteOrder.Instance.Compare(one.Key, other.Key));
 
-    private readonly Dictionary<byte[], Entry> _entries = new(ByteOrder.Instance);
+    private readonly Dictionary<byte[], Entry>.AlternateLookup<ReadOnlySpan<byte>> _entries =
+        new Dictionary<byte[], Entry>(ByteOrder.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+
     private SortedSet<Entry>? _sorted;
     private bool _isKept;
 
-    public long Count => _entries.Count;
+    public long Count => _entries.Dictionary.Count;
 
     public long? Checkpoint { get; private set; }
 
-    public IEnumerable<byte[]> Keys => _entries.Keys;
+    public IEnumerable<byte[]> Keys => _entries.Dictionary.Keys;
 
     public bool IsSorted => _sorted is not null;
 
-    private SortedSet<Entry> Sorted => _sorted ??= new SortedSet<Entry>(_entries.Values, Order);
+    private SortedSet<Entry> Sorted => _sorted ??= new SortedSet<Entry>(_entries.Dictionary.Values, Order);
 
-    public Entry? Find(byte[] key) => _entries.GetValueOrDefault(key);
+    public Entry? Find(ReadOnlySpan<byte> key) => _entries.TryGetValue(key, out var entry) ? entry : null;
 
-    public bool Set(Entry entry)
+    public bool Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestamp)
     {
-        ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(_entries, entry.Key, out var wasThere);
-        if (wasThere) _sorted?.Remove(entry);
+        if (_entries.TryGetValue(key, out var entry))
+        {
+            entry.Overwrite(value, timestamp);
+            return false;
+        }
+        entry = new Entry(key.ToArray(), value.ToArray(), timestamp);
+        _entries.Dictionary.Add(entry.Key, entry);
         _sorted?.Add(entry);
-        place = entry;
-        return !wasThere;
+        return true;
     }
 
-    public void Remove(byte[] key)
+    public void Remove(ReadOnlySpan<byte> key)
     {
-        if (_entries.Remove(key, out var entry)) _sorted?.Remove(entry);
+        if (_entries.Remove(key, out _, out var entry)) _sorted?.Remove(entry);
     }
 
     public Entry? First(byte[] from, byte[] to) => Sorted.GetViewBetween(new Entry(from, [], 0), new Entry(to, [], 0)).Min;
 
     public IReadOnlyList<Entry> Range(byte[]? from, byte[]? to, int limit)
     {
-        if (_entries.Count == 0) return [];
+        if (Count == 0) return [];
         var (lowest, highest) = (new Entry(from ?? [], [], 0), to is null ? Sorted.Max! : new Entry(to, [], 0));
         return Order.Compare(lowest, highest) > 0 ? [] : [.. Sorted.GetViewBetween(lowest, highest).Take(limit)];
     }
 
     public void Clear()
     {
-        _entries.Clear();
+        _entries.Dictionary.Clear();
         (_sorted, Checkpoint) = (null, null);
     }
 
-    public void Keep(long checkpoint) => (_isKept, Checkpoint) = (true, checkpoint);
+    public void Keep(long? checkpoint) => (_isKept, Checkpoint) = (checkpoint is not null, checkpoint);
 
     public void Dispose()
     {

@@ -44,8 +44,11 @@ internal abstract class StoreDefinition(string name)
         }
     }
 
-    /// <summary>Whether its entries may be elsewhere than in memory.</summary>
-    public virtual bool MayBeElsewhere => IsRestored;
+    /// <summary>Whether it stays in memory where others are on disk.</summary>
+    public bool IsInMemory { get; set; }
+
+    /// <summary>Whether an engine may keep its entries.</summary>
+    public virtual bool MayBeIn(StoreEngine engine) => !IsInMemory || engine is MemoryStores;
 
     /// <summary>The topic that it is restored from.</summary>
     public string ChangelogOf(string applicationId) => SourceTopic ?? $"{applicationId}-{name}-changelog";
@@ -58,6 +61,7 @@ internal abstract class StoreDefinition(string name)
     {
         var copy = (StoreDefinition)MemberwiseClone();
         (copy.IsLogged, copy.IsCached, copy.TopicProperties) = (builder.IsLogged, builder.IsCached, builder.TopicProperties);
+        copy.IsInMemory = builder.IsInMemory;
         return copy;
     }
 
@@ -107,7 +111,7 @@ internal sealed class LonelyRecordsDefinition(string name) : StoreDefinition(nam
 /// <summary>A store of changes that are held back.</summary>
 internal sealed class ChangeBufferDefinition<TKey, TValue>(string name, Serde<TKey> keys, Serde<TValue> values) : StoreDefinition(name)
 {
-    public override bool MayBeElsewhere => false;
+    public override bool MayBeIn(StoreEngine engine) => false;
 
     public override object Open(ByteStore bytes, LogChange? log, string changelog, StreamTask task) => new ChangeBuffer<TKey, TValue>(keys, values, log, changelog);
 }
@@ -181,6 +185,9 @@ public sealed record StoreBuilder
 
     /// <summary>Kafka's properties of the topic with its changes, such as <c>min.insync.replicas</c>.</summary>
     public IReadOnlyDictionary<string, string> TopicProperties { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Whether it stays in memory, whatever the application's <see cref="StreamsOptions.StoreEngine"/> is.</summary>
+    public bool IsInMemory { get; init; }
 
     internal StoreDefinition Definition => _definition.With(this);
 }

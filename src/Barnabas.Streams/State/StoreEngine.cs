@@ -12,6 +12,9 @@ public abstract class StoreEngine
     /// <param name="task">The task.</param>
     /// <param name="store">The store.</param>
     internal abstract IEntries Open(string applicationId, string task, string store);
+
+    /// <summary>Deletes the stores of an application, none of which is open.</summary>
+    internal abstract void Delete(string applicationId);
 }
 
 /// <summary>The entries of a store, sorted by their keys' bytes. For one thread.</summary>
@@ -23,42 +26,35 @@ internal interface IEntries : IDisposable
     long? Checkpoint { get; }
 
     /// <summary>The keys of all entries, in any order.</summary>
-    IEnumerable<byte[]> Keys => Range(null, null).Select(entry => entry.Key);
+    IEnumerable<byte[]> Keys { get; }
 
     /// <summary>Whether a range is found without putting all entries in order first.</summary>
     bool IsSorted => true;
 
-    Entry? Find(byte[] key);
+    Entry? Find(ReadOnlySpan<byte> key);
 
-    /// <summary>Returns whether its key may be a new one.</summary>
-    bool Set(Entry entry);
-
-    void Remove(byte[] key);
-
-    /// <summary>Takes one of many changes; without a value it takes a key away. All of them are there when <see cref="EndLoad"/> was called.</summary>
+    /// <summary>Sets the value of a key; an entry that was found for it before may be overwritten.</summary>
     /// <returns>Whether the key may be a new one.</returns>
-    bool Load(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value, long timestamp)
-    {
-        if (value is { } bytes) return Set(new Entry(key.ToArray(), bytes.ToArray(), timestamp));
-        Remove(key.ToArray());
-        return false;
-    }
+    bool Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestamp);
 
-    /// <summary>There are no more changes for now.</summary>
-    void EndLoad()
+    void Remove(ReadOnlySpan<byte> key);
+
+    /// <summary>Takes one of many changes, between which nothing is looked up; without a value it removes the key.</summary>
+    void Load(ReadOnlySpan<byte> key, LentBytes value, long timestamp)
     {
-        // Each is there already.
+        if (value.IsThere) Put(key, value.Span, timestamp);
+        else Remove(key);
     }
 
     /// <summary>The first entry from one key to another, both included.</summary>
     Entry? First(byte[] from, byte[] to);
 
-    /// <summary>The entries from one key to another, both included; null for no bound. As they are now: whoever reads may write.</summary>
+    /// <summary>The entries from one key to another, both included; null for no bound. Whoever reads them may add and remove others.</summary>
     IReadOnlyList<Entry> Range(byte[]? from, byte[]? to, int limit = int.MaxValue);
 
     /// <summary>Forgets all of them.</summary>
     void Clear();
 
-    /// <summary>Keeps them for the next time, complete up to an offset of their changelog.</summary>
-    void Keep(long checkpoint);
+    /// <summary>Keeps them for the next time, complete up to an offset of their changelog; null takes that back.</summary>
+    void Keep(long? checkpoint);
 }

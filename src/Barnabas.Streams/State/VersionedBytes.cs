@@ -100,7 +100,7 @@ internal sealed class VersionedBytes(IEntries entries, long history)
         var before = Newest;
         if (time <= before) return;
         _newest = time;
-        if (SegmentOf(time) != SegmentOf(before) || before < 0) entries.Set(new Entry(NewestName, [], time));
+        if (SegmentOf(time) != SegmentOf(before) || before < 0) entries.Put(NewestName, [], time);
         var oldest = SegmentOf(time - history);
         if (oldest == SegmentOf(before - history)) return;
         var end = new byte[sizeof(long)];
@@ -111,7 +111,7 @@ internal sealed class VersionedBytes(IEntries entries, long history)
     private long SegmentOf(long time) => Math.Max(0, time) / _segment;
 
     // A deletion has its time inverted: an empty value is one too.
-    private void Set(byte[] key, Version version) => entries.Set(new Entry(NameOf(key, version.To), version.Value ?? [], version.Value is null ? ~version.From : version.From));
+    private void Set(byte[] key, Version version) => entries.Put(NameOf(key, version.To), version.Value, version.Value is null ? ~version.From : version.From);
 
     private static Version Read(Entry entry) =>
         new(entry.Timestamp < 0 ? null : entry.Value, entry.Timestamp < 0 ? ~entry.Timestamp : entry.Timestamp, BinaryPrimitives.ReadInt64BigEndian(entry.Key.AsSpan(entry.Key.Length - sizeof(long))));

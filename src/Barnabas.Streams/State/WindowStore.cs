@@ -11,7 +11,7 @@ internal sealed class WindowStore<TKey, TValue>(KeyValueStore<Windowed<TKey>, TV
 
     public object View => this;
 
-    public object Shared(Func<IEnumerable<StreamTask>> tasks, string name) => new SharedWindowStore<TKey, TValue>(new(tasks, name));
+    public object Shared(StoreTasks tasks) => new SharedWindowStore<TKey, TValue>(tasks);
 
     public void Put(TKey key, TValue value, long start) => rows.Put(RowOf(key, start), value);
 
@@ -43,7 +43,7 @@ internal sealed class SessionStore<TKey, TValue>(KeyValueStore<Windowed<TKey>, T
 {
     public object View => this;
 
-    public object Shared(Func<IEnumerable<StreamTask>> tasks, string name) => new SharedWindowStore<TKey, TValue>(new(tasks, name));
+    public object Shared(StoreTasks tasks) => new SharedWindowStore<TKey, TValue>(tasks);
 
     public void Put(Windowed<TKey> session, TValue value) => rows.Put(session, value);
 

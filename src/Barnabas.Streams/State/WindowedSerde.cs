@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using Barnabas.Client.Serialization;
+using Barnabas.Protocol.Records;
+using Barnabas.Streams.Nodes;
 
 namespace Barnabas.Streams.State;
 
@@ -21,8 +23,10 @@ internal enum WindowFormat
 /// <param name="keys">The bytes of keys.</param>
 /// <param name="format">What stands behind them.</param>
 /// <param name="size">How long a time window is, in milliseconds.</param>
-internal sealed class WindowedSerde<TKey>(Serde<TKey> keys, WindowFormat format, long size) : ISerializer<Windowed<TKey>>, IDeserializer<Windowed<TKey>>
+internal sealed class WindowedSerde<TKey>(Serde<TKey> keys, WindowFormat format, long size) : ISerializer<Windowed<TKey>>, IDeserializer<Windowed<TKey>>, IWindowedSerde
 {
+    public WindowFormat Format => format;
+
     public bool Serialize(Windowed<TKey> data, IBufferWriter<byte> output, SerializationContext context)
     {
         if (!keys.Serializer.Serialize(data.Key, output, context)) return false;
@@ -44,8 +48,17 @@ internal sealed class WindowedSerde<TKey>(Serde<TKey> keys, WindowFormat format,
     }
 }
 
+internal interface IWindowedSerde
+{
+    WindowFormat Format { get; }
+}
+
 internal static class WindowBytes
 {
+    /// <summary>Sends all windows of a key to that key's partition, as Java's WindowedStreamPartitioner; null for keys without windows.</summary>
+    public static RecordPartitioner<TKey, TValue>? Partitioner<TKey, TValue>(Serde<TKey>? keys) => keys?.Serializer is not IWindowedSerde windowed ? null
+        : (_, key) => key.IsThere && key.Span[..^Length(windowed.Format)].ToArray() is var inner ? count => Murmur2.PartitionForKey(inner, count) : null;
+
     public static int Length(WindowFormat format) => format switch
     {
         WindowFormat.Time => sizeof(long),
@@ -57,7 +70,7 @@ internal static class WindowBytes
     public static Window WindowOf(long start, long size) => new(start, start > long.MaxValue - size ? long.MaxValue : start + size);
 
     /// <summary>How long a store keeps its windows, by the time that stands behind their keys.</summary>
-    public static Retention Retention(WindowFormat format, TimeSpan time) => new(time == TimeSpan.MaxValue ? long.MaxValue : (long)time.TotalMilliseconds, key => BinaryPrimitives.ReadInt64BigEndian(key.AsSpan(key.Length - Length(format))));
+    public static Retention Retention(WindowFormat format, TimeSpan time) => new(time == TimeSpan.MaxValue ? long.MaxValue : (long)time.TotalMilliseconds, key => BinaryPrimitives.ReadInt64BigEndian(key[^Length(format)..]));
 
     public static Serde<Windowed<TKey>> Serde<TKey>(Serde<TKey> keys, WindowFormat format, long size = 0)
     {

@@ -21,9 +21,7 @@ internal sealed partial class WordCountVerb : Verb
             .ToStream()
             .To("streams-wordcount-output");
         await using var streams = new KafkaStreams(builder.Build(), OptionsOf(properties), ToolEnvironment.Of(context));
-        await streams.StartAsync(context.Stop);
-        await Task.WhenAny(streams.Completion, Task.Delay(Timeout.InfiniteTimeSpan, context.Time, context.Stop));
-        if (streams.Completion.IsFaulted) await streams.Completion;
+        await streams.RunAsync(context.Stop);
         return 0;
     }
 

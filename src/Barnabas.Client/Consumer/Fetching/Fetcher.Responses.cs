@@ -135,7 +135,7 @@ internal sealed partial class Fetcher
             return;
         }
 
-        ConsumerLog.OffsetOutOfRange(context.Logger, state.Partition, target.Offset, context.Options.AutoOffsetReset.Name);
+        ConsumerLog.OffsetOutOfRange(context.Logger, state.Partition, target.Offset, context.ResetOf(state).Name);
         state.NotBeforeTimestamp = context.TimestampAfter(context.Options.RetryBackoffMax);
         context.ResetOrReport(state, () => new OffsetOutOfRangeException(state.Partition, target.Offset));
     }

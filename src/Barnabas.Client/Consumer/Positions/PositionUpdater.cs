@@ -88,8 +88,8 @@ internal sealed class PositionUpdater(ConsumerContext context, OffsetLookup look
             {
                 if (state.Jumps != jumps) continue;
                 if (committed.GetValueOrDefault(state.Partition) is { } offset) state.SeekTo(offset.Offset, offset.LeaderEpoch);
-                else if (context.Options.AutoOffsetReset == OffsetReset.None) undefined.Add(state.Partition);
-                else state.RequestReset(context.Options.AutoOffsetReset);
+                else if (context.ResetOf(state) == OffsetReset.None) undefined.Add(state.Partition);
+                else state.RequestReset(context.ResetOf(state));
             }
         }
 
@@ -203,7 +203,7 @@ internal sealed class PositionUpdater(ConsumerContext context, OffsetLookup look
             else if (result.EndOffset < state.Position)
             {
                 ConsumerLog.LogTruncated(context.Logger, state.Partition, state.Position, result.EndOffset);
-                if (context.Options.AutoOffsetReset == OffsetReset.None) context.Report(new LogTruncationException(state.Partition, state.Position, result.EndOffset));
+                if (context.ResetOf(state) == OffsetReset.None) context.Report(new LogTruncationException(state.Partition, state.Position, result.EndOffset));
                 else state.SeekTo(result.EndOffset, result.LeaderEpoch);
             }
             else

@@ -19,20 +19,18 @@ internal sealed class StreamsMember
     /// <summary>The standby tasks that it has.</summary>
     public volatile IReadOnlySet<(string Subtopology, int Partition)> Standbys = new HashSet<(string, int)>();
 
-    /// <summary>Told the standby tasks that it is to have.</summary>
-    public required Action<IReadOnlySet<(string Subtopology, int Partition)>> StandbysWanted { get; init; }
+    /// <summary>Whether it asks all members to stop.</summary>
+    public bool AsksForShutdown { get; init; }
 
-    /// <summary>Told what the coordinator says of the group, such as topics that are missing.</summary>
-    public required Action<IReadOnlyList<StreamsGroupHeartbeatResponse.StatusData>> StatusTold { get; init; }
-
-    /// <summary>Told which process has which partitions.</summary>
-    public required Action<IReadOnlyList<StreamsGroupHeartbeatResponse.EndpointToPartitions>> EndpointsTold { get; init; }
+    /// <summary>Told each answer of the group: tasks, status and endpoints, each null where it has not changed. Called beside the poll.</summary>
+    public required Action<StreamsGroupHeartbeatResponse> Told { get; init; }
 }
 
 /// <summary>The heartbeats of KIP-1071: the coordinator gives out tasks, which are the partitions of their topics for the consumer.</summary>
 internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember member) : IHeartbeats
 {
     private const string ProtocolNotSupported = "The cluster does not support the STREAMS group protocol.";
+    private const int MostLooks = 20;
 
     // Tasks by the ids of their topics, as far as these are known.
     private readonly Dictionary<Uuid, string> _subtopologies = [];
@@ -54,6 +52,7 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
             request.Topology = member.Topology;
             request.ProcessId = member.ProcessId;
             request.ClientTags = [];
+            request.ShutdownApplication = member.AsksForShutdown;
             if (context.Options.ClientRack.Length > 0) request.RackId = context.Options.ClientRack;
             if (member.Endpoint is { } endpoint) request.UserEndpoint = new() { Host = endpoint.Host, Port = endpoint.Port };
         }
@@ -69,7 +68,7 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
         return new Heartbeat(tells, (connection, stop) => SendAsync(connection, request, stop));
     }
 
-    private static List<StreamsGroupHeartbeatRequest.TaskIds> TasksOf(IEnumerable<(string Subtopology, int Partition)> tasks) =>
+    public static List<StreamsGroupHeartbeatRequest.TaskIds> TasksOf(IEnumerable<(string Subtopology, int Partition)> tasks) =>
         [.. tasks.Distinct().GroupBy(task => task.Subtopology).OrderBy(group => group.Key, StringComparer.Ordinal).Select(group => new StreamsGroupHeartbeatRequest.TaskIds { SubtopologyId = group.Key, Partitions = [.. group.Select(task => task.Partition).Order()] })];
 
     private async Task<HeartbeatAnswer> SendAsync(NodeConnection connection, StreamsGroupHeartbeatRequest request, CancellationToken stop)
@@ -78,21 +77,21 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
         var response = await connection.SendAsync(request, connection.Versions.Choose(ApiKey.StreamsGroupHeartbeat), stop);
         if (response.ErrorCode != ErrorCode.None) return new HeartbeatAnswer(response.ErrorCode, response.ErrorMessage, response.MemberEpoch, response.HeartbeatIntervalMs, null);
         _endpointEpoch = response.EndpointInformationEpoch;
-        if (response.Status is { Count: > 0 } status) member.StatusTold(status);
-        if (response.PartitionsByUserEndpoint is { } endpoints) member.EndpointsTold(endpoints);
-        if (response.StandbyTasks is { } standbys) member.StandbysWanted(standbys.SelectMany(task => task.Partitions.Select(partition => (task.SubtopologyId, partition))).ToHashSet());
+        member.Told(response);
         var assignment = response.ActiveTasks is { } active ? await PartitionsOfAsync(active, stop) : null;
         return new HeartbeatAnswer(ErrorCode.None, null, response.MemberEpoch, response.HeartbeatIntervalMs, assignment);
     }
 
-    // The coordinator has just made some of the topics: who is to read them may not have heard of them yet.
+    // The coordinator may know of new topics and partitions: who is to read them may not have heard of them yet.
     private async Task<Dictionary<Uuid, IReadOnlySet<int>>> PartitionsOfAsync(List<StreamsGroupHeartbeatResponse.TaskIds> tasks, CancellationToken stop)
     {
         var topics = tasks.SelectMany(task => member.Topology.Subtopologies.First(part => part.SubtopologyId == task.SubtopologyId) is var part
             ? part.SourceTopics.Concat(part.RepartitionSourceTopics.Select(topic => topic.Name)).Select(topic => (Topic: topic, Task: task)) : []).ToList();
         var snapshot = context.Cluster.Metadata.Current;
-        while (topics.Any(one => !snapshot.Topics.ContainsKey(one.Topic)))
+        for (var looks = 0; !topics.GroupBy(one => one.Task, one => one.Topic).All(task => IsKnown(task.Key, task)); looks++)
         {
+            // The heartbeat is repeated, and its answer names the tasks again.
+            if (looks == MostLooks) throw ErrorCode.UnknownTopicOrPartition.ToException("The cluster's metadata lacks partitions of the assigned tasks.");
             await Task.Delay(context.Options.RetryBackoff, context.Time, stop);
             snapshot = await context.Cluster.Metadata.RefreshAsync(stop);
         }
@@ -104,5 +103,8 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
             if (task.Partitions.Where(partition => partition < topic.Partitions.Count).ToHashSet() is { Count: > 0 } found) partitions[topic.TopicId] = found;
         }
         return partitions;
+
+        bool IsKnown(StreamsGroupHeartbeatResponse.TaskIds task, IEnumerable<string> names) => names.All(snapshot.Topics.ContainsKey)
+            && task.Partitions.TrueForAll(partition => names.Any(name => partition < snapshot.Topics[name].Partitions.Count));
     }
 }

@@ -1,7 +1,9 @@
+using System.Globalization;
 using Barnabas.Protocol.Messages;
+using Barnabas.Streams.Running;
 using TopicInfo = Barnabas.Protocol.Messages.StreamsGroupHeartbeatRequest.TopicInfo;
 
-namespace Barnabas.Streams.Running;
+namespace Barnabas.Streams.Groups;
 
 /// <summary>A topology as the coordinator of a streams group wants it (KIP-1071): which topics each part reads and writes, and those to be made for it.</summary>
 internal static class GroupTopology
@@ -19,7 +21,7 @@ internal static class GroupTopology
                 var own = Sorted(read.Where(topology.IsInternal).Select(internalTopics.Between));
                 return new StreamsGroupHeartbeatRequest.Subtopology
                 {
-                    SubtopologyId = part.Id.ToString(System.Globalization.CultureInfo.InvariantCulture),
+                    SubtopologyId = part.Id.ToString(CultureInfo.InvariantCulture),
                     SourceTopics = sources,
                     SourceTopicRegex = [],
                     StateChangelogTopics = Sorted(topology.StoresOf(part).Where(store => store.IsRestored).Select(internalTopics.Changelog)),
@@ -42,27 +44,33 @@ internal static class GroupTopology
 /// <summary>How the topics are set that an application has for itself.</summary>
 internal sealed class InternalTopicConfigs(Topology topology, StreamsOptions options)
 {
-    // windowstore.changelog.additional.retention.ms: brokers' clocks differ from records' times.
-    private const long SpareMilliseconds = 24 * 60 * 60 * 1000;
-
     /// <summary>A topic between two parts. Its records go when they have been read.</summary>
     public TopicInfo Between(string topic) => New(
         topology.NameOf(topic, options.ApplicationId), topology.PartitionsOf(topic) ?? 0,
-        ("cleanup.policy", "delete"), ("message.timestamp.type", "CreateTime"), ("retention.ms", "-1"), ("segment.bytes", "52428800"));
+        Configs(("cleanup.policy", "delete"), ("retention.ms", "-1"), ("segment.bytes", "52428800")));
 
     /// <summary>The topic with the changes of a store.</summary>
     public TopicInfo Changelog(State.StoreDefinition store)
     {
-        var configs = new SortedDictionary<string, string>(StringComparer.Ordinal) { ["cleanup.policy"] = store.CleanupPolicy, ["message.timestamp.type"] = "CreateTime" };
-        if (store.HistoryRetention is { } history) configs["min.compaction.lag.ms"] = WithSpare((long)history.TotalMilliseconds);
-        if (store.Retention is { } retention) configs["retention.ms"] = WithSpare(retention.Milliseconds);
+        var configs = Configs(("cleanup.policy", store.CleanupPolicy));
+        // Brokers' clocks differ from records' times.
+        if (store.HistoryRetention is { } history) configs["min.compaction.lag.ms"] = Sum((long)history.TotalMilliseconds, TimeSpan.FromDays(1));
+        if (store.Retention is { } retention) configs["retention.ms"] = Sum(retention.Milliseconds, options.AdditionalChangelogRetention);
         foreach (var (name, value) in store.TopicProperties) configs[name] = value;
-        return New(store.ChangelogOf(options.ApplicationId), 0, configs.Select(config => (config.Key, config.Value)));
+        return New(store.ChangelogOf(options.ApplicationId), 0, configs);
     }
 
-    private static string WithSpare(long milliseconds) => (Math.Min(milliseconds, long.MaxValue - SpareMilliseconds) + SpareMilliseconds).ToString(System.Globalization.CultureInfo.InvariantCulture);
+    private static string Sum(long milliseconds, TimeSpan spare) =>
+        long.CreateSaturating((Int128)milliseconds + (long)spare.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
 
-    private TopicInfo New(string name, int partitions, params IEnumerable<(string Key, string Value)> configs) => new()
+    private SortedDictionary<string, string> Configs(params (string Name, string Value)[] defaults)
+    {
+        var configs = new SortedDictionary<string, string>(defaults.ToDictionary(), StringComparer.Ordinal) { ["message.timestamp.type"] = "CreateTime" };
+        foreach (var (name, value) in options.PropertiesWith(ClientSettings.TopicPrefix)) configs[name] = value;
+        return configs;
+    }
+
+    private TopicInfo New(string name, int partitions, SortedDictionary<string, string> configs) => new()
     {
         Name = name,
         Partitions = partitions,

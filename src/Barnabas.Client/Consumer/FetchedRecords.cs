@@ -1,0 +1,43 @@
+using Barnabas.Client.Consumer.Fetching;
+using Barnabas.Client.Telemetry;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
+
+namespace Barnabas.Client.Consumer;
+
+/// <summary>
+/// Records of one partition as they were fetched, for readers who copy only what they keep. Dispose it before the next poll: that moves the position past
+/// the records that were read, and the others come again.
+/// </summary>
+internal sealed class FetchedRecords(FetchedPartition fetched, ConsumerOptions options, Action<FetchedPartition, bool> release) : IDisposable
+{
+    private bool _isDone;
+
+    /// <summary>Where they come from.</summary>
+    public TopicPartition TopicPartition => fetched.State.Partition;
+
+    /// <summary>How many were read.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>The offset after what was read, transaction markers and aborted records included.</summary>
+    public long NextOffset => fetched.NextOffset;
+
+    /// <summary>The record that <see cref="MoveNext"/> found; good until the next move.</summary>
+    public ref readonly RecordView Current => ref fetched.Record;
+
+    /// <summary>Finds the next record.</summary>
+    /// <exception cref="KafkaException">It is corrupt.</exception>
+    public bool MoveNext()
+    {
+        if (_isDone || Count == options.MaxPollRecords) return false;
+        _isDone = !fetched.MoveNext();
+        if (!_isDone) Count++;
+        return !_isDone;
+    }
+
+    public void Dispose()
+    {
+        ClientTelemetry.CountConsumed(TopicPartition, Count, options.GroupId);
+        release(fetched, _isDone);
+    }
+}

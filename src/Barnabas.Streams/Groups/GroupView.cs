@@ -1,0 +1,102 @@
+using Barnabas.Client.Consumer.Membership.ServerSide;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
+using Barnabas.Streams.Running;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Streams.Groups;
+
+/// <summary>What a group says beside its assignment. The numbers are those of KIP-1071.</summary>
+internal enum GroupStatus : sbyte
+{
+    StaleTopology = 0,
+    MissingSourceTopics = 1,
+    IncorrectlyPartitionedTopics = 2,
+    MissingInternalTopics = 3,
+    ShutdownApplication = 4,
+    AssignmentDelayed = 5,
+}
+
+/// <summary>The tasks that a member is to have.</summary>
+/// <param name="Active">Those that it runs.</param>
+/// <param name="Standby">Those whose changelogs it follows.</param>
+/// <param name="IsPending">Whether the group cannot give out its tasks yet.</param>
+internal sealed record GroupAssignment(IReadOnlySet<TaskId> Active, IReadOnlySet<TaskId> Standby, bool IsPending)
+{
+    public static GroupAssignment None { get; } = new(new HashSet<TaskId>(), new HashSet<TaskId>(), IsPending: true);
+}
+
+/// <summary>What one member has heard from its group, by either protocol. Heartbeats write it, the member's thread reads it.</summary>
+internal sealed class GroupView
+{
+    private readonly StreamsInstance _instance;
+    private volatile GroupAssignment _assignment = GroupAssignment.None;
+    private volatile Exception? _failure;
+    private List<StreamsGroupHeartbeatResponse.StatusData> _status = [];
+
+    public GroupView(StreamsInstance instance, bool isClassic, bool asksForShutdown)
+    {
+        (_instance, IsClassic) = (instance, isClassic);
+        Member = new()
+        {
+            Topology = GroupTopology.Of(instance.Topology, instance.Options),
+            ProcessId = instance.ProcessId,
+            Endpoint = instance.Options.Endpoint,
+            AsksForShutdown = asksForShutdown,
+            Told = Hear,
+        };
+    }
+
+    public bool IsClassic { get; }
+
+    /// <summary>What the member tells its group.</summary>
+    public StreamsMember Member { get; }
+
+    public GroupAssignment Assignment => _assignment;
+
+    /// <summary>Why the member has to stop; null while it may go on.</summary>
+    public Exception? Failure => _failure;
+
+    /// <summary>Acknowledges the standby tasks, with the next heartbeat.</summary>
+    public void TellStandbys(IEnumerable<TaskId> tasks)
+    {
+        var standbys = tasks.Select(task => task.OnWire).ToHashSet();
+        if (!standbys.SetEquals(Member.Standbys)) Member.Standbys = standbys;
+    }
+
+    private void Hear(StreamsGroupHeartbeatResponse answer)
+    {
+        if (!IsClassic && _instance.Options.StandbyReplicas > 0 && ReferenceEquals(_assignment, GroupAssignment.None))
+            StreamsLog.StandbysAreTheGroups(_instance.Logger, _instance.Options.ApplicationId);
+        foreach (var status in answer.Status ?? [])
+            if (!_status.Exists(known => known.StatusDetail == status.StatusDetail)) Heed((GroupStatus)status.StatusCode, status.StatusDetail);
+        _status = answer.Status ?? _status;
+        if (answer.PartitionsByUserEndpoint is { } hosts)
+        {
+            // Each thread of an instance is a member, and has an entry.
+            _instance.Instances = [.. hosts.GroupBy(one => $"{one.UserEndpoint.Host}:{one.UserEndpoint.Port}").Select(host => new StreamsMetadata(
+                host.Key, PartitionsOf(host.SelectMany(one => one.ActivePartitions)), PartitionsOf(host.SelectMany(one => one.StandbyPartitions))))];
+        }
+        _assignment = new(TasksOf(answer.ActiveTasks) ?? _assignment.Active, TasksOf(answer.StandbyTasks) ?? _assignment.Standby, _status.Count > 0);
+    }
+
+    private void Heed(GroupStatus status, string detail)
+    {
+        var level = status is GroupStatus.AssignmentDelayed or GroupStatus.MissingInternalTopics ? LogLevel.Information : LogLevel.Warning;
+        StreamsLog.GroupSays(_instance.Logger, level, _instance.Options.ApplicationId, detail);
+        _failure ??= status switch
+        {
+            GroupStatus.ShutdownApplication => new ApplicationShutdownException(detail),
+            GroupStatus.IncorrectlyPartitionedTopics => new TopologyException(detail),
+            // Tried again until task.timeout.ms: the coordinator may not have heard of a new topic yet.
+            GroupStatus.MissingSourceTopics => new KafkaException(ErrorCode.UnknownTopicOrPartition, detail),
+            _ => null,
+        };
+    }
+
+    private static HashSet<TaskId>? TasksOf(List<StreamsGroupHeartbeatResponse.TaskIds>? tasks) =>
+        tasks?.SelectMany(part => TaskId.Of(part.SubtopologyId, part.Partitions)).ToHashSet();
+
+    private static HashSet<TopicPartition> PartitionsOf(IEnumerable<StreamsGroupHeartbeatResponse.TopicPartition> topics) =>
+        [.. topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Topic, partition)))];
+}

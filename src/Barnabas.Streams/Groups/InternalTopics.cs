@@ -1,0 +1,101 @@
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
+using Barnabas.Streams.Running;
+using Part = Barnabas.Protocol.Messages.StreamsGroupHeartbeatRequest.Subtopology;
+using TopicInfo = Barnabas.Protocol.Messages.StreamsGroupHeartbeatRequest.TopicInfo;
+
+namespace Barnabas.Streams.Groups;
+
+/// <summary>An application's repartition topics and changelogs, with as many partitions as Java's library and a coordinator give them.</summary>
+internal static class InternalTopics
+{
+    /// <summary>Checks the topics that the application reads.</summary>
+    /// <returns>The topics that it needs for itself.</returns>
+    /// <exception cref="KafkaException">The cluster does not answer, refuses, or lacks a topic that is read.</exception>
+    /// <exception cref="TopologyException">Topics that are joined have different numbers of partitions.</exception>
+    public static async Task<IReadOnlyList<NewTopic>> PlanAsync(StreamsInstance instance, CancellationToken stop)
+    {
+        var topology = instance.Topology;
+        if (topology.HasPatterns) topology.FindTopics([.. (await instance.Admin.ListTopicsAsync(cancellationToken: stop)).Select(topic => topic.Name)]);
+        var parts = GroupTopology.Of(topology, instance.Options).Subtopologies;
+        var read = parts.SelectMany(part => part.SourceTopics).Union(topology.Globals()?.Nodes.SelectMany(node => node.Topics) ?? []).ToList();
+        var counts = await CountPartitionsAsync(instance.Admin, read, stop);
+        if (read.FindAll(topic => !counts.ContainsKey(topic)) is { Count: > 0 } missing)
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Source topics {string.Join(", ", missing)} are missing: create them first.");
+        CountRepartitionTopics(parts, counts);
+        foreach (var part in parts) Copartition(part, counts);
+        return
+        [
+            .. parts.SelectMany(part => part.RepartitionSourceTopics).Select(topic => New(topic, counts[topic.Name])),
+            .. parts.SelectMany(part => part.StateChangelogTopics.ExceptBy(read, topic => topic.Name).Select(topic => New(topic, CountTasks(part, counts)))),
+        ];
+    }
+
+    /// <summary>Creates those that are missing, for a classic group. The coordinator of a streams group does that itself.</summary>
+    /// <inheritdoc cref="PlanAsync" path="/exception"/>
+    public static async Task MakeAsync(StreamsInstance instance, CancellationToken stop)
+    {
+        var wanted = await PlanAsync(instance, stop);
+        var counts = await CountPartitionsAsync(instance.Admin, [.. wanted.Select(topic => topic.Name)], stop);
+        if (wanted.FirstOrDefault(topic => counts.TryGetValue(topic.Name, out var count) && count != topic.PartitionCount) is { } wrong)
+        {
+            throw new TopologyException(
+                $"Internal topic {wrong.Name} has {counts[wrong.Name]} partitions and needs {wrong.PartitionCount}: run kafka-streams-application-reset.sh.");
+        }
+        if (wanted.Where(topic => !counts.ContainsKey(topic.Name)).ToList() is not { Count: > 0 } missing) return;
+        foreach (var (name, made) in await instance.Admin.CreateTopicsAsync(missing, cancellationToken: stop))
+        {
+            // Another member may have been quicker.
+            if (made.Error is { ErrorCode: not ErrorCode.TopicAlreadyExists } error)
+                throw new KafkaException(error.ErrorCode, $"Topic {name} cannot be created: {error.Message}", error);
+        }
+    }
+
+    // Of the topics that exist.
+    private static async Task<Dictionary<string, int>> CountPartitionsAsync(AdminClient admin, List<string> topics, CancellationToken stop) =>
+        topics.Count == 0 ? [] : (await admin.DescribeTopicsAsync(topics, cancellationToken: stop))
+            .Where(topic => topic.Value.Error?.ErrorCode != ErrorCode.UnknownTopicOrPartition)
+            .ToDictionary(topic => topic.Key, topic => topic.Value.Value.Partitions.Count);
+
+    private static int CountTasks(Part part, Dictionary<string, int> counts) =>
+        part.SourceTopics.Concat(part.RepartitionSourceTopics.Select(topic => topic.Name)).Max(topic => counts.GetValueOrDefault(topic));
+
+    // Unless it was given a number, a topic has as many partitions as the sub-topology that writes it has tasks.
+    private static void CountRepartitionTopics(List<Part> parts, Dictionary<string, int> counts)
+    {
+        var topics = parts.SelectMany(part => part.RepartitionSourceTopics).ToList();
+        foreach (var topic in topics.Where(topic => topic.Partitions > 0)) counts[topic.Name] = topic.Partitions;
+        while (topics.Find(topic => !counts.ContainsKey(topic.Name)) is { } open)
+        {
+            var known = counts.Count;
+            foreach (var part in parts.Where(part => CountTasks(part, counts) > 0))
+                foreach (var topic in part.RepartitionSinkTopics) counts.TryAdd(topic, CountTasks(part, counts));
+            if (counts.Count == known) throw new TopologyException($"No input topic leads to {open.Name}: create one that matches its source's pattern.");
+        }
+    }
+
+    private static void Copartition(Part part, Dictionary<string, int> counts)
+    {
+        foreach (var group in part.CopartitionGroups)
+        {
+            var own = group.RepartitionSourceTopics.ConvertAll(index => part.RepartitionSourceTopics[index]);
+            var given = group.SourceTopics.ConvertAll(index => part.SourceTopics[index]);
+            given.AddRange(own.Where(topic => topic.Partitions > 0).Select(topic => topic.Name));
+            if (given.DistinctBy(topic => counts[topic]).Count() > 1)
+            {
+                var sizes = string.Join(", ", given.Order(StringComparer.Ordinal).Select(topic => $"{topic} has {counts[topic]}"));
+                throw new TopologyException($"Topics that are joined need the same number of partitions, but {sizes}: repartition one before the join.");
+            }
+            var count = given.Count > 0 ? counts[given[0]] : own.Max(topic => counts[topic.Name]);
+            foreach (var topic in own) counts[topic.Name] = count;
+        }
+    }
+
+    private static NewTopic New(TopicInfo topic, int partitions) => new()
+    {
+        Name = topic.Name,
+        PartitionCount = partitions,
+        ReplicationFactor = topic.ReplicationFactor,
+        Configs = topic.TopicConfigs.ToDictionary(config => config.Key, config => (string?)config.Value),
+    };
+}

@@ -1,0 +1,45 @@
+namespace Barnabas.Streams.Groups;
+
+/// <summary>The tasks that a member of a classic group had, and those that it gets.</summary>
+internal sealed record TaskShare(string Process, IReadOnlySet<TaskId> WasActive, IReadOnlySet<TaskId> WasStandby)
+{
+    public HashSet<TaskId> Active { get; } = [];
+
+    public HashSet<TaskId> Standby { get; } = [];
+}
+
+/// <summary>Shares out tasks evenly, each where its state is already if there is room. No process gets a task twice.</summary>
+internal static class StickyTasks
+{
+    /// <param name="tasks">All tasks.</param>
+    /// <param name="members">All members; their shares are filled.</param>
+    /// <param name="standbysOf">How many standbys the tasks of a sub-topology are to have.</param>
+    public static void Share(IReadOnlyCollection<TaskId> tasks, IReadOnlyList<TaskShare> members, Func<int, int> standbysOf)
+    {
+        // By partition, so that a member that has too many keeps some tasks of each sub-topology.
+        var sorted = tasks.OrderBy(task => task.Partition).ThenBy(task => task.Part).ToList();
+        var open = sorted.ToList();
+        var (each, spare) = Math.DivRem(tasks.Count, members.Count);
+        open.RemoveAll(task => TryGive(task, members.Where(member => member.WasActive.Contains(task))));
+        open.RemoveAll(task => TryGive(task, members.Where(member => member.WasStandby.Contains(task))));
+        open.RemoveAll(task => TryGive(task, members));
+        foreach (var task in sorted) AddStandbys(task, members, standbysOf(task.Part));
+
+        bool TryGive(TaskId task, IEnumerable<TaskShare> candidates)
+        {
+            var member = candidates.Where(one => one.Active.Count < each + Math.Min(spare, 1))
+                .MinBy(one => (one.Active.Count(other => other.Part == task.Part), one.Active.Count));
+            if (member is null) return false;
+            if (member.Active.Count == each) spare--;
+            return member.Active.Add(task);
+        }
+    }
+
+    private static void AddStandbys(TaskId task, IReadOnlyList<TaskShare> members, int count)
+    {
+        var owner = members.First(member => member.Active.Contains(task));
+        var others = members.Where(member => member.Process != owner.Process)
+            .OrderByDescending(member => member.WasActive.Contains(task) || member.WasStandby.Contains(task)).ThenBy(member => member.Standby.Count);
+        foreach (var member in others.DistinctBy(member => member.Process).Take(count).ToList()) member.Standby.Add(task);
+    }
+}

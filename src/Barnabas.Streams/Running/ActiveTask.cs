@@ -1,0 +1,161 @@
+using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Telemetry;
+using Barnabas.Protocol;
+
+namespace Barnabas.Streams.Running;
+
+/// <summary>A task that its thread has to run: feeds it with fetched records in the order of their times, and knows what to commit. For that thread.</summary>
+internal sealed class ActiveTask
+{
+    // So many records of a partition may wait before it is no longer fetched.
+    private const int MostWaiting = 1000;
+
+    // So many waiting records are processed between two polls.
+    private const int MostAtOnce = 500;
+
+    private readonly StreamsInstance _instance;
+    private readonly Consumer<byte[]?, byte[]?> _consumer;
+    private readonly RecordCollector _collector;
+    private readonly TaskInput _input;
+    private readonly Dictionary<string, Progress> _partitions = new(StringComparer.Ordinal);
+
+    public ActiveTask(StreamTask task, StreamsInstance instance, Consumer<byte[]?, byte[]?> consumer, RecordCollector collector)
+    {
+        (Task, _instance, _consumer, _collector) = (task, instance, consumer, collector);
+        _input = new(instance.Options.MaxTaskIdle, topic => consumer.CurrentLag(_partitions[topic].Partition));
+    }
+
+    public StreamTask Task { get; }
+
+    public bool HasWaiting => !_input.IsEmpty;
+
+    private TimeSpan Now => _instance.Time.GetElapsedTime(0);
+
+    public bool Reads(TopicPartition partition) => _partitions.ContainsKey(partition.Topic);
+
+    /// <summary>Reads a partition too, from what the group has committed.</summary>
+    public void Include(TopicPartition partition, OffsetAndMetadata? committed)
+    {
+        var offset = committed?.Offset ?? -1;
+        _partitions[partition.Topic] = new(partition) { Read = offset, Committed = offset, Time = CommitMetadata.Read(committed?.Metadata, Task) };
+        _input.Include(partition.Topic);
+        if (committed is not null) _consumer.Seek(partition, offset);
+    }
+
+    /// <summary>The committed offset of a topic; 0 without one.</summary>
+    public long CommittedOf(string topic) => Math.Max(0, _partitions.GetValueOrDefault(topic)?.Committed ?? 0);
+
+    /// <summary>Pauses the partitions whose records it cannot take now, and resumes the others.</summary>
+    public void Regulate()
+    {
+        foreach (var (topic, progress) in _partitions)
+        {
+            var isPaused = !Task.IsRunning || _instance.IsPaused || _input.CountOf(topic) > MostWaiting;
+            if (isPaused == progress.IsPaused) continue;
+            progress.IsPaused = isPaused;
+            if (isPaused) _consumer.Pause(progress.Partition);
+            else _consumer.Resume(progress.Partition);
+        }
+    }
+
+    /// <summary>Processes records where they were fetched, or keeps copies of them where they have to wait.</summary>
+    public async ValueTask ReadAsync(FetchedRecords records, CancellationToken abort)
+    {
+        var progress = _partitions[records.TopicPartition.Topic];
+        if (_input.Admits(progress.Partition.Topic, Now) && !_instance.IsPaused && !StreamsTelemetry.Source.HasListeners())
+        {
+            while (ProcessUntilBacklog(records, progress)) await _collector.SendAsync(abort);
+            StreamsTelemetry.Processed(Task, records.Count);
+        }
+        else
+        {
+            while (records.MoveNext()) _input.Add(Task.WithExtractedTime(InputRecord.Of(progress.Partition, records.Current).Copied()));
+        }
+        progress.Read = records.NextOffset;
+    }
+
+    /// <summary>Processes some of the records that wait.</summary>
+    /// <returns>Whether there were any.</returns>
+    public async ValueTask<bool> ProcessWaitingAsync(CancellationToken abort)
+    {
+        var count = 0;
+        while (count < MostAtOnce && _input.IsReady(Now))
+        {
+            for (; count < MostAtOnce && _input.TryTake(out var record); count++)
+            {
+                if (StreamsTelemetry.Source.HasListeners()) await ProcessTracedAsync(record, abort);
+                else Process(record, _partitions[record.Topic]);
+                if (_collector.HasBacklog) await _collector.SendAsync(abort);
+            }
+        }
+        StreamsTelemetry.Processed(Task, count);
+        return count > 0;
+    }
+
+    /// <summary>
+    /// Adds the offsets that it has reached. After a punctuation that wrote something they go along unchanged: by them the coordinator refuses the
+    /// transaction of a member that has lost the task.
+    /// </summary>
+    public void AddOffsets(Dictionary<TopicPartition, OffsetAndMetadata> offsets)
+    {
+        foreach (var (topic, progress) in _partitions)
+        {
+            var next = _input.FirstOffsetOf(topic) ?? progress.Read;
+            if (next < 0 || next == progress.Committed && !Task.HasWritten) continue;
+            offsets[progress.Partition] = new(next, -1, CommitMetadata.Write(progress.Time, Task.Marks));
+        }
+    }
+
+    public void OnCommitted(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets)
+    {
+        Task.HasWritten = false;
+        foreach (var progress in _partitions.Values)
+            if (offsets.TryGetValue(progress.Partition, out var committed)) progress.Committed = committed.Offset;
+        foreach (var changelog in Task.Changelogs)
+            if (changelog.IsSource) changelog.Offset = CommittedOf(changelog.Partition.Topic);
+    }
+
+    private bool ProcessUntilBacklog(FetchedRecords records, Progress progress)
+    {
+        while (records.MoveNext())
+        {
+            Process(InputRecord.Of(progress.Partition, records.Current), progress);
+            if (_collector.HasBacklog) return true;
+        }
+        return false;
+    }
+
+    private void Process(in InputRecord record, Progress progress) => progress.Time = Math.Max(progress.Time, Task.Process(record));
+
+    // Results are sent while the record's span is the current one. Those that wait in a cache find the span in their headers.
+    private async Task ProcessTracedAsync(InputRecord record, CancellationToken abort)
+    {
+        using var span = StreamsTelemetry.Start(record, Task);
+        try
+        {
+            Process(span is null ? record : record with { Headers = TraceHeaders.With(record.Headers, span) }, _partitions[record.Topic]);
+            await _collector.SendAsync(abort);
+        }
+        catch (Exception error) when (error is not OperationCanceledException)
+        {
+            StreamsTelemetry.Blame(span, error);
+            throw;
+        }
+    }
+
+    private sealed class Progress(TopicPartition partition)
+    {
+        public TopicPartition Partition => partition;
+
+        /// <summary>The offset after what was processed or waits; -1 while that is not known.</summary>
+        public long Read { get; set; }
+
+        public long Committed { get; set; }
+
+        /// <summary>The newest timestamp that was processed.</summary>
+        public long Time { get; set; }
+
+        public bool? IsPaused { get; set; }
+    }
+}

@@ -1,0 +1,100 @@
+using Barnabas.Client;
+using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Producer;
+using Barnabas.Configuration;
+
+namespace Barnabas.Streams.Running;
+
+/// <summary>
+/// The options of an application's clients, as Java's library works them out: its own defaults, over them the application's properties, over those the
+/// ones with a client's prefix, and last what it cannot work without. Immutable.
+/// </summary>
+internal sealed class ClientSettings
+{
+    public const string TopicPrefix = "topic.";
+
+    private static readonly string[] Prefixes = ["consumer.", "main.consumer.", "restore.consumer.", "global.consumer.", "producer.", "admin.", TopicPrefix];
+    private static readonly ConfigDefinition[] Definitions = [ConfigDefinitions.Consumer, ConfigDefinitions.Producer, ConfigDefinitions.Admin];
+
+    private readonly StreamsOptions _options;
+    private readonly string _processName;
+    private readonly string _clientId;
+    private readonly ConsumerOptions _main;
+    private readonly ConsumerOptions _restore;
+    private readonly ProducerOptions _producer;
+
+    /// <exception cref="ConfigException">A property is invalid.</exception>
+    public ClientSettings(StreamsOptions options, string processId)
+    {
+        (_options, _processName) = (options, $"{options.ApplicationId}-{processId}");
+        _clientId = options.Properties.GetValueOrDefault("client.id") is { Length: > 0 } given ? given : _processName;
+        _main = Consumer("main.consumer.") with { GroupId = options.ApplicationId };
+        _restore = Consumer("restore.consumer.") with { GroupInstanceId = null, AutoOffsetReset = OffsetReset.None };
+        GlobalConsumer = Consumer("global.consumer.") with
+        {
+            ClientId = $"{_clientId}-global-consumer",
+            GroupInstanceId = null,
+            AutoOffsetReset = OffsetReset.Earliest,
+        };
+        Admin = AdminClientOptions.Parse(Properties(ConfigDefinitions.Admin, "admin.")) with { ClientId = $"{_clientId}-admin" };
+        var producer = Properties(ConfigDefinitions.Producer, "producer.");
+        producer.TryAdd("linger.ms", "100");
+        producer.TryAdd("batch.size", "65536");
+        producer.TryAdd("transaction.timeout.ms", "10000");
+        _producer = ProducerOptions.Parse(producer);
+        if (options.IsExactlyOnce && _producer.TransactionTimeout <= options.TimeBetweenCommits)
+        {
+            throw new ConfigException(
+                $"Transactions time out after {_producer.TransactionTimeout} and are committed every {options.TimeBetweenCommits}: "
+                + "lower commit.interval.ms or raise transaction.timeout.ms.");
+        }
+    }
+
+    public AdminClientOptions Admin { get; }
+
+    public ConsumerOptions GlobalConsumer { get; }
+
+    public bool IsStaticMember => _main.GroupInstanceId is not null;
+
+    /// <summary>How long a producer tries before it reports a time-out.</summary>
+    public TimeSpan DeliveryTimeout => _producer.DeliveryTimeout;
+
+    /// <summary>The properties that no client has, such as those that name classes of Java.</summary>
+    public IReadOnlyList<string> Unused => [.. _options.Properties.Keys.Where(name => !IsUsed(name)).Order(StringComparer.Ordinal)];
+
+    /// <summary>Whether a name begins with the prefix of a client, or of topics.</summary>
+    public static bool HasPrefix(string name) => Prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+
+    public ConsumerOptions MainConsumer(int thread) =>
+        _main with { ClientId = $"{NameOf(thread)}-consumer", GroupInstanceId = IsStaticMember ? $"{_main.GroupInstanceId}-{thread}" : null };
+
+    public ConsumerOptions RestoreConsumer(int thread) => _restore with { ClientId = $"{NameOf(thread)}-restore-consumer" };
+
+    public ProducerOptions Producer(int thread) =>
+        _producer with { ClientId = $"{NameOf(thread)}-producer", TransactionalId = _options.IsExactlyOnce ? $"{_processName}-{thread}" : null };
+
+    private string NameOf(int thread) => $"{_clientId}-StreamThread-{thread}";
+
+    private static bool IsOfProviders(string name) => name.StartsWith("config.providers", StringComparison.Ordinal);
+
+    private static bool IsUsed(string name) => HasPrefix(name) || IsOfProviders(name) || Definitions.Any(definition => definition.Contains(name));
+
+    private ConsumerOptions Consumer(string prefix)
+    {
+        var properties = Properties(ConfigDefinitions.Consumer, "consumer.", prefix);
+        properties.TryAdd("auto.offset.reset", "earliest");
+        properties.TryAdd("max.poll.records", "1000");
+        foreach (var name in (string[])["group.id", "group.protocol", "enable.auto.commit"]) properties.Remove(name);
+        var options = ConsumerOptions.Parse(properties) with { AllowAutoCreateTopics = false };
+        return _options.IsExactlyOnce ? options with { IsolationLevel = IsolationLevel.ReadCommitted } : options;
+    }
+
+    private Dictionary<string, string> Properties(ConfigDefinition definition, params string[] prefixes)
+    {
+        var properties = _options.Properties.Where(property => definition.Contains(property.Key) || IsOfProviders(property.Key)).ToDictionary();
+        foreach (var (name, value) in prefixes.SelectMany(_options.PropertiesWith)) properties[name] = value;
+        properties["bootstrap.servers"] = string.Join(',', _options.BootstrapServers);
+        return properties;
+    }
+}

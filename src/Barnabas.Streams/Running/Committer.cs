@@ -1,0 +1,89 @@
+using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
+using Barnabas.Protocol;
+
+namespace Barnabas.Streams.Running;
+
+/// <summary>Commits the tasks of a thread, and deletes the records of repartition topics that they are done with. For that thread.</summary>
+internal sealed class Committer(StreamsInstance instance, Consumer<byte[]?, byte[]?> consumer, RecordCollector collector)
+{
+    private readonly Dictionary<TopicPartition, long> _purgeable = [];
+    private Task<IEnumerable<KeyValuePair<TopicPartition, long>>>? _purging;
+    private long _lastCommit = instance.Time.GetTimestamp();
+    private long _lastPurge = instance.Time.GetTimestamp();
+
+    /// <summary>Whether it has ever committed an offset.</summary>
+    public bool HasCommitted { get; private set; }
+
+    public bool IsDue => instance.Time.GetElapsedTime(_lastCommit) >= instance.Options.TimeBetweenCommits;
+
+    /// <summary>Writes everything that was processed, then the offsets. What fails in between is processed again.</summary>
+    /// <param name="tasks">All tasks that have processed anything since the last commit: they share one transaction.</param>
+    /// <param name="mayWait">Whether the offsets may be left for the next commit where the group is rebalancing.</param>
+    /// <param name="abort">Gives up.</param>
+    /// <exception cref="KafkaException">The cluster refuses or does not answer; the tasks' stores are ahead of what counts.</exception>
+    public async Task CommitAsync(IReadOnlyCollection<ActiveTask> tasks, bool mayWait, CancellationToken abort)
+    {
+        var began = instance.Time.GetTimestamp();
+        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata>();
+        foreach (var active in tasks)
+        {
+            active.Task.Flush();
+            await collector.SendAsync(abort);
+            active.AddOffsets(offsets);
+        }
+        await collector.FlushAsync(abort);
+        var isCommitted = await TryCommitAsync(offsets, mayWait, abort);
+        _lastCommit = instance.Time.GetTimestamp();
+        if (!isCommitted) return;
+        foreach (var active in tasks) active.OnCommitted(offsets);
+        foreach (var (partition, offset) in offsets)
+            if (instance.Layout.IsRepartitionTopic(partition.Topic)) _purgeable[partition] = offset.Offset;
+        HasCommitted |= offsets.Count > 0;
+        if (offsets.Count > 0) StreamsTelemetry.Committed(instance.Options.ApplicationId, instance.Time.GetElapsedTime(began));
+        await PurgeWhenDueAsync(abort);
+    }
+
+    private async Task<bool> TryCommitAsync(Dictionary<TopicPartition, OffsetAndMetadata> offsets, bool mayWait, CancellationToken abort)
+    {
+        if (instance.Options.IsExactlyOnce)
+        {
+            await collector.CommitAsync(offsets, consumer.GroupMetadata, abort);
+            return true;
+        }
+        try
+        {
+            await consumer.CommitAsync(offsets, cancellationToken: abort);
+            return true;
+        }
+        catch (KafkaException error) when (mayWait && error.ErrorCode is ErrorCode.RebalanceInProgress or ErrorCode.StaleMemberEpoch)
+        {
+            return false;
+        }
+    }
+
+    // Repartition topics have no retention: nothing else makes them shorter. Processing does not wait for it.
+    private async Task PurgeWhenDueAsync(CancellationToken abort)
+    {
+        if (_purging is { IsCompleted: false } || instance.Time.GetElapsedTime(_lastPurge) < instance.Options.RepartitionPurgeInterval) return;
+        foreach (var (partition, offset) in _purging is null ? [] : await _purging) _purgeable.TryAdd(partition, offset);
+        _purging = _purgeable.Count == 0 ? null : PurgeAsync(new(_purgeable), abort);
+        _purgeable.Clear();
+        _lastPurge = instance.Time.GetTimestamp();
+    }
+
+    // Returns what is left to purge.
+    private async Task<IEnumerable<KeyValuePair<TopicPartition, long>>> PurgeAsync(Dictionary<TopicPartition, long> before, CancellationToken abort)
+    {
+        try
+        {
+            foreach (var result in (await instance.Admin.DeleteRecordsAsync(before, cancellationToken: abort)).Values) _ = result.Value;
+            return [];
+        }
+        catch (Exception error) when (error is KafkaException or OperationCanceledException or ObjectDisposedException)
+        {
+            StreamsLog.NotPurged(instance.Logger, instance.Options.ApplicationId, error.Message);
+            return before;
+        }
+    }
+}

@@ -1,0 +1,188 @@
+using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Producer;
+using Barnabas.Client.Serialization;
+using Barnabas.Client.Telemetry;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
+using Barnabas.Streams.Processing;
+
+namespace Barnabas.Streams.Running;
+
+/// <summary>
+/// Writes the records of a thread's tasks, with exactly-once in transactions. A record goes straight into the producer's batch; where the producer would
+/// have to wait, it joins a backlog. Failures surface in <see cref="SendAsync"/>, never inside a processor, which could swallow them. For one thread.
+/// </summary>
+internal sealed class RecordCollector(StreamsInstance instance, int thread, OwnThread own, Failures failures) : IDeliveryHandler
+{
+    private readonly Producer<byte[]?, byte[]?> _producer =
+        new(instance.Clients.Producer(thread), Serializers.ByteArray, Serializers.ByteArray, instance.Environment);
+
+    private readonly bool _isExactlyOnce = instance.Options.IsExactlyOnce;
+    private readonly Queue<OutputRecord> _backlog = new();
+    private volatile Exception? _failure;
+    private bool _isInTransaction;
+
+    /// <summary>Whether <see cref="SendAsync"/> is due before more is processed.</summary>
+    public bool HasBacklog => _backlog.Count > 0 || _failure is not null;
+
+    /// <summary>Aborts what an earlier life of this thread has left open.</summary>
+    public Task BeginAsync(CancellationToken stop) => _isExactlyOnce ? _producer.InitTransactionsAsync(stop) : Task.CompletedTask;
+
+    public void Add(in OutputRecord record)
+    {
+        if (_failure is not null) return;
+        try
+        {
+            var size = RecordSizes.RecordSizeUpperBound(record.Key.Length, record.Value.Length, record.Headers);
+            _producer.RequireSize(size);
+            BeginTransaction();
+            if (_backlog.Count > 0 || ClientTelemetry.Source.HasListeners() || !TrySend(record, size)) _backlog.Enqueue(record.Copied());
+        }
+        catch (KafkaException error)
+        {
+            Refuse(record.Copied(), error);
+        }
+    }
+
+    /// <summary>Hands dead letters and the backlog to the producer, and returns on the thread of the processors.</summary>
+    /// <exception cref="KafkaException">A record cannot be written, and the application does not go on without it.</exception>
+    public async ValueTask SendAsync(CancellationToken abort)
+    {
+        while (failures.DeadLetters.TryDequeue(out var letter)) Add(letter);
+        while (_failure is null && _backlog.TryDequeue(out var record))
+        {
+            try
+            {
+                await EnqueueAsync(record, abort);
+            }
+            catch (KafkaException error)
+            {
+                Refuse(record, error);
+            }
+        }
+        if (_failure is { } failure) throw failure;
+        await own;
+    }
+
+    /// <summary>Waits until everything is written, also the dead letters of records that fail meanwhile.</summary>
+    /// <exception cref="KafkaException">As <see cref="SendAsync"/>.</exception>
+    public async Task FlushAsync(CancellationToken abort)
+    {
+        do
+        {
+            await SendAsync(abort);
+            await _producer.FlushAsync(abort);
+        }
+        while (HasBacklog || !failures.DeadLetters.IsEmpty);
+    }
+
+    /// <summary>Commits the open transaction, if there is one or there are offsets.</summary>
+    public async Task CommitAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, CancellationToken abort)
+    {
+        if (!_isInTransaction && offsets.Count == 0) return;
+        BeginTransaction();
+        await _producer.SendOffsetsToTransactionAsync(offsets, group, abort);
+        await _producer.CommitTransactionAsync(abort);
+        _isInTransaction = false;
+    }
+
+    /// <summary>
+    /// Closes the producer. After a failure it aborts the transaction first, for which the tasks' next owner would wait; without transactions it writes
+    /// the dead letter of the record that has failed.
+    /// </summary>
+    public async Task CloseAsync(TimeSpan timeout)
+    {
+        using var limit = new CancellationTokenSource(timeout, instance.Time);
+        try
+        {
+            if (_isInTransaction) await _producer.AbortTransactionAsync(limit.Token);
+            while (!_isExactlyOnce && failures.DeadLetters.TryDequeue(out var letter)) await EnqueueAsync(letter, limit.Token);
+            await _producer.FlushAsync(limit.Token);
+        }
+        catch (Exception error) when (error is KafkaException or OperationCanceledException)
+        {
+            StreamsLog.LeftUnfinished(instance.Logger, instance.Options.ApplicationId, error.Message);
+        }
+        finally
+        {
+            // What fails from here on is processed again, and is not for the application's handler.
+            _failure ??= new ObjectDisposedException(nameof(RecordCollector));
+            await _producer.CloseAsync(TimeSpan.Zero);
+        }
+    }
+
+    void IDeliveryHandler.OnDelivery(in DeliveryReport report, KafkaException? error, object? state)
+    {
+        if (error is null)
+        {
+            if (state is Changelog changelog) changelog.Offset = Math.Max(changelog.Offset, report.Offset + 1);
+        }
+        else if (state is OutputRecord record) Refuse(record, error);
+        else Fail(report.TopicPartition.Topic, error);
+    }
+
+    private bool TrySend(in OutputRecord record, int size)
+    {
+        var partition = record.Changelog?.Partition.Partition;
+        if (record.Partitioner is { } choose)
+        {
+            if (!_producer.Cluster.Metadata.Current.Topics.TryGetValue(record.Topic, out var topic) || topic.Partitions.Count == 0) return false;
+            partition = choose(topic.Partitions.Count);
+        }
+        return _producer.TryEnqueueBytes(record.Topic, partition, new SerializedRecord
+        {
+            Timestamp = record.Timestamp ?? instance.Now(),
+            HasKey = record.Key.IsThere,
+            Key = record.Key.Span,
+            HasValue = record.Value.IsThere,
+            Value = record.Value.Span,
+            Headers = record.Headers,
+            Handler = this,
+            State = StateOf(record),
+            UpperBoundBytes = size,
+        });
+    }
+
+    private async ValueTask EnqueueAsync(OutputRecord record, CancellationToken abort)
+    {
+        var sent = new ProducerRecord<byte[]?, byte[]?>(record.Topic, record.Key.ToArray(), record.Value.ToArray())
+        {
+            Timestamp = record.Timestamp,
+            Headers = record.Headers,
+            Partition = record.Partitioner?.Invoke((await _producer.PartitionsForAsync(record.Topic, abort)).Count) ?? record.Changelog?.Partition.Partition,
+        };
+        await _producer.EnqueueAsync(sent, this, StateOf(record), abort);
+    }
+
+    // A record is kept until its delivery only where a handler may ask for it. A transaction cannot go on without a record that a broker has refused.
+    private object? StateOf(in OutputRecord record) => (object?)record.Changelog ?? (!_isExactlyOnce && failures.AreHandled ? record.Copied() : null);
+
+    // Only what is the record's own fault can be skipped; never a change of a store, which would then differ from its changelog.
+    private void Refuse(in OutputRecord record, KafkaException error)
+    {
+        if (_failure is not null) return;
+        var isOwnFault = error is not (TransactionAbortableException or FatalTransactionException) && error.ErrorCode
+            is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp;
+        var failed = new FailedRecord(
+            FailureStage.Production, "", null, new RecordOrigin(record.Topic, -1, -1), record.Key.Memory, record.Value.Memory, record.Headers);
+        try
+        {
+            if (!isOwnFault || record.Changelog is not null || !failures.GoesOnWithout(failed, error)) Fail(record.Topic, error);
+        }
+        catch (Exception ofHandler)
+        {
+            _failure ??= ofHandler;
+        }
+    }
+
+    private void Fail(string topic, KafkaException error) =>
+        _failure ??= new KafkaException(error.ErrorCode, $"A record could not be written to {topic}: {error.Message}", error);
+
+    private void BeginTransaction()
+    {
+        if (_isInTransaction || !_isExactlyOnce) return;
+        _producer.BeginTransaction();
+        _isInTransaction = true;
+    }
+}

@@ -1,0 +1,198 @@
+using Barnabas.Client.Consumer;
+using Barnabas.Protocol;
+using Barnabas.Streams.Groups;
+
+namespace Barnabas.Streams.Running;
+
+/// <summary>What queries see of a thread. Immutable.</summary>
+/// <param name="Running">The active tasks that are restored.</param>
+/// <param name="Behind">Standby tasks, and active ones that are being restored.</param>
+/// <param name="IsSettled">Whether it runs all tasks that the group wants it to.</param>
+internal sealed record ThreadTasks(IReadOnlyList<StreamTask> Running, IReadOnlyList<StreamTask> Behind, bool IsSettled)
+{
+    public static ThreadTasks None { get; } = new([], [], false);
+
+    public static ThreadTasks Of(StreamTask task) => new([task], [], true);
+}
+
+/// <summary>
+/// Opens, restores, hands over and closes the active and standby tasks of a thread, as its group says. Called by that thread's loop, directly or from
+/// inside its polls; only <see cref="Shown"/> is for others. After an exception nothing may be called but <see cref="Close"/>.
+/// </summary>
+internal sealed class TaskManager(
+    StreamsInstance instance, GroupView group, Consumer<byte[]?, byte[]?> consumer, RecordCollector collector, Restorer restorer, Committer committer,
+    Failures failures) : IRebalanceListener
+{
+    // How often stores on disk are flushed, so that a start after a crash restores only the rest.
+    private static readonly TimeSpan CheckpointInterval = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<TaskId, ActiveTask> _active = [];
+    private readonly Dictionary<TaskId, StreamTask> _standbys = [];
+
+    // A classic rebalance takes all tasks away, and gives most of them back.
+    private readonly Dictionary<TaskId, StreamTask> _suspended = [];
+    private volatile ThreadTasks _shown = ThreadTasks.None;
+    private GroupAssignment _followed = GroupAssignment.None;
+    private long _lastCheckpoint = instance.Time.GetTimestamp();
+    private int _generation;
+    private bool _isClosed;
+
+    public ThreadTasks Shown => _shown;
+
+    /// <summary>The active tasks that are restored.</summary>
+    public ActiveTask[] Running { get; private set; } = [];
+
+    public ActiveTask TaskOf(TopicPartition partition) => _active[instance.Layout.TaskOf(partition)];
+
+    public async ValueTask OnPartitionsAssignedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
+    {
+        // In a generation that this member has missed, others may have run its tasks.
+        var kept = consumer.GenerationId == _generation + 1 ? consumer.Assignment.Select(instance.Layout.TaskOf) : [];
+        _generation = consumer.GenerationId;
+        // Closing comes first: another thread of this instance may be waiting for the same stores.
+        CloseClean(_suspended, _suspended.Keys.Except(kept));
+        CloseUnwantedStandbys(group.Assignment);
+        var added = consumer.Assignment.Where(one => _active.GetValueOrDefault(instance.Layout.TaskOf(one))?.Reads(one) is not true).ToList();
+        if (added.Count > 0) await OpenAsync(added, cancellationToken);
+        Show();
+    }
+
+    public async ValueTask OnPartitionsRevokedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
+    {
+        if (_isClosed) return;
+        await SuspendAsync([.. partitions.Select(instance.Layout.TaskOf).Distinct().Where(_active.ContainsKey)], cancellationToken);
+        if (!group.IsClassic) CloseClean(_suspended, _suspended.Keys);
+    }
+
+    // What was processed since the last commit is somebody else's to do again, and must not be committed with later work.
+    public ValueTask OnPartitionsLostAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) =>
+        _isClosed ? ValueTask.CompletedTask : throw new CommitFailedException(ErrorCode.UnknownMemberId);
+
+    /// <summary>Starts the tasks that are restored, and opens and closes standby tasks where the group has changed its mind.</summary>
+    public void Advance()
+    {
+        if (restorer.IsBusy) BeginRestored();
+        var assignment = group.Assignment;
+        if (ReferenceEquals(assignment, _followed)) return;
+        CloseUnwantedStandbys(assignment);
+        foreach (var id in assignment.Standby.Where(id => !_standbys.ContainsKey(id) && !_active.ContainsKey(id) && !_suspended.ContainsKey(id)))
+            restorer.Follow(_standbys[id] = NewTask(id));
+        _followed = assignment;
+        group.TellStandbys(assignment.Standby);
+        Show();
+    }
+
+    /// <summary>Commits all tasks.</summary>
+    public async Task CommitAsync(CancellationToken abort)
+    {
+        await committer.CommitAsync(Running, mayWait: true, abort);
+        if (instance.Time.GetElapsedTime(_lastCheckpoint) < CheckpointInterval) return;
+        _lastCheckpoint = instance.Time.GetTimestamp();
+        // With exactly-once the store of a running task gets writes of transactions that may be aborted: it has no checkpoint until it is closed.
+        foreach (var task in _shown.Behind.Concat(instance.Options.IsExactlyOnce ? [] : _shown.Running)) task.Checkpoint(isClosing: false);
+    }
+
+    /// <summary>Closes the processors of all tasks and commits, so that <see cref="Close"/> keeps their stores.</summary>
+    public Task SuspendAllAsync(CancellationToken abort) => SuspendAsync([.. _active.Keys], abort);
+
+    /// <summary>Closes all tasks. Stores with changes that were not committed get no checkpoint.</summary>
+    public void Close()
+    {
+        (_isClosed, _shown) = (true, ThreadTasks.None);
+        var clean = _suspended.Values.Concat(_standbys.Values).ToList();
+        foreach (var task in clean.Concat(_active.Values.Select(active => active.Task)))
+        {
+            try
+            {
+                using (task)
+                    if (clean.Contains(task)) task.Checkpoint(isClosing: true);
+            }
+            catch (Exception error)
+            {
+                // The other tasks still have to let go of their stores.
+                StreamsLog.NotClosed(instance.Logger, task.Id, error);
+            }
+        }
+    }
+
+    private async Task OpenAsync(List<TopicPartition> partitions, CancellationToken abort)
+    {
+        // The waits below may outlast an open transaction.
+        await committer.CommitAsync(Running, mayWait: true, abort);
+        // New topics and partitions may need changelogs.
+        if (group.IsClassic) await InternalTopics.MakeAsync(instance, abort);
+        // This waits for offsets in an open transaction of the last owner. After them the changelogs have all that counts.
+        var committed = await consumer.CommittedAsync(partitions, cancellationToken: abort);
+        var opened = new List<ActiveTask>();
+        foreach (var partition in partitions)
+        {
+            var id = instance.Layout.TaskOf(partition);
+            if (!_active.TryGetValue(id, out var active))
+            {
+                if (!_suspended.Remove(id, out var task) && !_standbys.Remove(id, out task)) task = NewTask(id);
+                opened.Add(_active[id] = active = new(task, instance, consumer, collector));
+            }
+            active.Include(partition, committed[partition]);
+            active.Regulate();
+        }
+        await restorer.RestoreAsync(opened, abort);
+        BeginRestored();
+    }
+
+    private void BeginRestored()
+    {
+        // Records that have made one instance ask all to stop are not tried again.
+        if (group.Failure is not null) return;
+        foreach (var (task, records) in restorer.TakeRestored())
+        {
+            StreamsLog.TaskBegins(instance.Logger, task.Id, instance.Options.ApplicationId, records);
+            task.Begin();
+            Show();
+        }
+        foreach (var active in Running) active.Regulate();
+    }
+
+    private async Task SuspendAsync(List<TaskId> ids, CancellationToken abort)
+    {
+        foreach (var id in ids)
+        {
+            _active[id].Task.Suspend();
+            _active[id].Regulate();
+        }
+        await committer.CommitAsync(Running, mayWait: false, abort);
+        foreach (var id in ids)
+        {
+            restorer.Remove(_suspended[id] = _active[id].Task);
+            _active.Remove(id);
+        }
+        // One of them may be wanted as a standby.
+        _followed = GroupAssignment.None;
+        Show();
+    }
+
+    private void CloseUnwantedStandbys(GroupAssignment assignment) => CloseClean(_standbys, _standbys.Keys.Except(assignment.Standby).Except(assignment.Active));
+
+    private void CloseClean(Dictionary<TaskId, StreamTask> tasks, IEnumerable<TaskId> ids)
+    {
+        foreach (var id in ids.ToList())
+        {
+            using var task = tasks[id];
+            tasks.Remove(id);
+            restorer.Remove(task);
+            task.Checkpoint(isClosing: true);
+        }
+    }
+
+    private void Show()
+    {
+        Running = [.. _active.Values.Where(active => active.Task.IsRunning)];
+        var assignment = group.Assignment;
+        _shown = new(
+            [.. Running.Select(active => active.Task)],
+            [.. _active.Values.Select(active => active.Task).Where(task => !task.IsRunning), .. _standbys.Values, .. _suspended.Values],
+            Running.Length == _active.Count && assignment.Active.SetEquals(_active.Keys) && (_active.Count > 0 || !assignment.IsPending));
+    }
+
+    private StreamTask NewTask(TaskId id) => new(
+        instance.Topology, instance.Layout.Parts[id.Part], id.Partition, instance.Options, collector.Add, instance.Now, instance.Globals?.Task, failures);
+}

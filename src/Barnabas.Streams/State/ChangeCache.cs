@@ -1,0 +1,134 @@
+using Barnabas.Protocol.Records;
+using Barnabas.Streams.Processing;
+
+namespace Barnabas.Streams.State;
+
+/// <summary>The last change of a key. It is kept as bytes: whoever gave or gets the value may go on changing that object.</summary>
+internal sealed class CachedChange
+{
+    private byte[] _bytes = [];
+    private int _keyLength;
+    private int _valueLength;
+
+    public LentBytes Key => new(_bytes.AsMemory(0, _keyLength));
+
+    public ReadOnlySpan<byte> KeySpan => _bytes.AsSpan(0, _keyLength);
+
+    public LentBytes Value => _valueLength < 0 ? default : new(_bytes.AsMemory(_keyLength, _valueLength));
+
+    /// <summary>About how much memory it takes.</summary>
+    public int Size => _bytes.Length + 160;
+
+    /// <summary>The time of the row.</summary>
+    public long Timestamp { get; set; }
+
+    /// <summary>The time of the record that has changed it.</summary>
+    public long Received { get; set; }
+
+    public RecordOrigin? Origin { get; set; }
+
+    public IReadOnlyList<RecordHeader> Headers { get; set; } = [];
+
+    /// <summary>Grows with each change in its cache.</summary>
+    public long Number { get; set; }
+
+    public CachedChange Fill(ReadOnlySpan<byte> key, LentBytes value)
+    {
+        var length = key.Length + value.Span.Length;
+        if (_bytes.Length < length || _bytes.Length > 2L * length + 64) _bytes = new byte[(length + 15) & ~15];
+        key.CopyTo(_bytes);
+        value.Span.CopyTo(_bytes.AsSpan(key.Length));
+        (_keyLength, _valueLength) = (key.Length, value.Length);
+        return this;
+    }
+}
+
+/// <summary>
+/// The changes of a store that wait for a commit. Those of one commit are reused for the next, since objects that live about that long cost the garbage
+/// collector most. They are kept in the order of their keys only once somebody has asked for a range. For one thread.
+/// </summary>
+internal sealed class ChangeCache
+{
+    private readonly HashSet<CachedChange>.AlternateLookup<ReadOnlySpan<byte>> _byKey =
+        new HashSet<CachedChange>(ByKey.Instance).GetAlternateLookup<ReadOnlySpan<byte>>();
+
+    private SortedSet<CachedChange>? _sorted;
+    private List<CachedChange> _changes = [];
+    private List<CachedChange> _spare = [];
+    private CachedChange? _lastFound;
+    private long _number;
+
+    public int Count => _changes.Count;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>All of them, in any order.</summary>
+    public IEnumerable<CachedChange> All => _changes;
+
+    public CachedChange? Find(ReadOnlySpan<byte> key)
+    {
+        // An aggregate is looked up and then changed.
+        if (_lastFound?.KeySpan.SequenceEqual(key) is not true && Count > 0) _byKey.TryGetValue(key, out _lastFound);
+        return _lastFound;
+    }
+
+    /// <summary>Sets the value of a key; the caller fills in the rest.</summary>
+    public CachedChange Put(ReadOnlySpan<byte> key, LentBytes value)
+    {
+        if (Find(key) is { } change)
+        {
+            Bytes -= change.Size;
+            change.Fill(key, value);
+        }
+        else
+        {
+            change = (Count < _spare.Count ? _spare[Count] : new()).Fill(key, value);
+            _changes.Add(change);
+            _byKey.Set.Add(change);
+            _sorted?.Add(change);
+        }
+        Bytes += change.Size;
+        change.Number = ++_number;
+        return change;
+    }
+
+    /// <summary>The changes from one key to another, both included, in the order of their keys; null for no bound.</summary>
+    public IEnumerable<CachedChange> Range(byte[]? from, byte[]? to)
+    {
+        if (Count == 0) return [];
+        _sorted ??= new(_changes, ByKey.Instance);
+        var (lowest, highest) = (new CachedChange().Fill(from, default), to is null ? _sorted.Max! : new CachedChange().Fill(to, default));
+        return ByKey.Instance.Compare(lowest, highest) > 0 ? [] : _sorted.GetViewBetween(lowest, highest);
+    }
+
+    /// <summary>Empties it, and shows the changes in the order in which they were made last. Whoever sees them may make new ones meanwhile.</summary>
+    public void Drain(Action<List<CachedChange>> take)
+    {
+        var changes = _changes;
+        _spare.Clear();
+        if (changes.Count == 0) return;
+        // Without a second change of any key they are in order.
+        if (_number > changes.Count) changes.Sort(static (one, other) => one.Number.CompareTo(other.Number));
+        _byKey.Set.Clear();
+        (_changes, _spare, _sorted, _lastFound, _number, Bytes) = (_spare, [], null, null, 0, 0);
+        take(changes);
+        _spare = changes;
+    }
+
+    private sealed class ByKey : IComparer<CachedChange>, IEqualityComparer<CachedChange>, IAlternateEqualityComparer<ReadOnlySpan<byte>, CachedChange>
+    {
+        public static ByKey Instance { get; } = new();
+
+        public int Compare(CachedChange? x, CachedChange? y) => x!.KeySpan.SequenceCompareTo(y!.KeySpan);
+
+        public bool Equals(CachedChange? x, CachedChange? y) => Equals(x!.KeySpan, y!);
+
+        public bool Equals(ReadOnlySpan<byte> alternate, CachedChange other) => alternate.SequenceEqual(other.KeySpan);
+
+        public int GetHashCode(CachedChange obj) => GetHashCode(obj.KeySpan);
+
+        public int GetHashCode(ReadOnlySpan<byte> alternate) => ByteOrder.Instance.GetHashCode(alternate);
+
+        public CachedChange Create(ReadOnlySpan<byte> alternate) => new CachedChange().Fill(alternate, default);
+    }
+}

@@ -1,0 +1,2 @@
+// Most of a test here is waiting: for groups, commits and Java.
+[assembly: CollectionBehavior(MaxParallelThreads = 3)]

@@ -1,0 +1,66 @@
+using Barnabas.Streams.Groups;
+
+namespace Barnabas.Streams.Tests;
+
+/// <summary>Applications on clusters without streams groups.</summary>
+public sealed class ClassicGroupTests
+{
+    [Fact]
+    public async Task Instances_fall_back_to_a_classic_group_with_whole_tasks_standbys_and_hosts()
+    {
+        await using var cluster = await Place.StartAsync(new Dictionary<string, string> { ["group.coordinator.rebalance.protocols"] = "classic" });
+        await cluster.AddTopicsAsync(("wide", 8), ("narrow", 3), ("counts", 1));
+        await using var one = await StartAsync("one:80");
+        await using var other = await StartAsync("other:80");
+        await Place.WaitUntilAsync(() => one.Instances.Count(host => host.ActivePartitions.Count(partition => partition.Topic == "wide") == 4) == 2);
+        Assert.All(one.Instances, host => Assert.All(host.ActivePartitions, partition => Assert.Contains(new("wide", partition.Partition), host.ActivePartitions)));
+        Assert.True((await cluster.Admin.DescribeStreamsGroupsAsync(["classic"]))["classic"].Error is not null);
+        await cluster.WriteAsync("wide", ("anna", "1"));
+        await cluster.ReadUntilAsync("counts", ("anna", 1L));
+        await Place.WaitUntilRunningAsync(one, other);
+
+        var hosts = (await one.QueryMetadataForKeyAsync("all", "anna"))!;
+        var (active, standby) = hosts.ActiveHost == "one:80" ? (one, other) : (other, one);
+        Assert.NotEqual(hosts.ActiveHost, Assert.Single(hosts.StandbyHosts));
+        Assert.True(active.Store<string, long>("all").TryGet("anna", out _));
+        await Place.WaitUntilAsync(() => standby.Store<string, long>("all", allowStale: true).TryGet("anna", out _));
+        Assert.False(standby.Store<string, long>("all").TryGet("anna", out _));
+
+        await active.DisposeAsync();
+        await cluster.WriteAsync("wide", ("anna", "2"));
+        await cluster.ReadUntilAsync("counts", ("anna", 2L));
+
+        Task<KafkaStreams> StartAsync(string host) => cluster.RunAsync(
+            "classic", builder => builder.Stream<string, string>(["wide", "narrow"]).GroupByKey().Count(new() { Name = "all" }).ToStream().To("counts"),
+            options => options with { ApplicationServer = host, StandbyReplicas = 1, ThreadCount = 2 });
+    }
+
+    [Fact]
+    public async Task A_changelog_with_too_few_partitions_is_named()
+    {
+        await using var cluster = await Place.StartAsync(("clicks", 3), ("grown-all-changelog", 2));
+        await using var streams = await cluster.RunAsync(
+            "grown", builder => builder.Stream<string, string>("clicks").GroupByKey().Count(new() { Name = "all" }),
+            options => options with { GroupProtocol = StreamsGroupProtocol.Classic });
+        var error = await Assert.ThrowsAsync<TopologyException>(() => streams.Completion);
+        Assert.Contains("grown-all-changelog has 2 partitions and needs 3", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Tasks_are_shared_evenly_and_a_member_that_joins_moves_only_what_it_gets()
+    {
+        var tasks = Enumerable.Range(0, 23).Select(number => new TaskId(number % 2, number / 2)).ToList();
+        var members = new List<TaskShare>();
+        for (var joined = 0; joined < 30; joined++)
+        {
+            members = members.ConvertAll(member => new TaskShare(member.Process, member.Active, member.Standby));
+            members.Add(new($"process {joined / 2}", new HashSet<TaskId>(), new HashSet<TaskId>()));
+            StickyTasks.Share(tasks, members, part => part);
+            Assert.Equal(tasks, members.SelectMany(member => member.Active).OrderBy(tasks.IndexOf));
+            Assert.InRange(members.Max(member => member.Active.Count) - members.Min(member => member.Active.Count), 0, 1);
+            Assert.All(members[..^1], member => Assert.True(member.Active.IsSubsetOf(member.WasActive)));
+            Assert.Equal(tasks.Where(task => joined > 1 && task.Part == 1), members.SelectMany(member => member.Standby).OrderBy(tasks.IndexOf));
+            Assert.Distinct(members.SelectMany(member => member.Active.Concat(member.Standby).Select(task => (member.Process, task))));
+        }
+    }
+}

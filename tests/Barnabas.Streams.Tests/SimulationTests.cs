@@ -1,0 +1,153 @@
+using System.Globalization;
+using Barnabas.Client;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Producer;
+using Barnabas.Protocol;
+using Barnabas.Streams.Processing;
+using Barnabas.Streams.State;
+using Barnabas.Testing;
+
+namespace Barnabas.Streams.Tests;
+
+/// <summary>
+/// Three instances on a simulated cluster. Nodes and instances are killed, hang for longer than their sessions, are cut off and stop cleanly, as a seed says.
+/// BARNABAS_SEED is the first seed, BARNABAS_STREAMS_SEEDS how many run.
+/// </summary>
+public sealed class SimulationTests
+{
+    private const int Clicks = 300;
+    private const int Pages = 5;
+    private const int Partitions = 3;
+
+    private static readonly SimulationOptions Cluster = new()
+    {
+        Topics = new Dictionary<string, int> { ["clicks"] = Partitions, ["copies"] = 1, ["counts"] = 1, ["ticks"] = 1 },
+        Properties = new Dictionary<string, string>
+        {
+            ["group.min.session.timeout.ms"] = "1000",
+            ["group.initial.rebalance.delay.ms"] = "0",
+            ["group.streams.initial.rebalance.delay.ms"] = "0",
+            ["group.streams.min.heartbeat.interval.ms"] = "300",
+            ["group.streams.heartbeat.interval.ms"] = "300",
+            ["group.streams.min.session.timeout.ms"] = "2000",
+            ["group.streams.session.timeout.ms"] = "2000",
+            ["group.streams.num.standby.replicas"] = "1",
+            ["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = "1000",
+        },
+    };
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(Number("BARNABAS_SEED") ?? 1, Number("BARNABAS_STREAMS_SEEDS") ?? 24)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public Task No_click_is_lost_and_with_exactly_once_none_counts_twice(int seed) => Simulation.RunAsync(seed, Cluster, async simulation =>
+    {
+        var options = OptionsOf(simulation);
+        var isCalm = false;
+        var instances = Enumerable.Range(1, 3).Select(number => simulation.StartProcess($"instance-{number}", RunAsync)).ToList();
+        await using var producer = new Producer<string, string>(new() { BootstrapServers = options.BootstrapServers }, environment: simulation.Environment);
+        for (var click = 0; click < Clicks; click++)
+        {
+            await producer.EnqueueAsync(new("clicks", $"click {click}", $"page {click % Pages}"));
+            await Task.Delay(TimeSpan.FromMilliseconds(simulation.Random.Next(600)), simulation.Time);
+            if (click % 50 == 10) instances[click / 50 % 3].Pause();
+            if (click % 50 == 22) instances[click / 50 % 3].Resume();
+        }
+        isCalm = true;
+        await simulation.EndFaultsAsync();
+        await CheckAsync(simulation, options);
+
+        async Task RunAsync(ClientEnvironment environment)
+        {
+            while (true)
+            {
+                await using var streams = new KafkaStreams(Topology(), options, environment);
+                await streams.StartAsync();
+                do await await Task.WhenAny(streams.Completion, Task.Delay(TimeSpan.FromSeconds(environment.Random.Next(1, 60)), environment.Time));
+                while (isCalm);
+            }
+        }
+    });
+
+    private static StreamsOptions OptionsOf(Simulation simulation) => new()
+    {
+        ApplicationId = "clicks",
+        BootstrapServers = [simulation.BootstrapServers],
+        GroupProtocol = simulation.Seed % 2 == 0 ? StreamsGroupProtocol.Classic : StreamsGroupProtocol.Streams,
+        ProcessingGuarantee = simulation.Seed % 3 == 0 ? ProcessingGuarantee.AtLeastOnce : ProcessingGuarantee.ExactlyOnceV2,
+        CacheMaxBytes = simulation.Random.Next(2) * 1_000_000,
+        ThreadCount = simulation.Random.Next(1, 3),
+        StandbyReplicas = 1,
+        CommitInterval = TimeSpan.FromMilliseconds(500),
+        RepartitionPurgeInterval = TimeSpan.FromSeconds(2),
+        Properties = new Dictionary<string, string>
+        {
+            ["session.timeout.ms"] = "2000",
+            ["heartbeat.interval.ms"] = "300",
+            ["max.poll.interval.ms"] = "20000",
+            ["request.timeout.ms"] = "3000",
+            ["transaction.timeout.ms"] = "6000",
+        },
+    };
+
+    private static Topology Topology()
+    {
+        var builder = new StreamsBuilder().AddStateStore(Stores.KeyValue<string, long>("ticks"));
+        var clicks = builder.Stream<string, string>("clicks");
+        clicks.Repartition().MapValues(_ => 1L).To("copies");
+        clicks.GroupBy((_, page) => page).Count().ToStream().To("counts");
+        clicks.Process(() => new Ticker(), ["ticks"]).To("ticks");
+        return builder.Build();
+    }
+
+    private static async Task CheckAsync(Simulation simulation, StreamsOptions options)
+    {
+        await using var consumer = new Consumer<string, long>(
+            new() { BootstrapServers = options.BootstrapServers, AutoOffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted },
+            environment: simulation.Environment);
+        consumer.Assign([new TopicPartition("copies", 0), new TopicPartition("counts", 0), new TopicPartition("ticks", 0)]);
+        var read = new List<ConsumeResult<string, long>>();
+        await ReadAsync(TimeSpan.FromMinutes(5), IsComplete);
+        Assert.True(IsComplete(), $"{Of("copies").Count} clicks were copied; the counts are {string.Join(", ", Of("counts").Select(page => page.Max()))}.");
+        if (!options.IsExactlyOnce) return;
+        await ReadAsync(TimeSpan.FromSeconds(10), () => false);
+        Assert.All(Of("copies"), click => Assert.Single(click));
+        Assert.All(Of("counts"), page => Assert.Equal(page.Distinct().Order(), page));
+        Assert.All(Of("counts"), page => Assert.Equal(Clicks / Pages, page.Last()));
+        Assert.All(Of("ticks"), task => Assert.Equal(Enumerable.Range(1, task.Count()).Select(tick => (long)tick), task));
+
+        ILookup<string, long> Of(string topic) => read.Where(record => record.Topic == topic).ToLookup(record => record.Key, record => record.Value);
+
+        // Without transactions nothing keeps an instance that wakes up from writing an old count over a newer one.
+        bool IsComplete() => Of("copies").Count == Clicks && Of("ticks").Count == Partitions
+            && Of("counts").Count(page => page.Max() >= Clicks / Pages || !options.IsExactlyOnce) == Pages;
+
+        async Task ReadAsync(TimeSpan limit, Func<bool> isEnough)
+        {
+            for (var began = simulation.Time.GetTimestamp(); simulation.Time.GetElapsedTime(began) < limit && !isEnough();)
+                read.AddRange(await consumer.PollAsync(TimeSpan.FromSeconds(1)));
+        }
+    }
+
+    private static int? Number(string variable) =>
+        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+
+    /// <summary>Counts seconds from its task's first record on: transactions without input.</summary>
+    private sealed class Ticker : IProcessor<string, string, string, long>
+    {
+        private IKeyValueStore<string, long> _store = null!;
+
+        public void Open(IProcessorContext<string, long> context)
+        {
+            _store = context.Store<IKeyValueStore<string, long>>("ticks");
+            context.Schedule(TimeSpan.FromSeconds(1), PunctuationType.WallClockTime, now =>
+            {
+                if (!_store.TryGet("ticks", out var ticks)) return;
+                _store.Put("ticks", ticks + 1);
+                context.Forward(new(context.TaskId, ticks + 1, now));
+            });
+        }
+
+        public void Process(in Record<string, string> record) => _store.PutIfAbsent("ticks", 0);
+    }
+}
