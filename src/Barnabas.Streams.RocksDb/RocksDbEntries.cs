@@ -159,6 +159,7 @@ internal sealed class RocksDbEntries : IEntries
         for (iterator.Seek(from ?? []); iterator.Valid(); iterator.Next()) yield return iterator;
         // A file that cannot be read must not look like the end.
         Native.Instance.rocksdb_iter_get_error(iterator.Handle);
+        GC.KeepAlive(options);
     }
 
     // The database, with all that waited in memory.

@@ -175,7 +175,7 @@ public sealed record StreamsOptions
 /// <summary>How often a record counts where an instance or a broker fails.</summary>
 public enum ProcessingGuarantee
 {
-    /// <summary>Once or more: results may come again, and counts may be too high.</summary>
+    /// <summary>Once or more: results may come again, and counts may be off.</summary>
     AtLeastOnce,
 
     /// <summary>Once: what is read, written and kept counts together, by transactions.</summary>

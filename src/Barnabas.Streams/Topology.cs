@@ -265,7 +265,7 @@ public sealed class Topology
             }
         }
         var size = JavaHashOrder.SmallestTable;
-        return [.. JavaHashOrder.Of([.. groups.Where(group => groupOf.Values.Contains(group))], group => group.Sum(JavaHashOrder.Hash), ref size).Select(group => JavaHashOrder.Of(group))];
+        return [.. JavaHashOrder.Of([.. groups.Where(group => groupOf.Values.Contains(group))], group => unchecked((int)group.Sum(topic => (long)JavaHashOrder.Hash(topic))), ref size).Select(group => JavaHashOrder.Of(group))];
     }
 
     /// <summary>The stores that a part uses.</summary>

@@ -58,6 +58,14 @@ public sealed class ConfigurationTests
             Assert.Contains(named, Assert.Throws<ConfigException>(() => new KafkaStreams(topology, wrong)).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Joined_topics_are_told_to_the_coordinator_though_the_sum_of_their_hashes_overflows()
+    {
+        var builder = new StreamsBuilder();
+        builder.Stream<string, string>("bench-11").Join(builder.Table<string, string>("bench-13"), (value, row) => value + row);
+        Assert.Equal(["bench-11", "bench-13"], Assert.Single(builder.Build().ToldTogether("shop")).Order());
+    }
+
     [Theory]
     [InlineData("processing.guarantee", "twice", "processing.guarantee")]
     [InlineData("num.stream.threads", "0", "num.stream.threads")]

@@ -25,6 +25,15 @@ public sealed class TwinTests
         ThrowFirst(different.Count > 20 ? different : await FindDifferencesAsync([.. different.Select(one => Random(one.Seed, isOnDisk: true))]));
     }
 
+    /// <summary>Kept as text, since a seed gives another program whenever the generator learns a step.</summary>
+    [Fact]
+    public async Task Programs_that_differed_once_write_what_Java_writes()
+    {
+        var programs = (await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "differed.txt"))).Split("\n\n")
+            .Select(text => text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line => !line.StartsWith('#')).ToList());
+        ThrowFirst(await FindDifferencesAsync([.. programs.Select(steps => (0, steps))]));
+    }
+
     private static (int Seed, IReadOnlyList<string> Steps) Random(int seed, bool isOnDisk)
     {
         var steps = Programs.Random(new Random(seed));

@@ -12,7 +12,7 @@ internal static class StreamsLoad
     {
         if (arguments[0] == "table")
         {
-            await RunTableAsync(arguments[1], arguments[2], int.Parse(arguments[3], CultureInfo.InvariantCulture));
+            await RunTableAsync(arguments[1], arguments[2], int.Parse(arguments[3], CultureInfo.InvariantCulture), int.Parse(arguments[4], CultureInfo.InvariantCulture));
             return;
         }
         var (kind, topic, output, table) = (arguments[0], arguments[3], arguments[4], arguments[5]);
@@ -42,8 +42,8 @@ internal static class StreamsLoad
         meter.Print();
     }
 
-    // Keeps a topic as a table on disk until it has seen as many changes. Prints the seconds that took, and those of the processors.
-    private static async Task RunTableAsync(string servers, string table, int changes)
+    // Keeps a topic as a table on disk until it has seen as many changes. Prints the seconds that took, and those of the processors; then counts its keys.
+    private static async Task RunTableAsync(string servers, string table, int changes, int keys)
     {
         var (seen, end) = (0, new TaskCompletionSource());
         var builder = new StreamsBuilder();
@@ -57,6 +57,10 @@ internal static class StreamsLoad
         await streams.StartAsync();
         await await Task.WhenAny(end.Task, streams.Completion);
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(began).TotalSeconds:F3} {Environment.CpuUsage.TotalTime.TotalSeconds:F3}"));
+        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        while (streams.State == KafkaStreamsState.Rebalancing) await looks.WaitForNextTickAsync();
+        var found = streams.Store<string, string>("rows").PrefixScan("key ").Count();
+        if (found != keys) throw new BenchException($"The table has {found} keys instead of {keys}.");
     }
 
     private static StreamsOptions Options(string application, string servers, params (string Name, string Value)[] more) => StreamsOptions.Parse(new Dictionary<string, string>(

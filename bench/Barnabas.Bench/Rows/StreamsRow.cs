@@ -9,7 +9,7 @@ namespace Barnabas.Bench.Rows;
 internal sealed class StreamsRow(string kind, bool isExactlyOnce) : IRow
 {
     private const int Partitions = 6;
-    private int Records => kind == "map" ? 9_000_000 : 3_000_000;
+    private const int Records = 6_000_000;
     private const int Keys = 100_000;
 
     private string Guarantee => isExactlyOnce ? "exactly_once_v2" : "at_least_once";
@@ -73,13 +73,13 @@ internal sealed class StreamsRestoreRow : IRow
         var keys = context.Options.Scale(Keys);
         var table = await Topics.CreateAsync(context.Broker, Partitions, context.Cancellation);
         await StreamsRow.FillAsync(context, table, keys, keys);
-        await StreamsRow.RunAsync(context, Side.Barnabas, "table", context.Broker.Bootstrap, table, keys.ToString(CultureInfo.InvariantCulture));
+        await StreamsRow.RunAsync(context, Side.Barnabas, "table", context.Broker.Bootstrap, table, $"{keys}", $"{keys}");
         foreach (var side in context.Round % 2 == 0 ? (Side[])[Side.Barnabas, Side.Kafka] : [Side.Kafka, Side.Barnabas])
         {
             // What comes next is processed when the rest is there again.
             await using (var producer = new Producer<string, string>(new ProducerOptions { BootstrapServers = [context.Broker.Bootstrap] }))
                 for (var partition = 0; partition < Partitions; partition++) await producer.ProduceAsync(new(table, "next", "now") { Partition = partition }, context.Cancellation);
-            var figures = await StreamsRow.RunAsync(context, side, "table", context.Broker.Bootstrap, table, Partitions.ToString(CultureInfo.InvariantCulture));
+            var figures = await StreamsRow.RunAsync(context, side, "table", context.Broker.Bootstrap, table, $"{Partitions}", $"{keys}");
             context.Report(side, "time", figures[0]);
             context.Report(side, "CPU", figures[1]);
         }

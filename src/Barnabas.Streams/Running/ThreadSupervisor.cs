@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Barnabas.Streams.Groups;
@@ -14,8 +15,7 @@ namespace Barnabas.Streams.Running;
 /// <param name="changed">Called when <see cref="Tasks"/> has changed.</param>
 internal sealed class ThreadSupervisor(StreamsInstance instance, int number, Action changed)
 {
-    private static readonly TimeSpan RestartPause = TimeSpan.FromMilliseconds(500);
-
+    private readonly Backoff _pauses = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(3), instance.Environment.Random);
     private volatile StreamThread? _thread;
     private bool _isClassic = instance.StartsClassic;
     private long? _failingSince;
@@ -30,6 +30,7 @@ internal sealed class ThreadSupervisor(StreamsInstance instance, int number, Act
     {
         // Records have traces of their own: whoever has started the application has no part in them.
         Activity.Current = null;
+        var failures = 0;
         while (!stop.IsCancellationRequested)
         {
             var began = instance.Time.GetTimestamp();
@@ -47,7 +48,8 @@ internal sealed class ThreadSupervisor(StreamsInstance instance, int number, Act
                 var response = error is KafkaException known && Recovers(known, began) ? UncaughtExceptionResponse.ReplaceThread : Ask(error);
                 if (response == UncaughtExceptionResponse.ShutdownApplication) await AskAllToStopAsync();
                 if (response != UncaughtExceptionResponse.ReplaceThread) throw;
-                await Task.Delay(RestartPause, instance.Time, stop).Ended();
+                failures = _thread?.HasCommitted is true ? 1 : failures + 1;
+                await Task.Delay(_pauses.After(failures), instance.Time, stop).Ended();
             }
         }
     }

@@ -23,6 +23,7 @@ internal sealed class WaitingRecords<TKey, TValue>(ByteStore bytes, Serde<TKey> 
 
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private long? _newest;
+    private long _takenUntil;
     private int _number;
 
     // The newest one waits until a newer one has come.
@@ -64,9 +65,8 @@ internal sealed class WaitingRecords<TKey, TValue>(ByteStore bytes, Serde<TKey> 
     {
         var until = Newest - grace;
         if (until < 0) return;
-        var end = new byte[1 + sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(end.AsSpan(1), until + 1);
-        foreach (var entry in bytes.Range(null, end))
+        // Not from the first key: a store on disk would walk over all that was deleted.
+        foreach (var entry in bytes.Range(FirstNameAt(_takenUntil), FirstNameAt(until + 1)))
         {
             var input = new JavaReader(entry.Value);
             var context = RecordContextBytes.Read(ref input);
@@ -78,6 +78,14 @@ internal sealed class WaitingRecords<TKey, TValue>(ByteStore bytes, Serde<TKey> 
             bytes.Restore(entry.Key, null, context.Timestamp);
             log?.Invoke(entry.Key, null, null, []);
         }
+        _takenUntil = until;
+    }
+
+    private static byte[] FirstNameAt(long time)
+    {
+        var name = new byte[1 + sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(name.AsSpan(1), time);
+        return name;
     }
 
     private static long TimeOf(byte[] name) => BinaryPrimitives.ReadInt64BigEndian(name.AsSpan(1));

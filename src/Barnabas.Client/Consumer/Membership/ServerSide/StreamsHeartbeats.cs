@@ -37,10 +37,11 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
     private LocalAssignment? _active;
     private IReadOnlySet<(string, int)>? _standbys;
     private int _endpointEpoch;
+    private bool _mayHaveMissedTasks;
 
     public bool HasNews => _standbys is { } told && !told.Equals(member.Standbys);
 
-    public void Reset() => (_active, _standbys) = (null, null);
+    public void Reset() => (_active, _standbys, _endpointEpoch, _mayHaveMissedTasks) = (null, null, -1, true);
 
     public Heartbeat Build(ConsumerMembershipManager manager, SubscriptionToTell subscription)
     {
@@ -76,10 +77,25 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
         if (!connection.Versions.Supports(ApiKey.StreamsGroupHeartbeat)) throw new UnsupportedVersionException(ProtocolNotSupported);
         var response = await connection.SendAsync(request, connection.Versions.Choose(ApiKey.StreamsGroupHeartbeat), stop);
         if (response.ErrorCode != ErrorCode.None) return new HeartbeatAnswer(response.ErrorCode, response.ErrorMessage, response.MemberEpoch, response.HeartbeatIntervalMs, null);
-        _endpointEpoch = response.EndpointInformationEpoch;
+        if (_mayHaveMissedTasks && response is { ActiveTasks: null, MemberEpoch: > 0 }) await AddTasksAsync(connection, request, response, stop);
+        (_endpointEpoch, _mayHaveMissedTasks) = (response.EndpointInformationEpoch, false);
         member.Told(response);
         var assignment = response.ActiveTasks is { } active ? await PartitionsOfAsync(active, stop) : null;
         return new HeartbeatAnswer(ErrorCode.None, null, response.MemberEpoch, response.HeartbeatIntervalMs, assignment);
+    }
+
+    // Unlike in KIP-848, a coordinator names a member's tasks once, when they change. Where that answer was lost, nobody would ever run them.
+    private static async Task AddTasksAsync(
+        NodeConnection connection, StreamsGroupHeartbeatRequest request, StreamsGroupHeartbeatResponse response, CancellationToken stop)
+    {
+        var group = (await connection.SendAsync(new StreamsGroupDescribeRequest { GroupIds = [request.GroupId] }, stop)).Groups[0];
+        if (group.ErrorCode != ErrorCode.None) throw group.ErrorCode.ToException(group.ErrorMessage);
+        // A member that is gone by now hears of that with its next heartbeat.
+        if (group.Members.Find(one => one.MemberId == request.MemberId) is not { Assignment: var tasks }) return;
+        (response.ActiveTasks, response.StandbyTasks) = (tasks.ActiveTasks.ConvertAll(Convert), tasks.StandbyTasks.ConvertAll(Convert));
+
+        static StreamsGroupHeartbeatResponse.TaskIds Convert(StreamsGroupDescribeResponse.TaskIds part) =>
+            new() { SubtopologyId = part.SubtopologyId, Partitions = part.Partitions };
     }
 
     // The coordinator may know of new topics and partitions: who is to read them may not have heard of them yet.
@@ -90,7 +106,7 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
         var snapshot = context.Cluster.Metadata.Current;
         for (var looks = 0; !topics.GroupBy(one => one.Task, one => one.Topic).All(task => IsKnown(task.Key, task)); looks++)
         {
-            // The heartbeat is repeated, and its answer names the tasks again.
+            // The heartbeat is repeated, and the tasks are asked for again.
             if (looks == MostLooks) throw ErrorCode.UnknownTopicOrPartition.ToException("The cluster's metadata lacks partitions of the assigned tasks.");
             await Task.Delay(context.Options.RetryBackoff, context.Time, stop);
             snapshot = await context.Cluster.Metadata.RefreshAsync(stop);
