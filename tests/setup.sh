@@ -14,7 +14,7 @@ apt_install gcc libc6-dev zlib1g-dev
 apt_install ansible-core openssh-server openssh-client iproute2
 apt_install postgresql
 apt_install mosquitto mosquitto-clients
-apt_install chromium
+apt_install chromium fonts-nanum
 apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit
 # What is not Debian's: deploy/container and deploy/kubernetes are tried with their own tools.
 if ! { command -v docker-compose && command -v kube-apiserver && command -v kubectl && command -v etcd; } >/dev/null && command -v micromamba >/dev/null; then

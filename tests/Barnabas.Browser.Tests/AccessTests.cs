@@ -14,7 +14,6 @@ public sealed class AccessTests
             "--override", "security.inter.broker.protocol=SASL_PLAINTEXT", "--override", "listener.name.sasl_plaintext.plain.sasl.jaas.config=" + Module, "--override", "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
             "--override", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "--override", "super.users=User:admin;User:ANONYMOUS");
         await using var visit = await Visit.StartAsync(node.Address);
-        var page = visit.Page;
         await visit.OpenAsync("/topics", "Sign in");
         Assert.Empty(await visit.LookAsync("sign-in-1400-en"));
         await SignInAsync(visit, "admin", "guessed");
@@ -25,22 +24,7 @@ public sealed class AccessTests
         await visit.Button("Create").ClickAsync();
         await visit.SeeAsync("The topic is there.");
 
-        await page.GetByRole(AriaRole.Link, new() { Name = "Access" }).ClickAsync();
-        await visit.Field("User").FillAsync("bob");
-        await visit.Field("Password").FillAsync("builder");
-        await visit.Button("Set password").ClickAsync();
-        await visit.Row("SCRAM-SHA-256, SCRAM-SHA-512").WaitForAsync();
-        await page.GetByRole(AriaRole.Tab, new() { Name = "Rights" }).ClickAsync();
-        await visit.Field("User").FillAsync("bob");
-        await visit.ChooseAsync("To", "DESCRIBE");
-        await visit.Field("Name; * at the end for all that begin so").FillAsync("ord*");
-        await visit.Button("Add").ClickAsync();
-        await visit.Row("TOPIC ord*").WaitForAsync();
-        await page.GetByRole(AriaRole.Tab, new() { Name = "Quotas" }).ClickAsync();
-        await visit.Field("Name; empty for all others").FillAsync("bob");
-        await visit.Field("Figure; empty for none").FillAsync("1000000");
-        await visit.Button("Set").ClickAsync();
-        await visit.Row("producer_byte_rate 1,000,000").WaitForAsync();
+        await AddBobAsync(visit);
 
         // Another person, in a window of their own: the user that was just made sees what was allowed, and no more.
         await using var other = await Visit.StartAsync(node.Address);
@@ -65,6 +49,28 @@ public sealed class AccessTests
         await visit.OpenAsync("/topics/orders");
         await visit.SeeAsync("This console was started with --read-only: it changes nothing.");
         foreach (var name in (string[])["Write a record", "Change this topic"]) Assert.Equal(0, await visit.Button(name).CountAsync());
+    }
+
+    /// <summary>Gives a user a password, a right and a quota.</summary>
+    internal static async Task AddBobAsync(Visit visit)
+    {
+        var page = visit.Page;
+        await page.GetByRole(AriaRole.Link, new() { Name = "Access" }).ClickAsync();
+        await visit.Field("User").FillAsync("bob");
+        await visit.Field("Password").FillAsync("builder");
+        await visit.Button("Set password").ClickAsync();
+        await visit.Row("SCRAM-SHA-256, SCRAM-SHA-512").WaitForAsync();
+        await page.GetByRole(AriaRole.Tab, new() { Name = "Rights" }).ClickAsync();
+        await visit.Field("User").FillAsync("bob");
+        await visit.ChooseAsync("To", "DESCRIBE");
+        await visit.Field("Name; * at the end for all that begin so").FillAsync("ord*");
+        await visit.Button("Add").ClickAsync();
+        await visit.Row("TOPIC ord*").WaitForAsync();
+        await page.GetByRole(AriaRole.Tab, new() { Name = "Quotas" }).ClickAsync();
+        await visit.Field("Name; empty for all others").FillAsync("bob");
+        await visit.Field("Figure; empty for none").FillAsync("1000000");
+        await visit.Button("Set").ClickAsync();
+        await visit.Row("producer_byte_rate 1,000,000").WaitForAsync();
     }
 
     private static async Task SignInAsync(Visit visit, string user, string password)

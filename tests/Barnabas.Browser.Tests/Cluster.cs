@@ -14,6 +14,8 @@ internal sealed class Cluster : IAsyncDisposable
 
     public string Bootstrap => _server.Bootstrap;
 
+    public string Folder => _folder.Path;
+
     /// <summary>Starts both.</summary>
     /// <param name="isApacheKafka">Whether the node is Apache Kafka's; else it is ours.</param>
     /// <param name="settings">Lines of the node's configuration.</param>

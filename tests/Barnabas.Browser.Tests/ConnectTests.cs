@@ -9,9 +9,14 @@ public sealed class ConnectTests
     public async Task A_connector_is_made_by_a_form_that_says_what_is_wrong_and_one_that_fails_says_why()
     {
         await using var node = await StartedNode.StartAsync("--connect", "--connect-listener", "CONNECT");
-        var file = Path.Combine(node.Folder, "lines.txt");
-        await File.WriteAllLinesAsync(file, ["first", "second"]);
         await using var visit = await Visit.StartAsync(node.Address);
+        await SteerConnectorsAsync(visit, node.ConnectUrl, node.Folder, "connect");
+    }
+
+    internal static async Task SteerConnectorsAsync(Visit visit, string connectUrl, string folder, string picture)
+    {
+        var file = Path.Combine(folder, "lines.txt");
+        await File.WriteAllLinesAsync(file, ["first", "second"]);
         var page = visit.Page;
         await visit.OpenAsync("/", "Now");
         await page.GetByRole(AriaRole.Link, new() { Name = "Connect", Exact = true }).ClickAsync();
@@ -33,20 +38,20 @@ public sealed class ConnectTests
             {
                 ["connector.class"] = "FileStreamSinkConnector",
                 ["topics"] = "lines",
-                ["file"] = Path.Combine(node.Folder, "no", "such", "folder"),
+                ["file"] = Path.Combine(folder, "no", "such", "folder"),
                 ["value.converter"] = "org.apache.kafka.connect.storage.StringConverter",
             };
-            (await http.PutAsJsonAsync($"{node.ConnectUrl}/connectors/broken/config", config)).EnsureSuccessStatusCode();
+            (await http.PutAsJsonAsync($"{connectUrl}/connectors/broken/config", config)).EnsureSuccessStatusCode();
         }
         await page.GetByText("Task 0 · FAILED").WaitForAsync();
         var failure = page.Locator(".mud-alert").Filter(new() { HasText = "folder" });
         Assert.DoesNotContain("Exception", (await failure.InnerTextAsync()).Split('\n')[0], StringComparison.Ordinal);
-        Assert.Empty(await visit.LookAsync("connect-1400-en"));
+        Assert.Empty(await visit.LookAsync($"{picture}-1400-en"));
         await visit.OpenAsync("/");
         await visit.SeeAsync("Connector broken has failed.");
         // The picture leads from the file by connector and topic to the sink.
         await page.GetByRole(AriaRole.Link, new() { Name = "source lines" }).WaitForAsync();
-        Assert.Empty(await visit.LookAsync("now-connect-1400-en"));
+        Assert.Empty(await visit.LookAsync($"now-{picture}-1400-en"));
 
         await visit.OpenAsync("/connect");
         await page.GetByRole(AriaRole.Button, new() { Name = "Pause" }).Last.ClickAsync();

@@ -37,6 +37,28 @@ public sealed class GroupTests
     }
 
     [Fact]
+    public async Task A_streams_group_is_shown_with_its_topology_and_tasks()
+    {
+        await using var cluster = await Cluster.StartAsync();
+        await using var visit = await Visit.StartAsync(cluster.Address, 820);
+        await WatchWordCountAsync(cluster, visit, "streams-820-en");
+    }
+
+    internal static async Task WatchWordCountAsync(Cluster cluster, Visit visit, string picture)
+    {
+        await cluster.RunAsync("kafka-console-producer", "all streams lead to kafka\n", "--topic", "streams-plaintext-input");
+        var properties = Path.Combine(cluster.Folder, "streams.properties");
+        await File.WriteAllTextAsync(properties, $"bootstrap.servers={cluster.Bootstrap}\ncommit.interval.ms=100\n");
+        using var demo = new PrintingProcess(Distribution.Barnabas.Tool("kafka-run-class"), "org.apache.kafka.streams.examples.wordcount.WordCountDemo", properties);
+        await visit.OpenAsync("/groups", "Groups");
+        await visit.Page.GetByRole(AriaRole.Link, new() { Name = "streams-wordcount" }).ClickAsync();
+        await visit.SeeAsync("streams-wordcount-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog");
+        await visit.Page.Locator(".tasks span:not(.nobody)", new() { HasText = "1_0" }).WaitForAsync();
+        await visit.Row("-repartition").WaitForAsync();
+        Assert.Empty(await visit.LookAsync(picture));
+    }
+
+    [Fact]
     public async Task What_the_members_of_a_share_group_have_in_their_hands_is_shown()
     {
         await using var node = await StartedNode.StartAsync();

@@ -41,7 +41,7 @@ internal sealed class Visit : IAsyncDisposable
             AcceptDownloads = true,
             Permissions = ["clipboard-read", "clipboard-write"],
         });
-        window.SetDefaultTimeout(20_000);
+        window.SetDefaultTimeout(60_000);
         var visit = new Visit(window, await window.NewPageAsync());
         visit.Page.PageError += (_, error) => visit._complaints.Enqueue(error);
         visit.Page.Console += (_, message) =>

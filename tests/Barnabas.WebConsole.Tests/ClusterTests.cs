@@ -2,6 +2,8 @@ using System.Net;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
+using Barnabas.Protocol;
+using Barnabas.Storage.Disks;
 using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Tests;
@@ -54,6 +56,28 @@ public sealed class ClusterTests
         var found = await console.AskAsync("topics/orders/records?text=SCRIPT", ConsoleJson.Default.FoundRecords);
         Assert.Equal("<script>alert(1)</script>", Assert.Single(found.Records).Value.Text);
         Assert.Equal((4, 4, null), (found.Looked, found.Total, found.Next));
+    }
+
+    [Fact]
+    public async Task Ten_thousand_topics_and_a_group_of_a_thousand_partitions_come_in_small_answers()
+    {
+        await using var console = await TestConsole.StartAsync(broker: new() { Disk = new MemoryDisk(TimeProvider.System) });
+        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [console.Broker.BootstrapServers] });
+        var names = Enumerable.Range(0, 10_000).Select(number => $"topic-{number:0000}").ToList();
+        foreach (var some in names.Chunk(1_000))
+            Assert.All((await admin.CreateTopicsAsync([.. some.Select(name => new NewTopic { Name = name })])).Values, made => Assert.True(made.IsSuccess));
+        await using (var consumer = new Consumer<string, string>(new() { BootstrapServers = [console.Broker.BootstrapServers], GroupId = "wide" }))
+            await consumer.CommitAsync(names.Take(1_000).ToDictionary(name => new TopicPartition(name, 0), _ => new OffsetAndMetadata(0)));
+
+        var last = await console.AskAsync("topics?skip=9950&most=50", ConsoleJson.Default.TopicList);
+        Assert.Equal(names[^50..], last.Rows.Select(topic => topic.Name));
+        Assert.Equal(10, (await console.AskAsync("topics?text=topic-123", ConsoleJson.Default.TopicList)).Total);
+        Assert.Equal(1_000, (await console.AskAsync("groups/wide?most=50", ConsoleJson.Default.GroupDetail)).PartitionCount);
+        foreach (var path in (string[])["/api/cluster", "/api/flow", "/api/topics?most=50", "/api/groups/wide?most=50"])
+        {
+            using var answer = await console.SendAsync(path);
+            Assert.InRange((await answer.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync()).Length, 1, 30_000);
+        }
     }
 
     [Fact]

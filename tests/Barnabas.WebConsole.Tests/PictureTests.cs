@@ -27,6 +27,7 @@ public sealed class PictureTests
         var traffic = picture.Cluster().Traffic;
         Assert.Equal((30, 400, 0), (traffic.Count, traffic[0].Written, traffic[^1].SecondsAgo));
         Assert.InRange(traffic[^1].Read, 490, 500);
+        Assert.Equal(28_000 + 10_000, traffic[^1].Lag);
     }
 
     [Fact]
@@ -46,6 +47,7 @@ public sealed class PictureTests
     {
         var picture = new Picture(Look(written: 1, inSync: [One]), DateTimeOffset.UnixEpoch, null);
         Assert.Equal([new Problem(ProblemKind.UnderReplicated, "orders", null, 1)], picture.Cluster().Problems);
+        Assert.Equal(1, Assert.Single(picture.Cluster().Traffic).UnderReplicated);
     }
 
     private static Look Look(long written, Node[] inSync, params (string Group, long Read)[] groups) => new()

@@ -23,9 +23,10 @@ internal sealed class TestConsole : IAsyncDisposable
 
     /// <param name="isReadOnly">Whether the console changes nothing.</param>
     /// <param name="connect">Where Kafka Connect is.</param>
-    public static async Task<TestConsole> StartAsync(bool isReadOnly = false, Uri? connect = null)
+    /// <param name="broker">What the broker is like.</param>
+    public static async Task<TestConsole> StartAsync(bool isReadOnly = false, Uri? connect = null, TestBrokerOptions? broker = null)
     {
-        var console = new TestConsole { Broker = await TestBroker.StartAsync() };
+        var console = new TestConsole { Broker = await TestBroker.StartAsync(broker ?? TestBrokerOptions.Default) };
         await File.WriteAllTextAsync(Path.Combine(console._pages, "index.html"), FirstPage);
         await File.WriteAllTextAsync(Path.Combine(console._pages, "app.0123456789.js"), "plain");
         await File.WriteAllTextAsync(Path.Combine(console._pages, "app.0123456789.js.br"), "by br");

@@ -30,7 +30,7 @@ internal sealed class Machine(int id)
     {
         if (Parse(record.Value) is not { ValueKind: JsonValueKind.Object } json) return null;
         if (json.TryGetProperty("payload", out var payload) && payload.ValueKind == JsonValueKind.Object) json = payload;
-        if (!json.TryGetProperty("deviceId", out var device) || !device.TryGetInt32(out var number)) return null;
+        if (DeviceOf(json) is not { } number) return null;
         var measures = json.EnumerateObject().Where(property => property.Value.ValueKind == JsonValueKind.Number && property.Name != "deviceId")
             .Select(property => new Measure(property.Name, property.Value.GetDouble(), ThresholdOf(property.Name)));
         return (number, json.TryGetProperty("isFail", out var failed) && failed.ValueKind == JsonValueKind.True, [.. measures]);
@@ -40,15 +40,16 @@ internal sealed class Machine(int id)
     /// <returns>Null where it is something else.</returns>
     public static (int Id, bool IsCritical, string What)? ReadAlert(RecordRow record)
     {
-        if (Parse(record.Value) is not { ValueKind: JsonValueKind.Object } json || !json.TryGetProperty("deviceId", out var device) || !device.TryGetInt32(out var number) || !json.TryGetProperty("status", out var status)) return null;
+        if (Parse(record.Value) is not { ValueKind: JsonValueKind.Object } json || DeviceOf(json) is not { } number || Field(json, "status", JsonValueKind.String) is not { } status) return null;
         var what = new List<string>();
         if (json.TryGetProperty("alerts", out var alerts) && alerts.ValueKind == JsonValueKind.Array)
         {
             foreach (var alert in alerts.EnumerateArray())
             {
-                var (name, threshold) = (alert.GetProperty("name").GetString()!, alert.GetProperty("threshold").GetDouble());
+                if (Field(alert, "name", JsonValueKind.String)?.GetString() is not { } name || Field(alert, "value", JsonValueKind.Number) is not { } value
+                    || Field(alert, "threshold", JsonValueKind.Number)?.GetDouble() is not { } threshold) continue;
                 Thresholds[name] = threshold;
-                what.Add(string.Create(CultureInfo.InvariantCulture, $"{name} {alert.GetProperty("value").GetDouble():0.0} > {threshold:0.#}"));
+                what.Add(string.Create(CultureInfo.InvariantCulture, $"{name} {value.GetDouble():0.0} > {threshold:0.#}"));
             }
         }
         if (json.TryGetProperty("isFail", out var failed) && failed.ValueKind == JsonValueKind.True) what.Add(Words.Of("has failed"));
@@ -65,6 +66,12 @@ internal sealed class Machine(int id)
     }
 
     public IReadOnlyList<Point> History(DateTimeOffset now) => [.. _history.Select(point => new Point((now.ToUnixTimeMilliseconds() - point.Timestamp) / 1000.0, point.Value))];
+
+    // Anybody may write anything into these topics.
+    private static JsonElement? Field(JsonElement json, string name, JsonValueKind kind) =>
+        json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var field) && field.ValueKind == kind ? field : null;
+
+    private static int? DeviceOf(JsonElement json) => Field(json, "deviceId", JsonValueKind.Number)?.TryGetInt32(out var number) is true ? number : null;
 
     private static double ThresholdOf(string name) => Thresholds.GetValueOrDefault(name, name.StartsWith("motor", StringComparison.Ordinal) ? MotorThreshold : SensorThreshold);
 

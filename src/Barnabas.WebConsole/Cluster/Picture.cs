@@ -22,7 +22,7 @@ internal sealed class Picture
     private readonly DateTimeOffset _at;
     private readonly Look? _before;
     private readonly double _seconds;
-    private readonly IReadOnlyList<(DateTimeOffset At, Traffic Traffic, IReadOnlyDictionary<string, long> Lag)> _history = [];
+    private readonly IReadOnlyList<(DateTimeOffset At, Traffic Traffic, IReadOnlyDictionary<string, long> Lag)> _history;
     private readonly Dictionary<string, double> _writtenPerSecond;
     private readonly Dictionary<(string Group, string Topic), Reading> _readings;
     private readonly ILookup<string, string> _readers;
@@ -37,8 +37,9 @@ internal sealed class Picture
         _writtenPerSecond = look.Topics.Values.ToDictionary(topic => topic.Name, topic => topic.Partitions.Sum(partition => WrittenPerSecond(topic.Name, partition.Partition)), StringComparer.Ordinal);
         _readings = look.Committed.SelectMany(group => Readings(group.Key, group.Value, before)).ToDictionary(reading => reading.Key, reading => reading.Value);
         _readers = _readings.Keys.ToLookup(key => key.Topic, key => key.Group, StringComparer.Ordinal);
-        if (before is not null)
-            _history = [.. before._history.TakeLast(PointsKept - 1), (at, TrafficNow(), _readings.GroupBy(one => one.Key.Group).ToDictionary(group => group.Key, group => group.Sum(one => one.Value.Lag)))];
+        var lags = _readings.GroupBy(one => one.Key.Group).ToDictionary(group => group.Key, group => group.Sum(one => one.Value.Lag));
+        // The first look knows no rates: its point stands only until there is a second one.
+        _history = [.. before?._before is null ? [] : before._history.TakeLast(PointsKept - 1), (at, TrafficNow(), lags)];
     }
 
     public Look Look { get; }
@@ -66,7 +67,7 @@ internal sealed class Picture
         var lags = _readers[name].Select(group => _readings[(group, name)].Lag).ToList();
         return new TopicRow(
             name, topic.IsInternal, partitions.Count, topic.Partitions.Count == 0 ? 0 : topic.Partitions[0].Replicas.Count,
-            topic.Partitions.Count(partition => partition.InSyncReplicas.Count < partition.Replicas.Count),
+            topic.Partitions.Count(IsUnderReplicated),
             partitions.Sum(partition => Look.NextOffsets.GetValueOrDefault(partition) - Look.FirstOffsets.GetValueOrDefault(partition)),
             Look.Disks.Count == 0 ? null : sizes.Sum(), Math.Round(_writtenPerSecond[name], 1), lags.Count, lags.Count == 0 ? null : lags.Max());
     }
@@ -136,7 +137,8 @@ internal sealed class Picture
         }
         return new Traffic(
             0, Math.Round(written, 1), Math.Round(writtenBytes), Math.Round(read, 1), Math.Round(readBytes),
-            Math.Round(Look.Answers.Values.Max(took => took?.TotalMilliseconds) ?? 0, 2));
+            Math.Round(Look.Answers.Values.Max(took => took?.TotalMilliseconds) ?? 0, 2), _readings.Values.Sum(reading => reading.Lag),
+            Look.Topics.Values.Sum(topic => topic.Partitions.Count(IsUnderReplicated)));
     }
 
     private IEnumerable<NodeNow> Nodes()
@@ -161,6 +163,8 @@ internal sealed class Picture
         : node == quorum.LeaderId ? NodeRole.Controller | NodeRole.ActiveController
         : quorum.Voters.Any(voter => voter.ReplicaId == node) ? NodeRole.Controller : NodeRole.None;
 
+    private static bool IsUnderReplicated(PartitionDescription partition) => partition.InSyncReplicas.Count < partition.Replicas.Count;
+
     private static bool IsFallingBehind(Reading reading, double writtenPerSecond) =>
         reading.LagPerSecond >= Math.Max(LeastGrowth, LeastShareOfGrowth * writtenPerSecond) && reading.Lag >= Math.Max(LeastLag, LeastSecondsBehind * writtenPerSecond);
 
@@ -173,7 +177,7 @@ internal sealed class Picture
         {
             if (took is null) yield return new(ProblemKind.NodeSilent, null, null, node);
         }
-        if (Of(ProblemKind.UnderReplicated, partitions.Where(one => one.Partition.Leader is not null && one.Partition.InSyncReplicas.Count < one.Partition.Replicas.Count)) is { } lacking) yield return lacking;
+        if (Of(ProblemKind.UnderReplicated, partitions.Where(one => one.Partition.Leader is not null && IsUnderReplicated(one.Partition))) is { } lacking) yield return lacking;
         foreach (var ((group, topic), reading) in _readings.Where(entry => IsFallingBehind(entry.Value, _writtenPerSecond[entry.Key.Topic])).OrderByDescending(entry => entry.Value.LagPerSecond))
             yield return new(ProblemKind.FallingBehind, group, topic, Math.Round(reading.LagPerSecond));
         foreach (var (node, disks) in Look.Disks)

@@ -32,7 +32,10 @@ public sealed record ClusterNow
 /// <param name="Read">Records that groups have read a second, by the offsets that they commit.</param>
 /// <param name="ReadBytes">Bytes that they have read a second, by the mean size of their topics' records.</param>
 /// <param name="Milliseconds">How long the slowest node took to answer.</param>
-public sealed record Traffic(double SecondsAgo, double Written, double WrittenBytes, double Read, double ReadBytes, double Milliseconds);
+/// <param name="Lag">Records that groups had yet to read, all together.</param>
+/// <param name="UnderReplicated">Partitions with a replica that was not in sync, Kafka's own included.</param>
+public sealed record Traffic(
+    double SecondsAgo, double Written, double WrittenBytes, double Read, double ReadBytes, double Milliseconds, long Lag, int UnderReplicated);
 
 /// <summary>A figure at a time.</summary>
 /// <param name="SecondsAgo">How long ago.</param>

@@ -55,10 +55,10 @@ internal sealed class FirstView
         var cluster = _picture.Cluster();
         foreach (var problem in cluster.Problems) _html.Append($"<p class=\"problem\">{Text(Wording.Sentence(problem, _isKorean))}</p>");
         if (cluster.Problems.Count == 0) _html.Append($"<p>{Of("All is well.")}</p>");
-        var traffic = cluster.Traffic is [.., var last] ? last : null;
+        var traffic = cluster.Traffic[^1];
         _html.Append("<div class=\"figures\">");
-        Figure("Written", $"{Wording.Rate(traffic?.Written ?? 0)} <small>{Of("records/s")}</small>");
-        Figure("Read by groups", $"{Wording.Rate(traffic?.Read ?? 0)} <small>{Of("records/s")}</small>");
+        Figure("Written", $"{Wording.Rate(traffic.Written)} <small>{Of("records/s")}</small>");
+        Figure("Read by groups", $"{Wording.Rate(traffic.Read)} <small>{Of("records/s")}</small>");
         Figure("Topics", $"<a href=\"/topics\">{Wording.Count(cluster.Topics)}</a>");
         Figure("Groups", $"<a href=\"/groups\">{Wording.Count(cluster.Groups)}</a>");
         _html.Append("</div>");

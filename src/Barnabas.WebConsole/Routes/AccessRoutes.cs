@@ -29,7 +29,7 @@ internal sealed class AccessRoutes
     {
         var admin = asked.Visitor.Admin;
         var (users, usersFailure) = await TryAsync<UserRow>(async () => (await admin.DescribeUserScramCredentialsAsync([], cancellationToken: asked.Stop)).Where(user => user.Value.IsSuccess)
-            .Select(user => new UserRow(user.Key, [.. user.Value.Value.Select(one => NameOf(one.Mechanism))])).OrderBy(user => user.Name, StringComparer.Ordinal));
+            .Select(user => new UserRow(user.Key, [.. user.Value.Value.Select(one => NameOf(one.Mechanism)).Order(StringComparer.Ordinal)])).OrderBy(user => user.Name, StringComparer.Ordinal));
         var (acls, aclsFailure) = await TryAsync<AclRow>(async () => (await admin.DescribeAclsAsync(AclBindingFilter.Any, cancellationToken: asked.Stop))
             .Select(RowOf).OrderBy(row => row.Principal, StringComparer.Ordinal).ThenBy(row => row.ResourceType, StringComparer.Ordinal).ThenBy(row => row.ResourceName, StringComparer.Ordinal));
         var (quotas, quotasFailure) = await TryAsync<QuotaRow>(async () => (await admin.DescribeClientQuotasAsync([], cancellationToken: asked.Stop))
@@ -68,7 +68,9 @@ internal sealed class AccessRoutes
 
     private static async Task AlterAsync(Asked asked, IReadOnlyCollection<UserScramCredentialAlteration> changes)
     {
-        foreach (var changed in (await asked.Visitor.Admin.AlterUserScramCredentialsAsync(changes, cancellationToken: asked.Stop)).Values) _ = changed.Value;
+        // Apache Kafka refuses a request with two changes of one user.
+        foreach (var change in changes)
+            _ = (await asked.Visitor.Admin.AlterUserScramCredentialsAsync([change], cancellationToken: asked.Stop)).Values.Single().Value;
     }
 
     private static async Task<HttpAnswer> AddAclAsync(Asked asked)

@@ -11,7 +11,7 @@ internal sealed class FlowDrawing
 
     private const int Gap = 110;
     private const int RowHeight = 58;
-    private const int LongestName = 25;
+    private const int LongestName = 22;
 
     // Faster ones would be a blur.
     private const double Slowest = 4;
@@ -42,7 +42,8 @@ internal sealed class FlowDrawing
 
     public IReadOnlyList<FlowLine> Lines { get; }
 
-    public static string Short(string name) => name.Length <= LongestName ? name : name[..(LongestName - 1)] + "…";
+    // Long names, of files as of internal topics, differ at their ends.
+    public static string Short(string name) => name.Length <= LongestName ? name : $"{name[..(LongestName / 2 - 1)]}…{name[^(LongestName / 2)..]}";
 
     // In steps: a picture that changed with every figure would not flow.
     private static FlowLine LineOf(FlowStream stream, FlowBox from, FlowBox to)
