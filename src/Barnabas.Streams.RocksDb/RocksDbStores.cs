@@ -2,7 +2,9 @@ using Barnabas.Streams.State;
 
 namespace Barnabas.Streams;
 
-/// <summary>Keeps stores on disk: a database for each store of a task, below <c>FOLDER/APPLICATION/TASK</c>. A clean stop leaves them for the next start.</summary>
+/// <summary>
+/// Keeps stores on disk: a database for each store of a task, below <c>FOLDER/APPLICATION/TASK</c>. A clean stop leaves them for the next start.
+/// </summary>
 public sealed class RocksDbStores : StoreEngine
 {
     private readonly string _folder;
@@ -16,7 +18,8 @@ public sealed class RocksDbStores : StoreEngine
         return new RocksDbStores(Path.GetFullPath(folder));
     }
 
-    internal override IEntries Open(string applicationId, string task, string store) => new RocksDbEntries(Path.Combine(_folder, applicationId, task, store), TimeProvider.System);
+    internal override IEntries Open(string applicationId, string task, string store) =>
+        new RocksDbEntries(Path.Combine(_folder, applicationId, task, store), TimeProvider.System);
 
     // Only what has the shape of a store: the folder may hold other things, such as those of Java's library.
     internal override void Delete(string applicationId)

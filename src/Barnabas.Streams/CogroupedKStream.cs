@@ -59,7 +59,8 @@ public sealed class CogroupedKStream<TKey, TAggregate>
     }
 
     internal KTable<TRow, TAggregate> Aggregate<TRow>(
-        Windowing<TKey, TRow> windowing, Func<TAggregate> begin, Func<TKey, TAggregate, TAggregate, TAggregate>? merge, Materialized<TKey, TAggregate>? materialized, string? name)
+        Windowing<TKey, TRow> windowing, Func<TAggregate> begin, Func<TKey, TAggregate, TAggregate, TAggregate>? merge,
+        Materialized<TKey, TAggregate>? materialized, string? name)
     {
         ArgumentNullException.ThrowIfNull(begin);
         var (keys, values) = (materialized?.Keys ?? Serdes.For<TKey>(), materialized?.Values ?? Serdes.For<TAggregate>());
@@ -71,7 +72,10 @@ public sealed class CogroupedKStream<TKey, TAggregate>
         foreach (var (stream, parent) in _streams.Zip(parents))
         {
             var own = _builder.NameOr(name is null ? null : string.Create(CultureInfo.InvariantCulture, $"{name}-cogroup-agg-{nodes.Count}"), Prefix);
-            _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, own, [parent], _ => stream.Create(own, rows, windowing, begin, merge)) { Grace = windowing.Grace });
+            _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, own, [parent], _ => stream.Create(own, rows, windowing, begin, merge))
+            {
+                Grace = windowing.Grace,
+            });
             _builder.Keep(own, store);
             nodes.Add(own);
         }
@@ -87,7 +91,8 @@ public sealed class TimeWindowedCogroupedKStream<TKey, TAggregate>
     private readonly CogroupedKStream<TKey, TAggregate> _streams;
     private readonly Windowing<TKey, Windowed<TKey>> _windowing;
 
-    internal TimeWindowedCogroupedKStream(CogroupedKStream<TKey, TAggregate> streams, Windowing<TKey, Windowed<TKey>> windowing) => (_streams, _windowing) = (streams, windowing);
+    internal TimeWindowedCogroupedKStream(CogroupedKStream<TKey, TAggregate> streams, Windowing<TKey, Windowed<TKey>> windowing) =>
+        (_streams, _windowing) = (streams, windowing);
 
     /// <summary>Combines all of them.</summary>
     /// <param name="begin">The aggregate without a value.</param>
@@ -103,7 +108,8 @@ public sealed class SessionWindowedCogroupedKStream<TKey, TAggregate>
     private readonly CogroupedKStream<TKey, TAggregate> _streams;
     private readonly SessionWindowing<TKey> _windowing;
 
-    internal SessionWindowedCogroupedKStream(CogroupedKStream<TKey, TAggregate> streams, SessionWindowing<TKey> windowing) => (_streams, _windowing) = (streams, windowing);
+    internal SessionWindowedCogroupedKStream(CogroupedKStream<TKey, TAggregate> streams, SessionWindowing<TKey> windowing) =>
+        (_streams, _windowing) = (streams, windowing);
 
     /// <summary>Combines all of them.</summary>
     /// <param name="begin">The aggregate without a value.</param>
@@ -123,13 +129,18 @@ internal interface ICogroup<TKey, TAggregate>
 {
     string TogetherByKey(string store);
 
-    Node Create<TRow>(string name, StoredRows<TRow, TAggregate> rows, Windowing<TKey, TRow> windowing, Func<TAggregate> begin, Func<TKey, TAggregate, TAggregate, TAggregate>? merge);
+    Node Create<TRow>(
+        string name, StoredRows<TRow, TAggregate> rows, Windowing<TKey, TRow> windowing, Func<TAggregate> begin,
+        Func<TKey, TAggregate, TAggregate, TAggregate>? merge);
 }
 
-internal sealed class Cogroup<TKey, TValue, TAggregate>(KGroupedStream<TKey, TValue> stream, Func<TKey, TValue, TAggregate, TAggregate> add) : ICogroup<TKey, TAggregate>
+internal sealed class Cogroup<TKey, TValue, TAggregate>(KGroupedStream<TKey, TValue> stream, Func<TKey, TValue, TAggregate, TAggregate> add)
+    : ICogroup<TKey, TAggregate>
 {
     public string TogetherByKey(string store) => stream.TogetherByKey(store);
 
-    public Node Create<TRow>(string name, StoredRows<TRow, TAggregate> rows, Windowing<TKey, TRow> windowing, Func<TAggregate> begin, Func<TKey, TAggregate, TAggregate, TAggregate>? merge) =>
+    public Node Create<TRow>(
+        string name, StoredRows<TRow, TAggregate> rows, Windowing<TKey, TRow> windowing, Func<TAggregate> begin,
+        Func<TKey, TAggregate, TAggregate, TAggregate>? merge) =>
         windowing.Create(name, rows, Combinations.Aggregate(begin, add, merge), isAtClose: false);
 }

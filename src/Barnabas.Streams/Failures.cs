@@ -54,7 +54,8 @@ public enum UncaughtExceptionResponse
 /// <param name="Value">The bytes of its value.</param>
 /// <param name="Headers">Its headers.</param>
 public sealed record FailedRecord(
-    FailureStage Stage, string TaskId, string? Node, RecordOrigin Origin, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, IReadOnlyList<RecordHeader> Headers);
+    FailureStage Stage, string TaskId, string? Node, RecordOrigin Origin, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value,
+    IReadOnlyList<RecordHeader> Headers);
 
 /// <summary>Asks the application what to do with records that fail, and sends them to a topic of their own where it has one. Safe from any thread.</summary>
 internal sealed class Failures(StreamsOptions options, ILogger logger)
@@ -78,8 +79,10 @@ internal sealed class Failures(StreamsOptions options, ILogger logger)
             // The names that Java's library gives them (KIP-1034).
             DeadLetters.Enqueue(new OutputRecord(topic, record.Key?.ToArray(), record.Value?.ToArray(), null,
             [
-                .. record.Headers, Header("exception", error.GetType().FullName ?? ""), Header("message", error.Message), Header("stacktrace", error.ToString()), Header("topic", record.Origin.Topic),
-                Header("partition", record.Origin.Partition.ToString(CultureInfo.InvariantCulture)), Header("offset", record.Origin.Offset.ToString(CultureInfo.InvariantCulture)),
+                .. record.Headers, Header("exception", error.GetType().FullName ?? ""), Header("message", error.Message),
+                Header("stacktrace", error.ToString()), Header("topic", record.Origin.Topic),
+                Header("partition", record.Origin.Partition.ToString(CultureInfo.InvariantCulture)),
+                Header("offset", record.Origin.Offset.ToString(CultureInfo.InvariantCulture)),
             ]));
         }
         return response == FailureResponse.Continue;

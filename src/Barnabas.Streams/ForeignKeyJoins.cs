@@ -12,7 +12,8 @@ internal static class ForeignKeyJoins
     private const string Prefix = "KTABLE-FK-JOIN-";
 
     public static KTable<TKey, TResult> Join<TKey, TValue, TForeignKey, TForeign, TResult>(
-        StreamsBuilder builder, KTable<TKey, TValue> table, KTable<TForeignKey, TForeign> other, Func<TKey, TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign, TResult> join,
+        StreamsBuilder builder, KTable<TKey, TValue> table, KTable<TForeignKey, TForeign> other, Func<TKey, TValue, TForeignKey?> foreignKeyOf,
+        Func<TValue, TForeign, TResult> join,
         string? name, Materialized<TKey, TResult>? materialized, bool isLeft)
     {
         var topology = builder.Topology;
@@ -27,12 +28,15 @@ internal static class ForeignKeyJoins
 
         var send = Named("-subscription-registration-processor", "SUBSCRIPTION-REGISTRATION-");
         builder.Add(NodeKind.Processor, send, table.Name, _ => new SubscriptionSendNode<TKey, TValue, TForeignKey>(send, foreignKeyOf, bytes, isLeft));
-        topology.AddSink(builder.NameOr(name is null ? null : name + "-subscription-registration-sink", "KTABLE-SINK-"), registration, foreignKeys, subscriptions, send);
+        topology.AddSink(
+            builder.NameOr(name is null ? null : name + "-subscription-registration-sink", "KTABLE-SINK-"), registration, foreignKeys, subscriptions, send);
         var source = builder.NameOr(name is null ? null : name + "-subscription-registration-source", "KTABLE-SOURCE-");
         topology.AddSource(source, [registration], foreignKeys, subscriptions);
         topology.Meet(other.Name, source);
 
-        var store = new StoreDefinition<byte[]?, Subscription<TKey>>(Named("-subscription-store", "SUBSCRIPTION-STATE-STORE-"), Serdes.ByteArray, subscriptions) { IsCached = false };
+        var store = new StoreDefinition<byte[]?, Subscription<TKey>>(
+            Named("-subscription-store", "SUBSCRIPTION-STATE-STORE-"), Serdes.ByteArray, subscriptions)
+        { IsCached = false };
         var receive = Named("-subscription-receive", "SUBSCRIPTION-PROCESSOR-");
         builder.Add(NodeKind.Processor, receive, source, _ => new SubscriptionReceiveNode<TKey, TValue, TForeignKey>(receive, store.Name, bytes));
         builder.Keep(receive, store);
@@ -40,21 +44,27 @@ internal static class ForeignKeyJoins
         builder.Add(NodeKind.Processor, answer, receive, _ => new SubscriptionJoinNode<TKey, TForeignKey, TForeign>(answer, other.Rows));
         foreach (var one in other.Rows.Keep()) topology.Connect(answer, one);
         var foreignJoin = Named("-foreign-join-subscription", "SUBSCRIPTION-PROCESSOR-");
-        builder.Add(NodeKind.Processor, foreignJoin, other.Name, _ => new ForeignTableJoinNode<TKey, TValue, TForeignKey, TForeign>(foreignJoin, store.Name, bytes));
+        builder.Add(
+            NodeKind.Processor, foreignJoin, other.Name, _ => new ForeignTableJoinNode<TKey, TValue, TForeignKey, TForeign>(foreignJoin, store.Name, bytes));
         topology.Connect(foreignJoin, store.Name);
 
         var response = Named("-subscription-response", "SUBSCRIPTION-RESPONSE-") + "-topic";
         topology.AddInternalTopic(response);
         topology.AddSink<TKey, SubscriptionAnswer<TForeign>>(
-            builder.NameOr(name is null ? null : name + "-subscription-response-sink", "KTABLE-SINK-"), response, keys, foreigns, (record, _) => record.Value.PrimaryPartition is { } partition ? _ => partition : null, answer, foreignJoin);
+            builder.NameOr(name is null ? null : name + "-subscription-response-sink", "KTABLE-SINK-"), response, keys, foreigns,
+            (record, _) => record.Value.PrimaryPartition is { } partition ? _ => partition : null, answer, foreignJoin);
         var answers = builder.NameOr(name is null ? null : name + "-subscription-response-source", "KTABLE-SOURCE-");
         topology.AddSource(answers, [response], keys, foreigns);
         topology.Meet(table.Name, answers);
         var resolve = Named("-subscription-response-resolver", "SUBSCRIPTION-RESPONSE-RESOLVER-PROCESSOR-");
-        builder.Add(NodeKind.Processor, resolve, answers, _ => new AnswerJoinNode<TKey, TValue, TForeignKey, TForeign, TResult>(resolve, table.Rows, join, bytes, isLeft));
+        builder.Add(
+            NodeKind.Processor, resolve, answers,
+            _ => new AnswerJoinNode<TKey, TValue, TForeignKey, TForeign, TResult>(resolve, table.Rows, join, bytes, isLeft));
         foreach (var one in table.Rows.Keep()) topology.Connect(resolve, one);
         var result = Named("-result", "OUTPUT-");
-        return builder.AddTable(result, resolve, builder.NewStore(materialized, Prefix + "OUTPUT-", materialized?.Keys ?? keys, null), keys, materialized?.Values, isKept: materialized?.IsKept is true);
+        return builder.AddTable(
+            result, resolve, builder.NewStore(materialized, Prefix + "OUTPUT-", materialized?.Keys ?? keys, null), keys, materialized?.Values,
+            isKept: materialized?.IsKept is true);
 
         string Named(string suffix, string generated) => builder.NameOr(name is null ? null : name + suffix, Prefix + generated);
     }

@@ -21,7 +21,8 @@ public sealed class KGroupedStream<TKey, TValue>
     public KTable<TKey, long> Count(Materialized<TKey, long>? materialized = null, string? name = null) => Count(ByKey, materialized, name);
 
     /// <summary>Combines the values of each key, two at a time.</summary>
-    public KTable<TKey, TValue> Reduce(Func<TValue, TValue, TValue> reduce, Materialized<TKey, TValue>? materialized = null, string? name = null) => Reduce(ByKey, reduce, materialized, name);
+    public KTable<TKey, TValue> Reduce(Func<TValue, TValue, TValue> reduce, Materialized<TKey, TValue>? materialized = null, string? name = null) =>
+        Reduce(ByKey, reduce, materialized, name);
 
     /// <summary>Adds the values of each key to an aggregate, one after the other.</summary>
     /// <param name="begin">The aggregate without a value.</param>
@@ -29,7 +30,8 @@ public sealed class KGroupedStream<TKey, TValue>
     /// <param name="materialized">Where the aggregates are kept; null for a store of its own.</param>
     /// <param name="name">The name of the node.</param>
     public KTable<TKey, TAggregate> Aggregate<TAggregate>(
-        Func<TAggregate> begin, Func<TKey, TValue, TAggregate, TAggregate> add, Materialized<TKey, TAggregate>? materialized = null, string? name = null) => Aggregate(ByKey, begin, add, null, materialized, name);
+        Func<TAggregate> begin, Func<TKey, TValue, TAggregate, TAggregate> add, Materialized<TKey, TAggregate>? materialized = null, string? name = null) =>
+        Aggregate(ByKey, begin, add, null, materialized, name);
 
     /// <summary>Divides the records of each key into windows of a size.</summary>
     public TimeWindowedKStream<TKey, TValue> WindowedBy(TimeWindows windows)
@@ -61,7 +63,8 @@ public sealed class KGroupedStream<TKey, TValue>
 
     /// <summary>Combines them together with other streams into one aggregate for each key.</summary>
     /// <param name="add">Adds a value of this stream: key, value and the aggregate before give the next one.</param>
-    public CogroupedKStream<TKey, TAggregate> Cogroup<TAggregate>(Func<TKey, TValue, TAggregate, TAggregate> add) => new CogroupedKStream<TKey, TAggregate>(_builder).Cogroup(this, add);
+    public CogroupedKStream<TKey, TAggregate> Cogroup<TAggregate>(Func<TKey, TValue, TAggregate, TAggregate> add) =>
+        new CogroupedKStream<TKey, TAggregate>(_builder).Cogroup(this, add);
 
     internal KTable<TRow, long> Count<TRow>(Windowing<TKey, TRow> windowing, Materialized<TKey, long>? materialized, string? name, bool isAtClose = false)
     {
@@ -70,7 +73,8 @@ public sealed class KGroupedStream<TKey, TValue>
         return Combine("KSTREAM-AGGREGATE-", windowing, materialized, name, Combinations.Count<TKey, TValue>(), isAtClose);
     }
 
-    internal KTable<TRow, TValue> Reduce<TRow>(Windowing<TKey, TRow> windowing, Func<TValue, TValue, TValue> reduce, Materialized<TKey, TValue>? materialized, string? name, bool isAtClose = false)
+    internal KTable<TRow, TValue> Reduce<TRow>(
+        Windowing<TKey, TRow> windowing, Func<TValue, TValue, TValue> reduce, Materialized<TKey, TValue>? materialized, string? name, bool isAtClose = false)
     {
         ArgumentNullException.ThrowIfNull(reduce);
         // What is reduced has the bytes of the values, unless it is told otherwise.
@@ -79,7 +83,8 @@ public sealed class KGroupedStream<TKey, TValue>
     }
 
     internal KTable<TRow, TAggregate> Aggregate<TRow, TAggregate>(
-        Windowing<TKey, TRow> windowing, Func<TAggregate> begin, Func<TKey, TValue, TAggregate, TAggregate> add, Func<TKey, TAggregate, TAggregate, TAggregate>? merge,
+        Windowing<TKey, TRow> windowing, Func<TAggregate> begin, Func<TKey, TValue, TAggregate, TAggregate> add,
+        Func<TKey, TAggregate, TAggregate, TAggregate>? merge,
         Materialized<TKey, TAggregate>? materialized, string? name, bool isAtClose = false)
     {
         ArgumentNullException.ThrowIfNull(begin);
@@ -91,13 +96,18 @@ public sealed class KGroupedStream<TKey, TValue>
     internal string TogetherByKey(string store) => _needsRepartition ? _builder.Repartition(_name ?? store, _parent, _keys, _values) : _parent;
 
     private KTable<TRow, TAggregate> Combine<TRow, TAggregate>(
-        string prefix, Windowing<TKey, TRow> windowing, Materialized<TKey, TAggregate>? materialized, string? name, Combination<TKey, TValue, TAggregate> combination, bool isAtClose)
+        string prefix, Windowing<TKey, TRow> windowing, Materialized<TKey, TAggregate>? materialized, string? name,
+        Combination<TKey, TValue, TAggregate> combination, bool isAtClose)
     {
         var (keys, values) = (materialized?.Keys ?? _keys ?? Serdes.For<TKey>(), materialized?.Values ?? Serdes.For<TAggregate>());
         var store = windowing.Store(materialized?.Name ?? _builder.NewStoreName(prefix), keys, values, materialized, isAtClose);
         var own = _builder.NameOr(name, prefix);
         var rows = new StoredRows<TRow, TAggregate>(store, keep: null);
-        _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, own, [TogetherByKey(store.Name)], _ => windowing.Create(own, rows, combination, isAtClose)) { Grace = windowing.Grace });
+        _builder.Topology.Add(
+            new NodeDefinition(NodeKind.Processor, own, [TogetherByKey(store.Name)], _ => windowing.Create(own, rows, combination, isAtClose))
+            {
+                Grace = windowing.Grace,
+            });
         _builder.Keep(own, store);
         return new KTable<TRow, TAggregate>(_builder, own, windowing.Written(keys), materialized?.Values, rows);
     }

@@ -22,13 +22,15 @@ public sealed class KGroupedTable<TKey, TValue>
     /// <param name="subtract">Takes a row away.</param>
     /// <param name="materialized">Where the results are kept; null for a store of its own.</param>
     /// <param name="name">The name of the node.</param>
-    public KTable<TKey, TValue> Reduce(Func<TValue, TValue, TValue> add, Func<TValue, TValue, TValue> subtract, Materialized<TKey, TValue>? materialized = null, string? name = null)
+    public KTable<TKey, TValue> Reduce(
+        Func<TValue, TValue, TValue> add, Func<TValue, TValue, TValue> subtract, Materialized<TKey, TValue>? materialized = null, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(add);
         ArgumentNullException.ThrowIfNull(subtract);
         var values = materialized?.Values ?? _grouped?.Values;
         return Combine(
-            "KTABLE-REDUCE-", materialized is null ? new() { Values = values } : materialized with { Values = values }, name, Combinations.Reduce<TKey, TValue>(add), (_, value, all) => subtract(all, value));
+            "KTABLE-REDUCE-", materialized is null ? new() { Values = values } : materialized with { Values = values }, name,
+            Combinations.Reduce<TKey, TValue>(add), (_, value, all) => subtract(all, value));
     }
 
     /// <summary>Adds the rows of each key to an aggregate.</summary>
@@ -48,7 +50,8 @@ public sealed class KGroupedTable<TKey, TValue>
     }
 
     private KTable<TKey, TAggregate> Combine<TAggregate>(
-        string prefix, Materialized<TKey, TAggregate>? materialized, string? name, Combination<TKey, TValue, TAggregate> combination, Func<TKey, TValue, TAggregate, TAggregate> subtract)
+        string prefix, Materialized<TKey, TAggregate>? materialized, string? name, Combination<TKey, TValue, TAggregate> combination,
+        Func<TKey, TValue, TAggregate, TAggregate> subtract)
     {
         var keys = materialized?.Keys ?? _grouped?.Keys;
         var store = _builder.NewStore(materialized, "KTABLE-AGGREGATE-", keys, null);

@@ -47,7 +47,9 @@ public sealed partial class KStream<TKey, TValue>
     public KStream<TNewKey, TValue> SelectKey<TNewKey>(Func<TKey, TValue, TNewKey> keyOf, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(keyOf);
-        return Then<TNewKey, TValue>("KSTREAM-KEY-SELECT-", name, (in record, self) => self.Forward(record.WithKey(keyOf(record.Key, record.Value))), null, _values, true, NodeEffect.NewKeys);
+        return Then<TNewKey, TValue>(
+            "KSTREAM-KEY-SELECT-", name, (in record, self) => self.Forward(record.WithKey(keyOf(record.Key, record.Value))), null, _values, true,
+            NodeEffect.NewKeys);
     }
 
     /// <summary>Another record for each.</summary>
@@ -72,7 +74,9 @@ public sealed partial class KStream<TKey, TValue>
     public KStream<TKey, TNewValue> MapValues<TNewValue>(Func<TKey, TValue, TNewValue> map, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(map);
-        return Then<TKey, TNewValue>("KSTREAM-MAPVALUES-", name, (in record, self) => self.Forward(record.WithValue(map(record.Key, record.Value))), _keys, null, _needsRepartition, NodeEffect.NewValues);
+        return Then<TKey, TNewValue>(
+            "KSTREAM-MAPVALUES-", name, (in record, self) => self.Forward(record.WithValue(map(record.Key, record.Value))), _keys, null, _needsRepartition,
+            NodeEffect.NewValues);
     }
 
     /// <summary>Any number of records for each.</summary>
@@ -127,7 +131,9 @@ public sealed partial class KStream<TKey, TValue>
     public void Print(string? label = null, TextWriter? writer = null, string? name = null)
     {
         var (before, output) = (label ?? Name, writer ?? Console.Out);
-        Then<TKey, TValue>("KSTREAM-PRINTER-", name, (in record, _) => output.WriteLine($"[{before}]: {record.Key}, {(record.HasValue ? record.Value : "null")}"), _keys, _values, _needsRepartition);
+        Then<TKey, TValue>(
+            "KSTREAM-PRINTER-", name, (in record, _) => output.WriteLine($"[{before}]: {record.Key}, {(record.HasValue ? record.Value : "null")}"), _keys,
+            _values, _needsRepartition);
     }
 
     /// <summary>These records and those of another stream, as they come.</summary>
@@ -135,20 +141,26 @@ public sealed partial class KStream<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(other);
         var own = _builder.NameOr(name, "KSTREAM-MERGE-");
-        _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, own, other.Name == Name ? [Name] : [Name, other.Name], _ => new StepNode<TKey, TValue, TKey, TValue>(own, (in record, self) => self.Forward(record))) { Effect = NodeEffect.Merges });
+        _builder.Topology.Add(
+            new NodeDefinition(
+                NodeKind.Processor, own, other.Name == Name ? [Name] : [Name, other.Name],
+                _ => new StepNode<TKey, TValue, TKey, TValue>(own, (in record, self) => self.Forward(record)))
+            { Effect = NodeEffect.Merges });
         return new KStream<TKey, TValue>(_builder, own, null, null, _needsRepartition || other._needsRepartition);
     }
 
     /// <summary>Gives each record to the first branch that takes it.</summary>
     /// <param name="branches">
-    /// The branches: a name, which stands behind the node's in theirs, and a condition; without one it gets what no other takes. What no branch takes is dropped.
+    /// The branches: a name, which stands behind the node's in theirs, and a condition; without one it gets what no other takes. What no branch takes is
+    /// dropped.
     /// </param>
     /// <param name="name">The name of the node.</param>
     /// <returns>The branches, in the same order.</returns>
     public IReadOnlyList<KStream<TKey, TValue>> Split(IReadOnlyList<(string? Name, Func<TKey, TValue, bool>? Condition)> branches, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(branches);
-        if (branches.Count(branch => branch.Condition is null) > 1) throw new ArgumentException("Only one branch may be without a condition.", nameof(branches));
+        if (branches.Count(branch => branch.Condition is null) > 1)
+            throw new ArgumentException("Only one branch may be without a condition.", nameof(branches));
         var own = _builder.NameOr(name, "KSTREAM-BRANCH-");
         var conditions = branches.Select(branch => branch.Condition).ToList();
         _builder.Add(NodeKind.Processor, own, Name, _ => new BranchNode<TKey, TValue>(own, conditions));
@@ -170,7 +182,9 @@ public sealed partial class KStream<TKey, TValue>
     public KStream<TKey, TValue> Repartition(Repartitioned<TKey, TValue>? repartitioned = null)
     {
         var (keys, values) = (repartitioned?.Keys ?? _keys, repartitioned?.Values ?? _values);
-        return new(_builder, _builder.Repartition(repartitioned?.Name ?? _builder.NewName("KSTREAM-REPARTITION-"), Name, keys, values, isNeeded: true, repartitioned?.PartitionCount, repartitioned?.RecordPartitioner), keys, values, needsRepartition: false);
+        var topic = repartitioned?.Name ?? _builder.NewName("KSTREAM-REPARTITION-");
+        var source = _builder.Repartition(topic, Name, keys, values, isNeeded: true, repartitioned?.PartitionCount, repartitioned?.RecordPartitioner);
+        return new(_builder, source, keys, values, needsRepartition: false);
     }
 
     /// <summary>Writes the records into a topic.</summary>
@@ -185,7 +199,9 @@ public sealed partial class KStream<TKey, TValue>
     public void To(Func<TKey, TValue, string> topicOf, Produced<TKey, TValue>? produced = null)
     {
         ArgumentNullException.ThrowIfNull(topicOf);
-        _builder.Topology.AddSink(_builder.NameOr(produced?.Name, "KSTREAM-SINK-"), topicOf, (produced ?? new()) with { Keys = produced?.Keys ?? _keys, Values = produced?.Values ?? _values }, Name);
+        _builder.Topology.AddSink(
+            _builder.NameOr(produced?.Name, "KSTREAM-SINK-"), topicOf,
+            (produced ?? new()) with { Keys = produced?.Keys ?? _keys, Values = produced?.Values ?? _values }, Name);
     }
 
     /// <summary>The records as a table: of each key, its last value.</summary>
@@ -209,18 +225,24 @@ public sealed partial class KStream<TKey, TValue>
     /// <param name="table">The table. One with versions gives the row of the record's time.</param>
     /// <param name="join">What comes of both.</param>
     /// <param name="name">The name of the node.</param>
-    /// <param name="gracePeriod">How far the newest record is ahead of one that is joined, so that rows may come late; null to join each at once. For tables with versions.</param>
+    /// <param name="gracePeriod">
+    /// How far the newest record is ahead of one that is joined, so that rows may come late; null to join each at once. For tables with versions.
+    /// </param>
     /// <exception cref="TopologyException">The table has no versions, or forgets them sooner than that.</exception>
-    public KStream<TKey, TResult> Join<TRow, TResult>(KTable<TKey, TRow> table, Func<TValue, TRow, TResult> join, string? name = null, TimeSpan? gracePeriod = null) =>
+    public KStream<TKey, TResult> Join<TRow, TResult>(
+        KTable<TKey, TRow> table, Func<TValue, TRow, TResult> join, string? name = null, TimeSpan? gracePeriod = null) =>
         Join(table, WithKey(join), name, gracePeriod, isLeft: false);
 
     /// <summary>Each record with the row that a table has for its key at that moment, or with the default of its type.</summary>
     /// <param name="table">The table. One with versions gives the row of the record's time.</param>
     /// <param name="join">What comes of both.</param>
     /// <param name="name">The name of the node.</param>
-    /// <param name="gracePeriod">How far the newest record is ahead of one that is joined, so that rows may come late; null to join each at once. For tables with versions.</param>
+    /// <param name="gracePeriod">
+    /// How far the newest record is ahead of one that is joined, so that rows may come late; null to join each at once. For tables with versions.
+    /// </param>
     /// <exception cref="TopologyException">The table has no versions, or forgets them sooner than that.</exception>
-    public KStream<TKey, TResult> LeftJoin<TRow, TResult>(KTable<TKey, TRow> table, Func<TValue, TRow?, TResult> join, string? name = null, TimeSpan? gracePeriod = null) =>
+    public KStream<TKey, TResult> LeftJoin<TRow, TResult>(
+        KTable<TKey, TRow> table, Func<TValue, TRow?, TResult> join, string? name = null, TimeSpan? gracePeriod = null) =>
         Join(table, WithKey(join!), name, gracePeriod, isLeft: true);
 
     /// <summary>Each record with a row of a global table; those that find none are dropped.</summary>
@@ -228,32 +250,40 @@ public sealed partial class KStream<TKey, TValue>
     /// <param name="keyOf">The key of the row that belongs to a record; null for none.</param>
     /// <param name="join">What comes of both.</param>
     /// <param name="name">The name of the node.</param>
-    public KStream<TKey, TResult> Join<TRowKey, TRow, TResult>(GlobalKTable<TRowKey, TRow> table, Func<TKey, TValue, TRowKey?> keyOf, Func<TValue, TRow, TResult> join, string? name = null) => Join(table, keyOf, WithKey(join), name, isLeft: false);
+    public KStream<TKey, TResult> Join<TRowKey, TRow, TResult>(
+        GlobalKTable<TRowKey, TRow> table, Func<TKey, TValue, TRowKey?> keyOf, Func<TValue, TRow, TResult> join, string? name = null) =>
+        Join(table, keyOf, WithKey(join), name, isLeft: false);
 
     /// <summary>Each record with a row of a global table, or with the default of its type.</summary>
     /// <param name="table">The table.</param>
     /// <param name="keyOf">The key of the row that belongs to a record; null for none.</param>
     /// <param name="join">What comes of both.</param>
     /// <param name="name">The name of the node.</param>
-    public KStream<TKey, TResult> LeftJoin<TRowKey, TRow, TResult>(GlobalKTable<TRowKey, TRow> table, Func<TKey, TValue, TRowKey?> keyOf, Func<TValue, TRow?, TResult> join, string? name = null) => Join(table, keyOf, WithKey(join!), name, isLeft: true);
+    public KStream<TKey, TResult> LeftJoin<TRowKey, TRow, TResult>(
+        GlobalKTable<TRowKey, TRow> table, Func<TKey, TValue, TRowKey?> keyOf, Func<TValue, TRow?, TResult> join, string? name = null) =>
+        Join(table, keyOf, WithKey(join!), name, isLeft: true);
 
     /// <summary>Each pair of records of both streams that have a key in common and are near in time.</summary>
-    public KStream<TKey, TResult> Join<TOther, TResult>(KStream<TKey, TOther> other, Func<TValue, TOther, TResult> join, JoinWindows windows, StreamJoined<TKey, TValue, TOther>? joined = null) =>
+    public KStream<TKey, TResult> Join<TOther, TResult>(
+        KStream<TKey, TOther> other, Func<TValue, TOther, TResult> join, JoinWindows windows, StreamJoined<TKey, TValue, TOther>? joined = null) =>
         Join(other, WithKey(join), windows, joined, isLeftOuter: false, isRightOuter: false);
 
     /// <summary>The same pairs, and each record of this stream that found none, with the default of the other's type.</summary>
-    public KStream<TKey, TResult> LeftJoin<TOther, TResult>(KStream<TKey, TOther> other, Func<TValue, TOther?, TResult> join, JoinWindows windows, StreamJoined<TKey, TValue, TOther>? joined = null) =>
+    public KStream<TKey, TResult> LeftJoin<TOther, TResult>(
+        KStream<TKey, TOther> other, Func<TValue, TOther?, TResult> join, JoinWindows windows, StreamJoined<TKey, TValue, TOther>? joined = null) =>
         Join(other, WithKey(join!), windows, joined, isLeftOuter: true, isRightOuter: false);
 
     /// <summary>The same pairs, and each record of both streams that found none; the default of a type stands for what is missing.</summary>
-    public KStream<TKey, TResult> OuterJoin<TOther, TResult>(KStream<TKey, TOther> other, Func<TValue?, TOther?, TResult> join, JoinWindows windows, StreamJoined<TKey, TValue, TOther>? joined = null) =>
+    public KStream<TKey, TResult> OuterJoin<TOther, TResult>(
+        KStream<TKey, TOther> other, Func<TValue?, TOther?, TResult> join, JoinWindows windows, StreamJoined<TKey, TValue, TOther>? joined = null) =>
         Join(other, WithKey(join!), windows, joined, isLeftOuter: true, isRightOuter: true);
 
     /// <summary>Gives the records to a processor of one's own.</summary>
     /// <param name="supplier">Makes one for each task.</param>
     /// <param name="stores">The names of the stores that it uses.</param>
     /// <param name="name">The name of the node.</param>
-    public KStream<TNewKey, TNewValue> Process<TNewKey, TNewValue>(Func<IProcessor<TKey, TValue, TNewKey, TNewValue>> supplier, IReadOnlyList<string>? stores = null, string? name = null)
+    public KStream<TNewKey, TNewValue> Process<TNewKey, TNewValue>(
+        Func<IProcessor<TKey, TValue, TNewKey, TNewValue>> supplier, IReadOnlyList<string>? stores = null, string? name = null)
     {
         var own = _builder.NameOr(name, "KSTREAM-PROCESSOR-");
         _builder.Topology.AddProcessor(own, supplier, NodeEffect.NewKeys, Name);
@@ -265,7 +295,8 @@ public sealed partial class KStream<TKey, TValue>
     /// <param name="supplier">Makes one for each task.</param>
     /// <param name="stores">The names of the stores that it uses.</param>
     /// <param name="name">The name of the node.</param>
-    public KStream<TKey, TNewValue> ProcessValues<TNewValue>(Func<IFixedKeyProcessor<TKey, TValue, TNewValue>> supplier, IReadOnlyList<string>? stores = null, string? name = null)
+    public KStream<TKey, TNewValue> ProcessValues<TNewValue>(
+        Func<IFixedKeyProcessor<TKey, TValue, TNewValue>> supplier, IReadOnlyList<string>? stores = null, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(supplier);
         var own = _builder.NameOr(name, "KSTREAM-PROCESSVALUES-");
@@ -274,48 +305,69 @@ public sealed partial class KStream<TKey, TValue>
         return new KStream<TKey, TNewValue>(_builder, own, _keys, null, _needsRepartition);
     }
 
-    private KStream<TKey, TResult> Join<TRow, TResult>(KTable<TKey, TRow> table, Func<TKey, TValue, TRow, TResult> join, string? name, TimeSpan? gracePeriod, bool isLeft)
+    private KStream<TKey, TResult> Join<TRow, TResult>(
+        KTable<TKey, TRow> table, Func<TKey, TValue, TRow, TResult> join, string? name, TimeSpan? gracePeriod, bool isLeft)
     {
         ArgumentNullException.ThrowIfNull(table);
         ArgumentNullException.ThrowIfNull(join);
         if (gracePeriod is { } wait && !(table.Rows.HistoryRetention >= wait))
-            throw new TopologyException($"Records can wait {wait} for late rows of {table.Name} only if that has versions for as long: give it such a HistoryRetention.");
+            throw new TopologyException(
+                $"Records can wait {wait} for late rows of {table.Name} only if that has versions for as long: give it such a HistoryRetention.");
         var parent = TogetherByKey(name, _keys, _values, out var meets);
         _builder.Topology.Meet(meets, table.Name);
         var own = _builder.NameOr(name, isLeft ? "KSTREAM-LEFTJOIN-" : "KSTREAM-JOIN-");
-        var waiting = gracePeriod is not { } grace ? null : new WaitingRecordsDefinition<TKey, TValue>(own + "-Buffer", _keys ?? Serdes.For<TKey>(), _values ?? Serdes.For<TValue>(), own, grace);
-        _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, own, [parent], _ => new StreamTableJoinNode<TKey, TValue, TKey, TRow, TResult>(own, table.Rows, isLeft, (in record) => new(record.Key, record.HasKey), join, waiting?.Name)) { TakesNullKeys = isLeft });
+        var waiting = gracePeriod is not { } grace
+            ? null
+            : new WaitingRecordsDefinition<TKey, TValue>(own + "-Buffer", _keys ?? Serdes.For<TKey>(), _values ?? Serdes.For<TValue>(), own, grace);
+        _builder.Topology.Add(
+            new NodeDefinition(
+                NodeKind.Processor, own, [parent],
+                _ => new StreamTableJoinNode<TKey, TValue, TKey, TRow, TResult>(
+                    own, table.Rows, isLeft, (in record) => new(record.Key, record.HasKey), join, waiting?.Name))
+            { TakesNullKeys = isLeft });
         if (waiting is not null) _builder.Keep(own, waiting);
         foreach (var store in table.Rows.Keep()) _builder.Topology.Connect(own, store);
         return new KStream<TKey, TResult>(_builder, own, _keys, null, needsRepartition: false);
     }
 
-    private KStream<TKey, TResult> Join<TRowKey, TRow, TResult>(GlobalKTable<TRowKey, TRow> table, Func<TKey, TValue, TRowKey?> keyOf, Func<TKey, TValue, TRow, TResult> join, string? name, bool isLeft)
+    private KStream<TKey, TResult> Join<TRowKey, TRow, TResult>(
+        GlobalKTable<TRowKey, TRow> table, Func<TKey, TValue, TRowKey?> keyOf, Func<TKey, TValue, TRow, TResult> join, string? name, bool isLeft)
     {
         ArgumentNullException.ThrowIfNull(table);
         ArgumentNullException.ThrowIfNull(keyOf);
         ArgumentNullException.ThrowIfNull(join);
         // Java's library calls both by this name.
         var own = _builder.NameOr(name, "KSTREAM-LEFTJOIN-");
-        _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, own, [Name], _ => new StreamTableJoinNode<TKey, TValue, TRowKey, TRow, TResult>(own, table.Rows, isLeft, (in record) => Maybe.Of(keyOf(record.Key, record.Value)!), join)) { TakesNullKeys = isLeft });
+        _builder.Topology.Add(
+            new NodeDefinition(
+                NodeKind.Processor, own, [Name],
+                _ => new StreamTableJoinNode<TKey, TValue, TRowKey, TRow, TResult>(
+                    own, table.Rows, isLeft, (in record) => Maybe.Of(keyOf(record.Key, record.Value)!), join))
+            { TakesNullKeys = isLeft });
         return new KStream<TKey, TResult>(_builder, own, _keys, null, _needsRepartition);
     }
 
     private KStream<TKey, TResult> Join<TOther, TResult>(
-        KStream<TKey, TOther> other, Func<TKey, TValue, TOther, TResult> join, JoinWindows windows, StreamJoined<TKey, TValue, TOther>? joined, bool isLeftOuter, bool isRightOuter)
+        KStream<TKey, TOther> other, Func<TKey, TValue, TOther, TResult> join, JoinWindows windows, StreamJoined<TKey, TValue, TOther>? joined,
+        bool isLeftOuter, bool isRightOuter)
     {
         ArgumentNullException.ThrowIfNull(other);
         ArgumentNullException.ThrowIfNull(join);
         ArgumentNullException.ThrowIfNull(windows);
         var name = joined?.Name;
-        var serdes = (Keys: joined?.Keys ?? _keys ?? Serdes.For<TKey>(), Values: joined?.Values ?? _values ?? Serdes.For<TValue>(), Others: joined?.OtherValues ?? other._values ?? Serdes.For<TOther>());
+        var serdes = (Keys: joined?.Keys ?? _keys ?? Serdes.For<TKey>(), Values: joined?.Values ?? _values ?? Serdes.For<TValue>(),
+            Others: joined?.OtherValues ?? other._values ?? Serdes.For<TOther>());
         var parent = TogetherByKey(name is null ? null : name + "-left", joined?.Keys ?? _keys, joined?.Values ?? _values, out var meets);
-        var otherParent = other.TogetherByKey(name is null ? null : name + "-right", joined?.Keys ?? other._keys, joined?.OtherValues ?? other._values, out var otherMeets);
+        var otherParent =
+            other.TogetherByKey(name is null ? null : name + "-right", joined?.Keys ?? other._keys, joined?.OtherValues ?? other._values, out var otherMeets);
         _builder.Topology.Meet(meets, otherMeets);
-        return new KStream<TKey, TResult>(_builder, StreamJoins.Join(_builder, parent, otherParent, serdes, join, windows, joined, isLeftOuter, isRightOuter), serdes.Keys, null, needsRepartition: false);
+        return new KStream<TKey, TResult>(
+            _builder, StreamJoins.Join(_builder, parent, otherParent, serdes, join, windows, joined, isLeftOuter, isRightOuter), serdes.Keys, null,
+            needsRepartition: false);
     }
 
-    // Where keys have changed, a join needs the records of a key together. Joins of the same stream share the topic for that, though Java's library uses up names for each.
+    // Where keys have changed, a join needs the records of a key together. Joins of the same stream share the topic for that, though Java's library uses up
+    // names for each.
     private string TogetherByKey(string? name, Serde<TKey>? keys, Serde<TValue>? values, out string? meets)
     {
         if (!_needsRepartition) return meets = Name;
@@ -326,10 +378,14 @@ public sealed partial class KStream<TKey, TValue>
     }
 
     private KStream<TNewKey, TNewValue> Then<TNewKey, TNewValue>(
-        string prefix, string? name, Step<TKey, TValue, TNewKey, TNewValue> step, Serde<TNewKey>? keys, Serde<TNewValue>? values, bool needsRepartition, NodeEffect effect = NodeEffect.None)
+        string prefix, string? name, Step<TKey, TValue, TNewKey, TNewValue> step, Serde<TNewKey>? keys, Serde<TNewValue>? values, bool needsRepartition,
+        NodeEffect effect = NodeEffect.None)
     {
         var own = _builder.NameOr(name, prefix);
-        _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, own, [Name], _ => new StepNode<TKey, TValue, TNewKey, TNewValue>(own, step)) { Effect = effect });
+        _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, own, [Name], _ => new StepNode<TKey, TValue, TNewKey, TNewValue>(own, step))
+        {
+            Effect = effect,
+        });
         return new KStream<TNewKey, TNewValue>(_builder, own, keys, values, needsRepartition);
     }
 }

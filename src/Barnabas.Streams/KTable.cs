@@ -56,22 +56,26 @@ public sealed class KTable<TKey, TValue>
     /// <param name="map">Makes a value of a row.</param>
     /// <param name="name">The name of the node.</param>
     /// <param name="materialized">Where they are kept, if its store has a name; else they are worked out when somebody asks.</param>
-    public KTable<TKey, TNewValue> MapValues<TNewValue>(Func<TKey, TValue, TNewValue> map, string? name = null, Materialized<TKey, TNewValue>? materialized = null)
+    public KTable<TKey, TNewValue> MapValues<TNewValue>(
+        Func<TKey, TValue, TNewValue> map, string? name = null, Materialized<TKey, TNewValue>? materialized = null)
     {
         ArgumentNullException.ThrowIfNull(map);
         return Then("KTABLE-MAPVALUES-", name, null, materialized, isFilter: false, (key, value) => Maybe.Of(map(key, value)));
     }
 
     /// <summary>The rows whose keys both tables have.</summary>
-    public KTable<TKey, TResult> Join<TOther, TResult>(KTable<TKey, TOther> other, Func<TValue, TOther, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
+    public KTable<TKey, TResult> Join<TOther, TResult>(
+        KTable<TKey, TOther> other, Func<TValue, TOther, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
         Join(other, join, name, materialized, needsOwn: true, needsOther: true);
 
     /// <summary>The rows of this table, each with the other one's, or with the default of its type.</summary>
-    public KTable<TKey, TResult> LeftJoin<TOther, TResult>(KTable<TKey, TOther> other, Func<TValue, TOther?, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
+    public KTable<TKey, TResult> LeftJoin<TOther, TResult>(
+        KTable<TKey, TOther> other, Func<TValue, TOther?, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
         Join(other, join!, name, materialized, needsOwn: true, needsOther: false);
 
     /// <summary>The rows of both tables; the default of a type stands for one that is missing.</summary>
-    public KTable<TKey, TResult> OuterJoin<TOther, TResult>(KTable<TKey, TOther> other, Func<TValue?, TOther?, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
+    public KTable<TKey, TResult> OuterJoin<TOther, TResult>(
+        KTable<TKey, TOther> other, Func<TValue?, TOther?, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
         Join(other, join!, name, materialized, needsOwn: false, needsOther: false);
 
     /// <summary>The rows of this table, each with the row of another one that it refers to; those without one are left out.</summary>
@@ -81,7 +85,8 @@ public sealed class KTable<TKey, TValue>
     /// <param name="name">What the names of the nodes begin with.</param>
     /// <param name="materialized">Where the result is kept; null for a store of its own.</param>
     public KTable<TKey, TResult> Join<TForeignKey, TForeign, TResult>(
-        KTable<TForeignKey, TForeign> other, Func<TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
+        KTable<TForeignKey, TForeign> other, Func<TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign, TResult> join, string? name = null,
+        Materialized<TKey, TResult>? materialized = null) =>
         Join(other, WithKey(foreignKeyOf), join, name, materialized, isLeft: false);
 
     /// <summary>The same, by the key and the value of a row.</summary>
@@ -91,7 +96,8 @@ public sealed class KTable<TKey, TValue>
     /// <param name="name">What the names of the nodes begin with.</param>
     /// <param name="materialized">Where the result is kept; null for a store of its own.</param>
     public KTable<TKey, TResult> Join<TForeignKey, TForeign, TResult>(
-        KTable<TForeignKey, TForeign> other, Func<TKey, TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
+        KTable<TForeignKey, TForeign> other, Func<TKey, TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign, TResult> join, string? name = null,
+        Materialized<TKey, TResult>? materialized = null) =>
         Join(other, foreignKeyOf, join, name, materialized, isLeft: false);
 
     /// <summary>The rows of this table, each with the row of another one that it refers to, or with the default of its type.</summary>
@@ -101,7 +107,8 @@ public sealed class KTable<TKey, TValue>
     /// <param name="name">What the names of the nodes begin with.</param>
     /// <param name="materialized">Where the result is kept; null for a store of its own.</param>
     public KTable<TKey, TResult> LeftJoin<TForeignKey, TForeign, TResult>(
-        KTable<TForeignKey, TForeign> other, Func<TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign?, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
+        KTable<TForeignKey, TForeign> other, Func<TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign?, TResult> join, string? name = null,
+        Materialized<TKey, TResult>? materialized = null) =>
         Join(other, WithKey(foreignKeyOf), join!, name, materialized, isLeft: true);
 
     /// <summary>The same, by the key and the value of a row.</summary>
@@ -111,13 +118,15 @@ public sealed class KTable<TKey, TValue>
     /// <param name="name">What the names of the nodes begin with.</param>
     /// <param name="materialized">Where the result is kept; null for a store of its own.</param>
     public KTable<TKey, TResult> LeftJoin<TForeignKey, TForeign, TResult>(
-        KTable<TForeignKey, TForeign> other, Func<TKey, TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign?, TResult> join, string? name = null, Materialized<TKey, TResult>? materialized = null) =>
+        KTable<TForeignKey, TForeign> other, Func<TKey, TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign?, TResult> join, string? name = null,
+        Materialized<TKey, TResult>? materialized = null) =>
         Join(other, foreignKeyOf, join!, name, materialized, isLeft: true);
 
     /// <summary>Brings the rows together by other keys, to be combined.</summary>
     /// <param name="map">The key and the value of a row.</param>
     /// <param name="grouped">Their bytes, and the name of the topic between.</param>
-    public KGroupedTable<TNewKey, TNewValue> GroupBy<TNewKey, TNewValue>(Func<TKey, TValue, (TNewKey Key, TNewValue Value)> map, Grouped<TNewKey, TNewValue>? grouped = null)
+    public KGroupedTable<TNewKey, TNewValue> GroupBy<TNewKey, TNewValue>(
+        Func<TKey, TValue, (TNewKey Key, TNewValue Value)> map, Grouped<TNewKey, TNewValue>? grouped = null)
     {
         ArgumentNullException.ThrowIfNull(map);
         var own = _builder.NameOr(grouped?.Name, "KTABLE-SELECT-");
@@ -133,13 +142,16 @@ public sealed class KTable<TKey, TValue>
         if (Rows.HistoryRetention is not null) throw new TopologyException($"Changes of {Name} cannot be held back: it is a table with versions.");
         var own = suppressed.Name ?? _builder.NewName("KTABLE-SUPPRESS-");
         var grace = suppressed.Wait ?? _builder.Topology.GraceOf(Name);
-        var store = new ChangeBufferDefinition<TKey, TValue>(suppressed.Name is null ? _builder.NewStoreName("KTABLE-SUPPRESS-") : own + "-store", Keys ?? Serdes.For<TKey>(), Values ?? Serdes.For<TValue>())
+        var store = new ChangeBufferDefinition<TKey, TValue>(
+            suppressed.Name is null ? _builder.NewStoreName("KTABLE-SUPPRESS-") : own + "-store", Keys ?? Serdes.For<TKey>(), Values ?? Serdes.For<TValue>())
         {
             IsLogged = suppressed.IsLogged,
             TopicProperties = suppressed.TopicProperties,
         };
         Rows.TellOld(must: true);
-        _builder.Add(NodeKind.Processor, own, Name, _ => new SuppressNode<TKey, TValue>(own, store.Name, (long)grace.TotalMilliseconds, suppressed.Wait is null, suppressed.Buffer));
+        _builder.Add(
+            NodeKind.Processor, own, Name,
+            _ => new SuppressNode<TKey, TValue>(own, store.Name, (long)grace.TotalMilliseconds, suppressed.Wait is null, suppressed.Buffer));
         _builder.Keep(own, store);
         return new KTable<TKey, TValue>(_builder, own, Keys, Values, new SuppressedRows<TKey, TValue>(Rows, store.Name));
     }
@@ -148,7 +160,9 @@ public sealed class KTable<TKey, TValue>
     public KStream<TKey, TValue> ToStream(string? name = null)
     {
         var own = _builder.NameOr(name, "KTABLE-TOSTREAM-");
-        _builder.Add(NodeKind.Processor, own, Name, _ => new StepNode<TKey, Change<TValue>, TKey, TValue>(own, (in record, self) => self.Forward(record.With(record.Value.New))));
+        _builder.Add(
+            NodeKind.Processor, own, Name,
+            _ => new StepNode<TKey, Change<TValue>, TKey, TValue>(own, (in record, self) => self.Forward(record.With(record.Value.New))));
         return new KStream<TKey, TValue>(_builder, own, Keys, Values, needsRepartition: false);
     }
 
@@ -158,7 +172,8 @@ public sealed class KTable<TKey, TValue>
     /// <param name="name">The name of the node.</param>
     /// <param name="materialized">Where the rows are kept, if its store has a name; else they are made again when somebody asks.</param>
     public KTable<TKey, TNewValue> TransformValues<TNewValue>(
-        Func<IValueTransformer<TKey, TValue, TNewValue>> supplier, IReadOnlyList<string>? stores = null, string? name = null, Materialized<TKey, TNewValue>? materialized = null)
+        Func<IValueTransformer<TKey, TValue, TNewValue>> supplier, IReadOnlyList<string>? stores = null, string? name = null,
+        Materialized<TKey, TNewValue>? materialized = null)
     {
         ArgumentNullException.ThrowIfNull(supplier);
         const string Prefix = "KTABLE-TRANSFORMVALUES-";
@@ -177,7 +192,8 @@ public sealed class KTable<TKey, TValue>
     public KStream<TNewKey, TValue> ToStream<TNewKey>(Func<TKey, TValue, TNewKey> keyOf, string? name = null) => ToStream(name).SelectKey(keyOf);
 
     private KTable<TKey, TResult> Join<TForeignKey, TForeign, TResult>(
-        KTable<TForeignKey, TForeign> other, Func<TKey, TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign, TResult> join, string? name, Materialized<TKey, TResult>? materialized, bool isLeft)
+        KTable<TForeignKey, TForeign> other, Func<TKey, TValue, TForeignKey?> foreignKeyOf, Func<TValue, TForeign, TResult> join, string? name,
+        Materialized<TKey, TResult>? materialized, bool isLeft)
     {
         ArgumentNullException.ThrowIfNull(other);
         ArgumentNullException.ThrowIfNull(foreignKeyOf);
@@ -192,7 +208,8 @@ public sealed class KTable<TKey, TValue>
     }
 
     private KTable<TKey, TNewValue> Then<TNewValue>(
-        string prefix, string? name, Serde<TNewValue>? values, Materialized<TKey, TNewValue>? materialized, bool isFilter, Func<TKey, TValue, Maybe<TNewValue>> step)
+        string prefix, string? name, Serde<TNewValue>? values, Materialized<TKey, TNewValue>? materialized, bool isFilter,
+        Func<TKey, TValue, Maybe<TNewValue>> step)
     {
         // Java's library uses up a number here.
         if (materialized is { Name: null }) _builder.NewStoreName(prefix);
@@ -203,7 +220,9 @@ public sealed class KTable<TKey, TValue>
         var rows = new WorkedOutRows<TKey, TValue, TNewValue>(Rows, step, stored) { IsPlain = materialized is not null };
         // Where the rows before are known anyway, a filter need not speak of rows that it has never let through.
         if (isFilter) rows.TellOldIfKnown();
-        _builder.Add(NodeKind.Processor, own, Name, _ => new WorkedOutNode<TKey, TValue, TNewValue>(own, rows, stored, isSilent: isFilter && Rows.HistoryRetention is null));
+        _builder.Add(
+            NodeKind.Processor, own, Name,
+            _ => new WorkedOutNode<TKey, TValue, TNewValue>(own, rows, stored, isSilent: isFilter && Rows.HistoryRetention is null));
         if (store is not null) _builder.Keep(own, store);
         return new KTable<TKey, TNewValue>(_builder, own, keys, valuesOrOwn, rows);
     }
@@ -223,9 +242,15 @@ public sealed class KTable<TKey, TValue>
         _builder.Topology.Meet(Name, other.Name);
         var stored = store is null ? null : new StoredRows<TKey, TResult>(store, keep: null);
         var rows = new JoinedRows<TKey, TValue, TOther, TResult>(Rows, other.Rows, join, needsOwn, needsOther, stored);
-        _builder.Add(NodeKind.Processor, joinThis, Name, _ => new TableJoinNode<TKey, TValue, TOther, TResult>(joinThis, other.Rows, rows, join, needsOwn, needsOther));
-        _builder.Add(NodeKind.Processor, joinOther, other.Name, _ => new TableJoinNode<TKey, TOther, TValue, TResult>(joinOther, Rows, rows, (value, own) => join(own, value), needsOther, needsOwn));
-        _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, merge, [joinThis, joinOther], _ => new MergeNode<TKey, TResult>(merge, stored)) { Origins = [Name, other.Name] });
+        _builder.Add(
+            NodeKind.Processor, joinThis, Name, _ => new TableJoinNode<TKey, TValue, TOther, TResult>(joinThis, other.Rows, rows, join, needsOwn, needsOther));
+        _builder.Add(
+            NodeKind.Processor, joinOther, other.Name,
+            _ => new TableJoinNode<TKey, TOther, TValue, TResult>(joinOther, Rows, rows, (value, own) => join(own, value), needsOther, needsOwn));
+        _builder.Topology.Add(new NodeDefinition(NodeKind.Processor, merge, [joinThis, joinOther], _ => new MergeNode<TKey, TResult>(merge, stored))
+        {
+            Origins = [Name, other.Name],
+        });
         foreach (var one in otherStores) _builder.Topology.Connect(joinThis, one);
         foreach (var one in ownStores) _builder.Topology.Connect(joinOther, one);
         if (store is not null) _builder.Keep(merge, store);

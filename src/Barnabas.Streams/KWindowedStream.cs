@@ -9,18 +9,22 @@ public sealed class TimeWindowedKStream<TKey, TValue>
     private readonly Windowing<TKey, Windowed<TKey>> _windowing;
     private readonly bool _isAtClose;
 
-    internal TimeWindowedKStream(KGroupedStream<TKey, TValue> stream, Windowing<TKey, Windowed<TKey>> windowing, bool isAtClose = false) => (_stream, _windowing, _isAtClose) = (stream, windowing, isAtClose);
+    internal TimeWindowedKStream(KGroupedStream<TKey, TValue> stream, Windowing<TKey, Windowed<TKey>> windowing, bool isAtClose = false) =>
+        (_stream, _windowing, _isAtClose) = (stream, windowing, isAtClose);
 
     /// <summary>The same, with results that go on whenever they change, which is so by itself, or once.</summary>
     /// <exception cref="ArgumentException">They are to go on at the close of windows that have no end.</exception>
     public TimeWindowedKStream<TKey, TValue> EmitStrategy(EmitStrategy strategy)
     {
         var isAtClose = strategy == Streams.EmitStrategy.OnWindowClose;
-        return isAtClose && _windowing is UnlimitedWindowing<TKey> ? throw new ArgumentException("Unlimited windows never close.", nameof(strategy)) : new(_stream, _windowing, isAtClose);
+        return isAtClose && _windowing is UnlimitedWindowing<TKey>
+            ? throw new ArgumentException("Unlimited windows never close.", nameof(strategy))
+            : new(_stream, _windowing, isAtClose);
     }
 
     /// <summary>How many there are of each key in each window.</summary>
-    public KTable<Windowed<TKey>, long> Count(Materialized<TKey, long>? materialized = null, string? name = null) => _stream.Count(_windowing, materialized, name, _isAtClose);
+    public KTable<Windowed<TKey>, long> Count(Materialized<TKey, long>? materialized = null, string? name = null) =>
+        _stream.Count(_windowing, materialized, name, _isAtClose);
 
     /// <summary>Combines the values of each key in each window, two at a time.</summary>
     public KTable<Windowed<TKey>, TValue> Reduce(Func<TValue, TValue, TValue> reduce, Materialized<TKey, TValue>? materialized = null, string? name = null) =>
@@ -43,13 +47,15 @@ public sealed class SessionWindowedKStream<TKey, TValue>
     private readonly SessionWindowing<TKey> _windowing;
     private readonly bool _isAtClose;
 
-    internal SessionWindowedKStream(KGroupedStream<TKey, TValue> stream, SessionWindowing<TKey> windowing, bool isAtClose = false) => (_stream, _windowing, _isAtClose) = (stream, windowing, isAtClose);
+    internal SessionWindowedKStream(KGroupedStream<TKey, TValue> stream, SessionWindowing<TKey> windowing, bool isAtClose = false) =>
+        (_stream, _windowing, _isAtClose) = (stream, windowing, isAtClose);
 
     /// <summary>The same, with results that go on whenever they change, which is so by itself, or once.</summary>
     public SessionWindowedKStream<TKey, TValue> EmitStrategy(EmitStrategy strategy) => new(_stream, _windowing, strategy == Streams.EmitStrategy.OnWindowClose);
 
     /// <summary>How many there are of each key in each session.</summary>
-    public KTable<Windowed<TKey>, long> Count(Materialized<TKey, long>? materialized = null, string? name = null) => _stream.Count(_windowing, materialized, name, _isAtClose);
+    public KTable<Windowed<TKey>, long> Count(Materialized<TKey, long>? materialized = null, string? name = null) =>
+        _stream.Count(_windowing, materialized, name, _isAtClose);
 
     /// <summary>Combines the values of each key in each session, two at a time.</summary>
     public KTable<Windowed<TKey>, TValue> Reduce(Func<TValue, TValue, TValue> reduce, Materialized<TKey, TValue>? materialized = null, string? name = null) =>

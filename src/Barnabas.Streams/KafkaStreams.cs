@@ -70,7 +70,8 @@ public sealed class KafkaStreams : IAsyncDisposable
     public async Task StartAsync(CancellationToken cancellationToken = default)
     {
         OneThread.LeaveCallersContext();
-        if (!TryChange(KafkaStreamsState.Rebalancing, KafkaStreamsState.Created)) throw new InvalidOperationException($"It was started before, and is {State}.");
+        if (!TryChange(KafkaStreamsState.Rebalancing, KafkaStreamsState.Created))
+            throw new InvalidOperationException($"It was started before, and is {State}.");
         var preparing = PrepareAsync(cancellationToken);
         _ = RunToEndAsync(preparing);
         await preparing;
@@ -140,7 +141,8 @@ public sealed class KafkaStreams : IAsyncDisposable
         var instances = Instances;
         if (topics.Count == 0 || instances.Count == 0) return null;
         var width = 0;
-        foreach (var topic in topics) width = Math.Max(width, (await _instance.Admin.Cluster.Metadata.GetTopicAsync(topic, cancellationToken)).Partitions.Count);
+        foreach (var topic in topics)
+            width = Math.Max(width, (await _instance.Admin.Cluster.Metadata.GetTopicAsync(topic, cancellationToken)).Partitions.Count);
         var bytes = (keys ?? Serdes.For<TKey>()).BytesOf(key, new ArrayBufferWriter<byte>(), new SerializationContext(topics[0], IsKey: true));
         var number = Murmur2.PartitionForKey(bytes ?? throw new ArgumentNullException(nameof(key)), width);
         var partitions = topics.ConvertAll(topic => new TopicPartition(topic, number));

@@ -38,7 +38,8 @@ public sealed record Produced<TKey, TValue>
     /// <summary>Chooses the partition: by key, value and how many partitions there are; null to find it by the key.</summary>
     public Func<TKey, TValue, int, int>? Partitioner { get; init; }
 
-    internal RecordPartitioner<TKey, TValue>? RecordPartitioner => Partitioner is not { } choose ? null : (record, _) => count => choose(record.Key, record.Value, count);
+    internal RecordPartitioner<TKey, TValue>? RecordPartitioner => Partitioner is not { } choose ? null : (record, _) => count =>
+        choose(record.Key, record.Value, count);
 }
 
 /// <summary>How records go through a topic of the application's own.</summary>
@@ -59,7 +60,8 @@ public sealed record Repartitioned<TKey, TValue>
     /// <summary>Chooses the partition: by key, value and how many partitions there are; null to find it by the key.</summary>
     public Func<TKey, TValue, int, int>? Partitioner { get; init; }
 
-    internal RecordPartitioner<TKey, TValue>? RecordPartitioner => Partitioner is not { } choose ? null : (record, _) => count => choose(record.Key, record.Value, count);
+    internal RecordPartitioner<TKey, TValue>? RecordPartitioner => Partitioner is not { } choose ? null : (record, _) => count =>
+        choose(record.Key, record.Value, count);
 }
 
 /// <summary>How records are brought together by their keys.</summary>
@@ -103,8 +105,9 @@ public sealed record Materialized<TKey, TValue>
     public TimeSpan? Retention { get; init; }
 
     /// <summary>
-    /// How far back the table knows its rows as they were (KIP-889), counted from its newest record; null to know them as they are. Then a stream is joined with the
-    /// rows of its records' times, and records that come late change no results that have newer ones in them (KIP-914). Not for windows and global tables.
+    /// How far back the table knows its rows as they were (KIP-889), counted from its newest record; null to know them as they are. Then a stream is joined
+    /// with the rows of its records' times, and records that come late change no results that have newer ones in them (KIP-914). Not for windows and global
+    /// tables.
     /// </summary>
     public TimeSpan? HistoryRetention { get; init; }
 

@@ -52,13 +52,16 @@ public static class Serdes
     /// <exception cref="NotSupportedException">The type needs JSON by reflection, which this program was published without.</exception>
     public static Serde<T> For<T>() => new(SerializersByType.SerializerOf<T>(WithFields), SerializersByType.DeserializerOf<T>(WithFields));
 
-    /// <summary>What a producer and a consumer take, such as <c>SchemaSerializers</c> and <c>SchemaDeserializers</c> of the package Barnabas.SchemaRegistry.</summary>
+    /// <summary>
+    /// What a producer and a consumer take, such as <c>SchemaSerializers</c> and <c>SchemaDeserializers</c> of the package Barnabas.SchemaRegistry.
+    /// </summary>
     /// <param name="serializer">From the data.</param>
     /// <param name="deserializer">To the data; it may give null for a record without a value.</param>
     public static Serde<T> From<T>(ISerializer<T> serializer, IDeserializer<T?> deserializer) => new(serializer, deserializer!);
 
     /// <summary>
-    /// Bytes of any other library, such as Protobuf's: <c>Serdes.From(order => order.ToByteArray(), Order.Parser.ParseFrom)</c>. Null stays null, and is given to neither.
+    /// Bytes of any other library, such as Protobuf's: <c>Serdes.From(order => order.ToByteArray(), Order.Parser.ParseFrom)</c>. Null stays null, and is given
+    /// to neither.
     /// </summary>
     /// <param name="write">Makes the bytes of some data.</param>
     /// <param name="read">Makes data of such bytes.</param>
@@ -73,7 +76,8 @@ public static class Serdes
     /// <summary>Keys with windows of a size, as Java's TimeWindowedSerde.</summary>
     /// <param name="size">How long a window is.</param>
     /// <param name="keys">The bytes of keys; null to take those of their type.</param>
-    public static Serde<Windowed<TKey>> TimeWindowed<TKey>(TimeSpan size, Serde<TKey>? keys = null) => WindowBytes.Serde(keys ?? For<TKey>(), WindowFormat.Time, (long)size.TotalMilliseconds);
+    public static Serde<Windowed<TKey>> TimeWindowed<TKey>(TimeSpan size, Serde<TKey>? keys = null) =>
+        WindowBytes.Serde(keys ?? For<TKey>(), WindowFormat.Time, (long)size.TotalMilliseconds);
 
     /// <summary>Keys with their sessions, as Java's SessionWindowedSerde.</summary>
     /// <param name="keys">The bytes of keys; null to take those of their type.</param>

@@ -6,7 +6,9 @@ using Barnabas.Streams.State;
 
 namespace Barnabas.Streams;
 
-/// <summary>Makes a topology of a program in the language of streams and tables. Names and topics that are not given are those that Java's library gives.</summary>
+/// <summary>
+/// Makes a topology of a program in the language of streams and tables. Names and topics that are not given are those that Java's library gives.
+/// </summary>
 public sealed class StreamsBuilder
 {
     private readonly Dictionary<string, string> _sources = new(StringComparer.Ordinal);
@@ -35,7 +37,9 @@ public sealed class StreamsBuilder
         return new KStream<TKey, TValue>(this, name, consumed?.Keys, consumed?.Values, needsRepartition: false);
     }
 
-    /// <summary>The records of all topics whose whole name matches a pattern, also of those to come. Tasks are then shared out by the classic group protocol.</summary>
+    /// <summary>
+    /// The records of all topics whose whole name matches a pattern, also of those to come. Tasks are then shared out by the classic group protocol.
+    /// </summary>
     /// <param name="pattern">The pattern.</param>
     /// <param name="consumed">How they are read; null for the way of their types.</param>
     public KStream<TKey, TValue> Stream<TKey, TValue>(Regex pattern, Consumed<TKey, TValue>? consumed = null)
@@ -70,11 +74,17 @@ public sealed class StreamsBuilder
     /// <param name="topic">The topic.</param>
     /// <param name="consumed">How it is read; null for the way of its types.</param>
     /// <param name="materialized">Where the rows are kept; null for a store of its own.</param>
-    public GlobalKTable<TKey, TValue> GlobalTable<TKey, TValue>(string topic, Consumed<TKey, TValue>? consumed = null, Materialized<TKey, TValue>? materialized = null)
+    public GlobalKTable<TKey, TValue> GlobalTable<TKey, TValue>(
+        string topic, Consumed<TKey, TValue>? consumed = null, Materialized<TKey, TValue>? materialized = null)
     {
         if (materialized?.HistoryRetention is not null) throw new TopologyException($"The global table of {topic} cannot have versions.");
         var (keys, values) = (consumed?.Keys ?? materialized?.Keys ?? Serdes.For<TKey>(), consumed?.Values ?? materialized?.Values ?? Serdes.For<TValue>());
-        var store = new StoreDefinition<TKey, TValue>(materialized?.Name ?? NewStoreName($"{topic}-"), keys, values) { IsLogged = false, IsCached = false, IsGlobal = true };
+        var store = new StoreDefinition<TKey, TValue>(materialized?.Name ?? NewStoreName($"{topic}-"), keys, values)
+        {
+            IsLogged = false,
+            IsCached = false,
+            IsGlobal = true,
+        };
         store.IsInMemory = materialized?.IsInMemory is true;
         var source = NameOr(consumed?.Name is { } given ? given + "-source" : null, "KSTREAM-SOURCE-");
         var name = NameOr(consumed?.Name, "KTABLE-SOURCE-");
@@ -94,8 +104,8 @@ public sealed class StreamsBuilder
     }
 
     /// <summary>
-    /// Adds a store that every instance has all of: a processor of one's own fills it from a topic, also when the application starts again. All processors can read it,
-    /// as an <see cref="IReadOnlyKeyValueStore{TKey, TValue}"/> or an <see cref="IReadOnlyWindowStore{TKey, TValue}"/>.
+    /// Adds a store that every instance has all of: a processor of one's own fills it from a topic, also when the application starts again. All processors can
+    /// read it, as an <see cref="IReadOnlyKeyValueStore{TKey, TValue}"/> or an <see cref="IReadOnlyWindowStore{TKey, TValue}"/>.
     /// </summary>
     /// <param name="store">The store. It has no topic for its changes.</param>
     /// <param name="topic">The topic.</param>
@@ -132,10 +142,12 @@ public sealed class StreamsBuilder
 
     internal string NewStoreName(string prefix) => NewName(prefix + "STATE-STORE-");
 
-    internal StoreDefinition<TKey, TValue> NewStore<TKey, TValue>(Materialized<TKey, TValue>? materialized, string prefix, Serde<TKey>? keys, Serde<TValue>? values)
+    internal StoreDefinition<TKey, TValue> NewStore<TKey, TValue>(
+        Materialized<TKey, TValue>? materialized, string prefix, Serde<TKey>? keys, Serde<TValue>? values)
     {
         var store = new StoreDefinition<TKey, TValue>(
-            materialized?.Name ?? NewStoreName(prefix), materialized?.Keys ?? keys ?? Serdes.For<TKey>(), materialized?.Values ?? values ?? Serdes.For<TValue>())
+            materialized?.Name ?? NewStoreName(prefix), materialized?.Keys ?? keys ?? Serdes.For<TKey>(),
+            materialized?.Values ?? values ?? Serdes.For<TValue>())
         { HistoryRetention = materialized?.HistoryRetention };
         materialized?.Settle(store);
         return store;
@@ -151,7 +163,8 @@ public sealed class StreamsBuilder
     }
 
     /// <summary>Adds a table of the last values. They are kept only where somebody asks for them.</summary>
-    internal KTable<TKey, TValue> AddTable<TKey, TValue>(string name, string parent, StoreDefinition<TKey, TValue> store, Serde<TKey>? keys, Serde<TValue>? values, bool isKept)
+    internal KTable<TKey, TValue> AddTable<TKey, TValue>(
+        string name, string parent, StoreDefinition<TKey, TValue> store, Serde<TKey>? keys, Serde<TValue>? values, bool isKept)
     {
         var rows = new StoredRows<TKey, TValue>(store, () => Keep(name, store));
         Add(NodeKind.Processor, name, parent, _ => new TableNode<TKey, TValue>(name, rows));
@@ -169,7 +182,8 @@ public sealed class StreamsBuilder
     /// <param name="partitioner">Which partition a record goes to; null for that of its key.</param>
     /// <returns>The name of the source behind it.</returns>
     internal string Repartition<TKey, TValue>(
-        string prefix, string parent, Serde<TKey>? keys, Serde<TValue>? values, bool isNeeded = false, int? partitions = null, RecordPartitioner<TKey, TValue>? partitioner = null)
+        string prefix, string parent, Serde<TKey>? keys, Serde<TValue>? values, bool isNeeded = false, int? partitions = null,
+        RecordPartitioner<TKey, TValue>? partitioner = null)
     {
         var topic = prefix.EndsWith("-repartition", StringComparison.Ordinal) ? prefix : prefix + "-repartition";
         var (sink, filter, source) = (NewName("KSTREAM-SINK-"), NewName("KSTREAM-FILTER-"), NewName("KSTREAM-SOURCE-"));
@@ -187,12 +201,17 @@ public sealed class StreamsBuilder
             });
         })
         {
-            Repartition = isNeeded ? null : new(topic, source, keys, values, (name, before, anyKeys, anyValues) => Repartition(name, before, (Serde<TKey>?)anyKeys, (Serde<TValue>?)anyValues, isNeeded: true)),
+            Repartition = isNeeded
+                ? null
+                : new(topic, source, keys, values,
+                    (name, before, anyKeys, anyValues) => Repartition(name, before, (Serde<TKey>?)anyKeys, (Serde<TValue>?)anyValues, isNeeded: true)),
         });
         Topology.AddSink(sink, topic, keys, values, partitioner, filter);
         Topology.AddSource(source, [topic], keys, values);
         return source;
     }
 
-    private static bool IsGenerated(string name) => name.StartsWith("KSTREAM", StringComparison.Ordinal) && name.Length > 11 && name[^11] == '-' && name.AsSpan(name.Length - 10).IndexOfAnyExceptInRange('0', '9') < 0;
+    private static bool IsGenerated(string name) =>
+        name.StartsWith("KSTREAM", StringComparison.Ordinal) && name.Length > 11 && name[^11] == '-'
+            && name.AsSpan(name.Length - 10).IndexOfAnyExceptInRange('0', '9') < 0;
 }

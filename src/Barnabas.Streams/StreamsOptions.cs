@@ -23,8 +23,8 @@ public sealed record StreamsOptions
     public IReadOnlyDictionary<string, string> Properties { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
-    /// commit.interval.ms: how often offsets are committed, and how long tables hold back changes that others may follow. Null for 30 seconds, or 100 milliseconds
-    /// with <see cref="ProcessingGuarantee.ExactlyOnceV2"/>.
+    /// commit.interval.ms: how often offsets are committed, and how long tables hold back changes that others may follow. Null for 30 seconds, or 100
+    /// milliseconds with <see cref="ProcessingGuarantee.ExactlyOnceV2"/>.
     /// </summary>
     public TimeSpan? CommitInterval { get; init; }
 
@@ -40,7 +40,9 @@ public sealed record StreamsOptions
     /// <summary>Where stores keep their entries, such as <c>RocksDbStores.In("state")</c> of the package Barnabas.Streams.RocksDb; null for memory.</summary>
     public StoreEngine? StoreEngine { get; init; }
 
-    /// <summary>topology.optimization: what a topology does with fewer topics and stores, if <see cref="StreamsBuilder.Build"/> is given these options.</summary>
+    /// <summary>
+    /// topology.optimization: what a topology does with fewer topics and stores, if <see cref="StreamsBuilder.Build"/> is given these options.
+    /// </summary>
     public TopologyOptimization TopologyOptimization { get; init; }
 
     /// <summary>num.stream.threads: how many tasks run side by side.</summary>
@@ -61,14 +63,14 @@ public sealed record StreamsOptions
     public short? ReplicationFactor { get; init; }
 
     /// <summary>
-    /// statestore.cache.max.bytes: about how much tables hold back until a commit, so that of several changes of a key one goes on. Where there is more it goes on earlier;
-    /// with 0 each change does.
+    /// statestore.cache.max.bytes: about how much tables hold back until a commit, so that of several changes of a key one goes on. Where there is more it goes
+    /// on earlier; with 0 each change does.
     /// </summary>
     public long CacheMaxBytes { get; init; } = DefaultCacheMaxBytes;
 
     /// <summary>
-    /// max.task.idle.ms: how long a task that reads several topics waits for new records of each, so that the oldest goes first. What the cluster has already is always
-    /// waited for, but with null.
+    /// max.task.idle.ms: how long a task that reads several topics waits for new records of each, so that the oldest goes first. What the cluster has already
+    /// is always waited for, but with null.
     /// </summary>
     public TimeSpan? MaxTaskIdle { get; init; } = TimeSpan.Zero;
 
@@ -96,7 +98,8 @@ public sealed record StreamsOptions
 
     // Its own keys, and those of its clients.
     private static readonly Lazy<ConfigDefinition> AllKeys = new(() => new ConfigDefinition(
-        "streams", new[] { ConfigDefinitions.Streams, ConfigDefinitions.Consumer, ConfigDefinitions.Producer, ConfigDefinitions.Admin }.SelectMany(definition => definition.Keys).DistinctBy(key => key.Name)));
+        "streams", new[] { ConfigDefinitions.Streams, ConfigDefinitions.Consumer, ConfigDefinitions.Producer, ConfigDefinitions.Admin }.SelectMany(
+            definition => definition.Keys).DistinctBy(key => key.Name)));
 
     /// <summary>How often results are looked for that had to wait for their time. Tests want them at once.</summary>
     internal TimeSpan EmitInterval { get; init; } = TimeSpan.FromSeconds(1);
@@ -108,8 +111,10 @@ public sealed record StreamsOptions
         ArgumentNullException.ThrowIfNull(properties);
         var options = new StreamsOptions
         {
-            ApplicationId = (string?)Find("application.id") ?? throw new ConfigException("Missing required configuration \"application.id\" which has no default value."),
-            BootstrapServers = properties.GetValueOrDefault("bootstrap.servers") is { Length: > 0 } servers ? servers.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            ApplicationId = (string?)Find("application.id")
+                ?? throw new ConfigException("Missing required configuration \"application.id\" which has no default value."),
+            BootstrapServers = properties.GetValueOrDefault("bootstrap.servers") is { Length: > 0 } servers
+                ? servers.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
                 : throw new ConfigException("Missing required configuration \"bootstrap.servers\" which has no default value."),
             CommitInterval = Duration("commit.interval.ms"),
             ProcessingGuarantee = Find("processing.guarantee") is "exactly_once_v2" ? ProcessingGuarantee.ExactlyOnceV2 : ProcessingGuarantee.AtLeastOnce,
@@ -132,19 +137,22 @@ public sealed record StreamsOptions
         };
 
         // Java's programs say Long.MAX_VALUE for never.
-        TimeSpan? Duration(string name) => Find(name) is long given ? TimeSpan.FromMilliseconds(Math.Min(given, (long)TimeSpan.MaxValue.TotalMilliseconds / 2)) : null;
+        TimeSpan? Duration(string name) =>
+            Find(name) is long given ? TimeSpan.FromMilliseconds(Math.Min(given, (long)TimeSpan.MaxValue.TotalMilliseconds / 2)) : null;
 
         object? Find(string name) => properties.TryGetValue(name, out var text) ? ConfigDefinitions.Streams.Get(name).Parse(text) : null;
     }
 
     /// <summary>
-    /// Reads a section of a program's configuration, as the clients' options do: <c>"Kafka": { "BootstrapServers": "localhost:9092", "ApplicationId": "billing" }</c>.
+    /// Reads a section of a program's configuration, as the clients' options do: <c>"Kafka": { "BootstrapServers": "localhost:9092", "ApplicationId": "billing"
+    /// }</c>.
     /// </summary>
     /// <exception cref="ConfigException">There is no setting of that name, or its value is missing or invalid.</exception>
     public static StreamsOptions Read(IConfiguration section) => Parse(SectionReader.Read(section, "Streams", AllKeys.Value, ClientSettings.HasPrefix));
 
     internal (string Host, ushort Port)? Endpoint => ApplicationServer is not { } server ? null
-        : server.LastIndexOf(':') is > 0 and var colon && ushort.TryParse(server[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? (server[..colon], port)
+        : server.LastIndexOf(':') is > 0 and var colon && ushort.TryParse(server[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out var port)
+            ? (server[..colon], port)
         : throw new ConfigException($"Invalid value {server} for configuration application.server: it is a host and a port, like localhost:7070");
 
     internal TimeSpan TimeBetweenCommits => CommitInterval ?? (IsExactlyOnce ? TimeSpan.FromMilliseconds(100) : TimeSpan.FromSeconds(30));
@@ -152,7 +160,8 @@ public sealed record StreamsOptions
     internal bool IsExactlyOnce => ProcessingGuarantee == ProcessingGuarantee.ExactlyOnceV2;
 
     /// <summary>Whether a name may be part of the name of a topic, and name a folder.</summary>
-    internal static bool IsLegalName(string? name) => name is not (null or "" or "." or "..") && name.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-');
+    internal static bool IsLegalName(string? name) =>
+        name is not (null or "" or "." or "..") && name.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '_' or '-');
 
     /// <summary>The properties that have a prefix, without it.</summary>
     internal IEnumerable<KeyValuePair<string, string>> PropertiesWith(string prefix) => Properties

@@ -6,8 +6,8 @@ using Barnabas.Streams.Running;
 namespace Barnabas.Streams;
 
 /// <summary>
-/// Metrics of applications, and a span for each record that they process: <c>AddMeter(StreamsTelemetry.Name)</c> and <c>AddSource(StreamsTelemetry.Name)</c> give them
-/// to OpenTelemetry. Their clients have spans and metrics of their own.
+/// Metrics of applications, and a span for each record that they process: <c>AddMeter(StreamsTelemetry.Name)</c> and <c>AddSource(StreamsTelemetry.Name)</c>
+/// give them to OpenTelemetry. Their clients have spans and metrics of their own.
 /// </summary>
 public static class StreamsTelemetry
 {
@@ -15,17 +15,22 @@ public static class StreamsTelemetry
     public const string Name = "Barnabas.Streams";
 
     private static readonly Meter Meter = new(Name);
-    private static readonly Counter<long> ProcessedRecords = Meter.CreateCounter<long>("kafka.streams.processed.records", "{record}", "Records that tasks have processed.");
-    private static readonly Counter<long> FailedRecords = Meter.CreateCounter<long>("kafka.streams.failed.records", "{record}", "Records that could not be read, processed or written.");
-    private static readonly Counter<long> DroppedRecords = Meter.CreateCounter<long>("kafka.streams.dropped.records", "{record}", "Records that were late, or lacked a key, a value or a timestamp.");
-    private static readonly Counter<long> RestoredRecords = Meter.CreateCounter<long>("kafka.streams.restored.records", "{record}", "Changelog records that active and standby tasks have applied.");
+    private static readonly Counter<long> ProcessedRecords =
+        Meter.CreateCounter<long>("kafka.streams.processed.records", "{record}", "Records that tasks have processed.");
+    private static readonly Counter<long> FailedRecords =
+        Meter.CreateCounter<long>("kafka.streams.failed.records", "{record}", "Records that could not be read, processed or written.");
+    private static readonly Counter<long> DroppedRecords =
+        Meter.CreateCounter<long>("kafka.streams.dropped.records", "{record}", "Records that were late, or lacked a key, a value or a timestamp.");
+    private static readonly Counter<long> RestoredRecords =
+        Meter.CreateCounter<long>("kafka.streams.restored.records", "{record}", "Changelog records that active and standby tasks have applied.");
     private static readonly Histogram<double> CommitDuration = Meter.CreateHistogram<double>("kafka.streams.commit.duration", "s", "How long a commit takes.");
 
     internal static ActivitySource Source { get; } = new(Name);
 
     /// <summary>Starts the span of a record, which goes on with the trace in its headers. Null where nobody collects it.</summary>
     internal static Activity? Start(in InputRecord record, StreamTask task) =>
-        new ConsumeResult<byte[]?, byte[]?>(record.TopicPartition, record.Offset, null, null, record.Timestamp, record.Headers).StartActivity(Source, task.ApplicationId)?.SetTag("task.id", task.Id);
+        new ConsumeResult<byte[]?, byte[]?>(record.TopicPartition, record.Offset, null, null, record.Timestamp, record.Headers)
+            .StartActivity(Source, task.ApplicationId)?.SetTag("task.id", task.Id);
 
     /// <summary>Notes in the span of a record why it has failed.</summary>
     internal static void Blame(Activity? span, Exception error)

@@ -55,8 +55,10 @@ public sealed record BufferConfig
     internal bool EmitsEarly { get; private init; }
 
     /// <summary>Where more come, the oldest go on before their time.</summary>
-    public static BufferConfig EmitEarlyWhenFull(long maxRecords = long.MaxValue, long maxBytes = long.MaxValue) => new() { MaxRecords = maxRecords, MaxBytes = maxBytes, EmitsEarly = true };
+    public static BufferConfig EmitEarlyWhenFull(long maxRecords = long.MaxValue, long maxBytes = long.MaxValue) =>
+        new() { MaxRecords = maxRecords, MaxBytes = maxBytes, EmitsEarly = true };
 
     /// <summary>Where more come, the application stops.</summary>
-    public static BufferConfig ShutDownWhenFull(long maxRecords = long.MaxValue, long maxBytes = long.MaxValue) => new() { MaxRecords = maxRecords, MaxBytes = maxBytes };
+    public static BufferConfig ShutDownWhenFull(long maxRecords = long.MaxValue, long maxBytes = long.MaxValue) =>
+        new() { MaxRecords = maxRecords, MaxBytes = maxBytes };
 }

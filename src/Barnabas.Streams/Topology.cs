@@ -46,8 +46,10 @@ public sealed class Topology
     {
         ArgumentNullException.ThrowIfNull(topics);
         if (topics.Count == 0) throw new TopologyException($"{name} reads no topic.");
-        if (topics.FirstOrDefault(topic => _nodes.Values.Any(node => node.Topics.Contains(topic))) is { } taken) throw new TopologyException($"Topic {taken} has already been registered by another source.");
-        if (topics.FirstOrDefault(topic => _nodes.Values.Any(node => node.Pattern?.Matches(topic) is true)) is { } matched) throw new TopologyException($"Topic {matched} matches a Pattern already registered by another source.");
+        if (topics.FirstOrDefault(topic => _nodes.Values.Any(node => node.Topics.Contains(topic))) is { } taken)
+            throw new TopologyException($"Topic {taken} has already been registered by another source.");
+        if (topics.FirstOrDefault(topic => _nodes.Values.Any(node => node.Pattern?.Matches(topic) is true)) is { } matched)
+            throw new TopologyException($"Topic {matched} matches a Pattern already registered by another source.");
         return AddSource(name, consumed, topics, null);
     }
 
@@ -60,7 +62,8 @@ public sealed class Topology
     {
         ArgumentNullException.ThrowIfNull(pattern);
         var topics = new TopicPattern(pattern);
-        if (_nodes.Values.Any(node => node.Topics.Any(topics.Matches))) throw new TopologyException($"Pattern {pattern} will match a topic that has already been registered by another source.");
+        if (_nodes.Values.Any(node => node.Topics.Any(topics.Matches)))
+            throw new TopologyException($"Pattern {pattern} will match a topic that has already been registered by another source.");
         return AddSource(name, consumed, [], topics);
     }
 
@@ -69,16 +72,22 @@ public sealed class Topology
     /// <param name="supplier">Makes a processor for each task.</param>
     /// <param name="parents">The names of its parents.</param>
     /// <exception cref="TopologyException">The name is taken, or a parent is not there.</exception>
-    public Topology AddProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut>(string name, Func<IProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut>> supplier, params IReadOnlyList<string> parents)
+    public Topology AddProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut>(
+        string name, Func<IProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut>> supplier, params IReadOnlyList<string> parents)
     {
         ArgumentNullException.ThrowIfNull(supplier);
         return AddProcessor(name, supplier, NodeEffect.None, parents);
     }
 
-    internal Topology AddProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut>(string name, Func<IProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut>> supplier, NodeEffect effect, params IReadOnlyList<string> parents)
+    internal Topology AddProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut>(
+        string name, Func<IProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut>> supplier, NodeEffect effect, params IReadOnlyList<string> parents)
     {
         NodeDefinition? definition = null;
-        definition = new NodeDefinition(NodeKind.Processor, name, parents, _ => new ProcessorNode<TKeyIn, TValueIn, TKeyOut, TValueOut>(name, supplier(), definition!.Stores)) { Effect = effect };
+        definition = new NodeDefinition(
+            NodeKind.Processor, name, parents, _ => new ProcessorNode<TKeyIn, TValueIn, TKeyOut, TValueOut>(name, supplier(), definition!.Stores))
+        {
+            Effect = effect,
+        };
         return Add(definition);
     }
 
@@ -89,7 +98,8 @@ public sealed class Topology
     /// <param name="values">The bytes of values; null to take those of their type.</param>
     /// <param name="parents">The names of its parents.</param>
     /// <exception cref="TopologyException">The name is taken, or a parent is not there.</exception>
-    public Topology AddSink<TKey, TValue>(string name, string topic, Serde<TKey>? keys, Serde<TValue>? values, params IReadOnlyList<string> parents) => AddSink(name, topic, keys, values, null, parents);
+    public Topology AddSink<TKey, TValue>(string name, string topic, Serde<TKey>? keys, Serde<TValue>? values, params IReadOnlyList<string> parents) =>
+        AddSink(name, topic, keys, values, null, parents);
 
     internal Topology AddSink<TKey, TValue>(
         string name, string topic, Serde<TKey>? keys, Serde<TValue>? values, RecordPartitioner<TKey, TValue>? partitioner, params IReadOnlyList<string> parents)
@@ -109,12 +119,14 @@ public sealed class Topology
     /// <param name="produced">How they are written; null for the way of their types.</param>
     /// <param name="parents">The names of its parents.</param>
     /// <exception cref="TopologyException">The name is taken, or a parent is not there.</exception>
-    public Topology AddSink<TKey, TValue>(string name, Func<TKey, TValue, string> topicOf, Produced<TKey, TValue>? produced, params IReadOnlyList<string> parents)
+    public Topology AddSink<TKey, TValue>(
+        string name, Func<TKey, TValue, string> topicOf, Produced<TKey, TValue>? produced, params IReadOnlyList<string> parents)
     {
         ArgumentNullException.ThrowIfNull(topicOf);
         var (keys, values) = (produced?.Keys ?? Serdes.For<TKey>(), produced?.Values ?? Serdes.For<TValue>());
         var partitioner = produced?.RecordPartitioner ?? WindowBytes.Partitioner<TKey, TValue>(keys);
-        return Add(new NodeDefinition(NodeKind.Sink, name, parents, _ => new SinkNode<TKey, TValue>(name, record => topicOf(record.Key, record.Value), keys, values, partitioner)));
+        return Add(new NodeDefinition(
+            NodeKind.Sink, name, parents, _ => new SinkNode<TKey, TValue>(name, record => topicOf(record.Key, record.Value), keys, values, partitioner)));
     }
 
     /// <summary>Gives processors a store.</summary>
@@ -131,8 +143,8 @@ public sealed class Topology
     }
 
     /// <summary>
-    /// Adds a store that every instance has all of: a processor fills it from a topic, also when the application starts again. All others can read it without being
-    /// connected.
+    /// Adds a store that every instance has all of: a processor fills it from a topic, also when the application starts again. All others can read it without
+    /// being connected.
     /// </summary>
     /// <param name="store">The store. It has no topic for its changes.</param>
     /// <param name="source">The name of the node that reads the topic.</param>
@@ -143,11 +155,13 @@ public sealed class Topology
     /// <param name="values">The bytes of values; null to take those of their type.</param>
     /// <exception cref="TopologyException">A name, or the topic, is taken.</exception>
     public Topology AddGlobalStore<TKey, TValue, TKeyOut, TValueOut>(
-        StoreBuilder store, string source, string topic, string processor, Func<IProcessor<TKey, TValue, TKeyOut, TValueOut>> supplier, Serde<TKey>? keys = null, Serde<TValue>? values = null) =>
+        StoreBuilder store, string source, string topic, string processor, Func<IProcessor<TKey, TValue, TKeyOut, TValueOut>> supplier,
+        Serde<TKey>? keys = null, Serde<TValue>? values = null) =>
         AddGlobalStore(store, source, topic, new Consumed<TKey, TValue> { Keys = keys, Values = values }, processor, supplier);
 
     internal Topology AddGlobalStore<TKey, TValue, TKeyOut, TValueOut>(
-        StoreBuilder store, string source, string topic, Consumed<TKey, TValue>? consumed, string processor, Func<IProcessor<TKey, TValue, TKeyOut, TValueOut>> supplier)
+        StoreBuilder store, string source, string topic, Consumed<TKey, TValue>? consumed, string processor,
+        Func<IProcessor<TKey, TValue, TKeyOut, TValueOut>> supplier)
     {
         ArgumentNullException.ThrowIfNull(store);
         var global = (store with { IsLogged = false, IsCached = false }).Definition;
@@ -192,7 +206,8 @@ public sealed class Topology
 
     internal void Connect(string processor, string store)
     {
-        if (!_nodes.TryGetValue(processor, out var node) || node.Kind != NodeKind.Processor) throw new TopologyException($"Processor {processor} is not added yet.");
+        if (!_nodes.TryGetValue(processor, out var node) || node.Kind != NodeKind.Processor)
+            throw new TopologyException($"Processor {processor} is not added yet.");
         if (!Stores.ContainsKey(store)) throw new TopologyException($"StateStore {store} is not added yet.");
         node.Use(store);
     }
@@ -205,7 +220,8 @@ public sealed class Topology
     internal void FindTopics(IReadOnlyCollection<string> topics)
     {
         var sources = _nodes.Values.Where(node => node.Pattern is not null).ToList();
-        if (topics.FirstOrDefault(topic => sources.Count(source => source.Pattern!.Matches(topic)) > 1) is { } twice) throw new TopologyException($"Topic {twice} is matched by more than one pattern.");
+        if (topics.FirstOrDefault(topic => sources.Count(source => source.Pattern!.Matches(topic)) > 1) is { } twice)
+            throw new TopologyException($"Topic {twice} is matched by more than one pattern.");
         foreach (var source in sources) source.Topics = [.. topics.Where(source.Pattern!.Matches).Order(StringComparer.Ordinal)];
     }
 
@@ -240,15 +256,16 @@ public sealed class Topology
 
     /// <summary>Whether a join comes somewhere behind a node that takes records without a key.</summary>
     internal bool TakesNullKeysBehind(string name) => _nodes.Values.Any(node =>
-        (node.Parents.Contains(name) || node.Topics.Any(topic => IsInternal(topic) && topic == _nodes[name].SinkTopic)) && (node.TakesNullKeys || TakesNullKeysBehind(node.Name)));
+        (node.Parents.Contains(name) || node.Topics.Any(topic => IsInternal(topic) && topic == _nodes[name].SinkTopic))
+            && (node.TakesNullKeys || TakesNullKeysBehind(node.Name)));
 
     /// <summary>Says that the records of some nodes meet, as Java's library says it: by the sources that they hear of.</summary>
     /// <param name="nodes">The nodes; null for one whose source Java's library has lost sight of.</param>
     internal void Meet(params IEnumerable<string?> nodes) => _meetings.Add([.. nodes.OfType<string>().SelectMany(SourcesBefore).Select(source => source.Name)]);
 
     /// <summary>
-    /// The topics that need as many partitions as each other, as the coordinator of a streams group is told: in the order in which Java's library comes upon them,
-    /// since members have to tell the same.
+    /// The topics that need as many partitions as each other, as the coordinator of a streams group is told: in the order in which Java's library comes upon
+    /// them, since members have to tell the same.
     /// </summary>
     internal IReadOnlyList<IReadOnlyList<string>> ToldTogether(string applicationId)
     {
@@ -257,7 +274,8 @@ public sealed class Topology
         foreach (var meeting in _meetings)
         {
             var topics = JavaHashOrder.Of(meeting).SelectMany(source => _nodes[source].Topics).Select(topic => NameOf(topic, applicationId)).ToList();
-            if (topics.Select(topic => groupOf.GetValueOrDefault(topic)).FirstOrDefault(known => known is not null) is not { } group) groups.Add(group = new(StringComparer.Ordinal));
+            if (topics.Select(topic => groupOf.GetValueOrDefault(topic)).FirstOrDefault(known => known is not null) is not { } group)
+                groups.Add(group = new(StringComparer.Ordinal));
             foreach (var topic in topics)
             {
                 group.Add(topic);
@@ -265,23 +283,36 @@ public sealed class Topology
             }
         }
         var size = JavaHashOrder.SmallestTable;
-        return [.. JavaHashOrder.Of([.. groups.Where(group => groupOf.Values.Contains(group))], group => unchecked((int)group.Sum(topic => (long)JavaHashOrder.Hash(topic))), ref size).Select(group => JavaHashOrder.Of(group))];
+        return
+        [
+            .. JavaHashOrder.Of(
+                [.. groups.Where(group => groupOf.Values.Contains(group))], group => unchecked((int)group.Sum(topic => (long)JavaHashOrder.Hash(topic))),
+                ref size).Select(group => JavaHashOrder.Of(group)),
+        ];
     }
 
     /// <summary>The stores that a part uses.</summary>
-    internal IEnumerable<StoreDefinition> StoresOf(Subtopology part) => part.Nodes.SelectMany(node => node.Stores).Distinct(StringComparer.Ordinal).Select(store => Stores[store]);
+    internal IEnumerable<StoreDefinition> StoresOf(Subtopology part) =>
+        part.Nodes.SelectMany(node => node.Stores).Distinct(StringComparer.Ordinal).Select(store => Stores[store]);
 
     /// <summary>The topics by whose partitions the entries of a store are shared out.</summary>
     internal IReadOnlyList<string> TopicsFor(string store) =>
-        [.. _nodes.Values.Where(node => node.Stores.Contains(store)).SelectMany(node => SourcesBefore(node.Name)).SelectMany(source => source.Topics).Distinct(StringComparer.Ordinal)];
+        [.. _nodes.Values.Where(node => node.Stores.Contains(store)).SelectMany(node => SourcesBefore(node.Name)).SelectMany(source => source.Topics)
+            .Distinct(StringComparer.Ordinal)];
 
     /// <summary>The sources that a node hears of.</summary>
-    internal IEnumerable<NodeDefinition> SourcesBefore(string name) => _nodes[name] is { Kind: NodeKind.Source } source ? [source] : _nodes[name].Parents.SelectMany(SourcesBefore).Distinct();
+    internal IEnumerable<NodeDefinition> SourcesBefore(string name) =>
+        _nodes[name] is { Kind: NodeKind.Source } source ? [source] : _nodes[name].Parents.SelectMany(SourcesBefore).Distinct();
 
     private Topology AddSource<TKey, TValue>(string name, Consumed<TKey, TValue>? consumed, IReadOnlyList<string> topics, TopicPattern? pattern)
     {
         var (keys, values) = (consumed?.Keys ?? Serdes.For<TKey>(), consumed?.Values ?? Serdes.For<TValue>());
-        return Add(new NodeDefinition(NodeKind.Source, name, [], _ => new SourceNode<TKey, TValue>(name, keys, values, consumed?.TimestampExtractor)) { Topics = topics, Pattern = pattern, OffsetReset = consumed?.OffsetReset });
+        return Add(new NodeDefinition(NodeKind.Source, name, [], _ => new SourceNode<TKey, TValue>(name, keys, values, consumed?.TimestampExtractor))
+        {
+            Topics = topics,
+            Pattern = pattern,
+            OffsetReset = consumed?.OffsetReset,
+        });
     }
 
     /// <summary>How long behind its end a window may still change, as far as a node hears of windows.</summary>
@@ -294,7 +325,8 @@ public sealed class Topology
         {
             if (_nodes[one].Grace is { } grace) return grace;
             // Behind a topic of the application's own are those who write it.
-            var before = _nodes[one].Parents.Concat(_nodes.Values.Where(node => node.SinkTopic is { } topic && IsInternal(topic) && _nodes[one].Topics.Contains(topic)).Select(node => node.Name));
+            var before = _nodes[one].Parents.Concat(
+                _nodes.Values.Where(node => node.SinkTopic is { } topic && IsInternal(topic) && _nodes[one].Topics.Contains(topic)).Select(node => node.Name));
             return before.Select(Find).Max();
         }
     }
@@ -303,7 +335,10 @@ public sealed class Topology
     internal Subtopology Whole() => new(0, [.. Subtopologies().Where(part => !part.IsGlobal).SelectMany(part => part.Nodes)]);
 
     /// <summary>The global tables as one part; null without any.</summary>
-    internal Subtopology? Globals() => Subtopologies().Where(part => part.IsGlobal).SelectMany(part => part.Nodes).ToList() is { Count: > 0 } nodes ? new(-1, nodes) { IsGlobal = true } : null;
+    internal Subtopology? Globals() =>
+        Subtopologies().Where(part => part.IsGlobal).SelectMany(part => part.Nodes).ToList() is { Count: > 0 } nodes
+            ? new(-1, nodes) { IsGlobal = true }
+            : null;
 
     /// <summary>The parts that have nothing to do with each other but by topics, numbered as Java's library does it.</summary>
     internal IReadOnlyList<Subtopology> Subtopologies()
@@ -318,8 +353,12 @@ public sealed class Topology
             foreach (var user in users.Skip(1)) root[Find(users[0].Name)] = Find(user.Name);
         }
         // In the order in which their first nodes were added.
-        var roots = _nodes.Keys.Select(Find).Distinct().ToList();
-        return [.. roots.Select((one, id) => new Subtopology(id, [.. _nodes.Values.Where(node => Find(node.Name) == one)]) { IsGlobal = _nodes.Values.Any(node => Find(node.Name) == one && node.Stores.Any(store => Stores[store].IsGlobal)) })];
+        return
+        [
+            .. _nodes.Values.GroupBy(node => Find(node.Name)).Select((nodes, id) => new Subtopology(id, [.. nodes]) { IsGlobal = nodes.Any(HasGlobalStore) }),
+        ];
+
+        bool HasGlobalStore(NodeDefinition node) => node.Stores.Any(store => Stores[store].IsGlobal);
 
         string Find(string name)
         {

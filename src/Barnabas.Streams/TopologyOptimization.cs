@@ -4,7 +4,8 @@ using Barnabas.Streams.State;
 namespace Barnabas.Streams;
 
 /// <summary>
-/// What a topology does with fewer topics and stores (topology.optimization). It changes their names: an application keeps to what it has begun with, in Java or here.
+/// What a topology does with fewer topics and stores (topology.optimization). It changes their names: an application keeps to what it has begun with, in Java
+/// or here.
 /// </summary>
 [Flags]
 public enum TopologyOptimization
@@ -43,7 +44,8 @@ internal static class TopologyOptimizations
         });
         return names.Length > 1 && (names.Contains("all") || names.Contains("none")) ? throw Invalid() : all;
 
-        ConfigException Invalid() => new("topology.optimization", text, "it is all, none, or some of reuse.ktable.source.topics, merge.repartition.topics and single.store.self.join");
+        ConfigException Invalid() =>
+            new("topology.optimization", text, "it is all, none, or some of reuse.ktable.source.topics, merge.repartition.topics and single.store.self.join");
     }
 }
 

@@ -30,7 +30,8 @@ internal sealed class TopologyOptimizer(Topology topology)
     /// <summary>Lets joins of a stream with itself keep its records once.</summary>
     public void KeepSelfJoinedOnce()
     {
-        foreach (var (merge, join) in _nodes.Where(node => node.SelfJoin is not null && node.Origins.Distinct().Count() == 1).Select(node => (node, node.SelfJoin!)).ToList())
+        foreach (var (merge, join) in _nodes.Where(node => node.SelfJoin is not null && node.Origins.Distinct().Count() == 1)
+            .Select(node => (node, node.SelfJoin!)).ToList())
         {
             _nodes[_nodes.IndexOf(merge)] = join.Node;
             join.Node.Use(join.Store);
@@ -51,7 +52,8 @@ internal sealed class TopologyOptimizer(Topology topology)
     private void GoBehindMerges(OrderedDictionary<string, List<string>> changers)
     {
         var merges = _nodes.Where(node => node.Effect == NodeEffect.Merges).Select(merge => (merge.Name, Changers: changers
-            .Where(one => one.Value.TrueForAll(repartition => ChildOf(merge.Name, repartition) is not null) && ChildOf(one.Key, merge.Name) is not null).Select(one => one.Key).ToList())).ToList();
+            .Where(one => one.Value.TrueForAll(repartition => ChildOf(merge.Name, repartition) is not null) && ChildOf(one.Key, merge.Name) is not null)
+            .Select(one => one.Key).ToList())).ToList();
         foreach (var (merge, before) in merges) changers[merge] = [.. before.SelectMany(changer => changers[changer]).Distinct()];
         foreach (var changer in merges.SelectMany(merge => merge.Changers)) changers.Remove(changer);
     }
@@ -61,16 +63,20 @@ internal sealed class TopologyOptimizer(Topology topology)
         var all = repartitions.ConvertAll(name => Named(name).Repartition!);
         foreach (var (name, repartition) in repartitions.Zip(all))
         {
-            var child = ChildOf(changer, name) ?? throw new TopologyException($"The topics behind {changer} cannot become one: leave out merge.repartition.topics, as Java's library asks for too.");
+            var child = ChildOf(changer, name) ?? throw new TopologyException(
+                $"The topics behind {changer} cannot become one: leave out merge.repartition.topics, as Java's library asks for too.");
             Move(child, changer, Together);
             var parent = Named(name).Parents[0];
-            foreach (var node in _nodes.Where(node => node.Origins.Contains(repartition.Source) || node.Parents.Contains(repartition.Source)).ToList()) Move(node, repartition.Source, parent);
+            foreach (var node in _nodes.Where(node => node.Origins.Contains(repartition.Source) || node.Parents.Contains(repartition.Source)).ToList())
+                Move(node, repartition.Source, parent);
             _nodes.RemoveAll(node => node.Name == name || node.SinkTopic == repartition.Topic || node.Topics.Contains(repartition.Topic));
         }
         // It takes the first one's place, and is made before all that comes behind it.
         var behind = _nodes.Where(node => node.Parents.Contains(Together) || node.Origins.Contains(Together)).Select(node => node.Name).ToList();
         topology.Replace(_nodes, new Dictionary<string, string>());
-        all[0].CreateFor(all[0].Topic, changer, all.Select(one => one.Keys).FirstOrDefault(keys => keys is not null), all.Select(one => one.Values).FirstOrDefault(values => values is not null));
+        all[0].CreateFor(
+            all[0].Topic, changer, all.Select(one => one.Keys).FirstOrDefault(keys => keys is not null),
+            all.Select(one => one.Values).FirstOrDefault(values => values is not null));
         var made = topology.Nodes.Values.Skip(_nodes.Count).ToList();
         _nodes.InsertRange(_nodes.FindIndex(node => node.Name == changer) + 1, made);
         foreach (var name in behind) Move(Named(name), Together, made[^1].Name);

@@ -17,7 +17,8 @@ internal static class TopologyText
 
     private static void Write(StringBuilder text, Subtopology part)
     {
-        var nodes = JavaHashOrder.Of(JavaHashOrder.Of(part.Nodes.Select(node => node.Name))).Select(name => new Entry(part.Nodes.First(node => node.Name == name))).ToList();
+        var nodes = JavaHashOrder.Of(JavaHashOrder.Of(part.Nodes.Select(node => node.Name)))
+            .Select(name => new Entry(part.Nodes.First(node => node.Name == name))).ToList();
         var byName = nodes.ToDictionary(node => node.Definition.Name, StringComparer.Ordinal);
         foreach (var node in nodes)
         {
@@ -29,7 +30,8 @@ internal static class TopologyText
             }
         }
         text.Append($"  Sub-topology: {part.Id}{(part.IsGlobal ? " for global store (will not generate tasks)" : "")}\n");
-        foreach (var node in nodes.Where(node => node.Definition.Kind == NodeKind.Source).Concat(nodes.Where(node => node.Definition.Kind != NodeKind.Source)).Order())
+        foreach (var node in nodes.Where(node => node.Definition.Kind == NodeKind.Source).Concat(nodes.Where(node => node.Definition.Kind != NodeKind.Source))
+            .Order())
             text.Append($"    {node}\n");
         if (!part.IsGlobal) text.Append('\n');
     }
@@ -50,16 +52,20 @@ internal static class TopologyText
             foreach (var parent in Parents) parent.Grow(by);
         }
 
-        public int CompareTo(Entry? other) => ReferenceEquals(this, other) ? 0 : Size != other!.Size ? other.Size - Size : string.CompareOrdinal(Definition.Name, other.Definition.Name);
+        public int CompareTo(Entry? other) =>
+            ReferenceEquals(this, other) ? 0 : Size != other!.Size ? other.Size - Size : string.CompareOrdinal(Definition.Name, other.Definition.Name);
 
         public override string ToString() => definition.Kind switch
         {
-            NodeKind.Source => $"Source: {definition.Name} (topics: {definition.Pattern?.Text ?? $"[{string.Join(", ", definition.Topics)}]"})\n      --> {Names(Children)}",
-            NodeKind.Sink => $"Sink: {definition.Name} ({(definition.SinkTopic is { } topic ? $"topic: {topic}" : "extractor class: the program's own")})\n      <-- {Names(Parents)}",
+            NodeKind.Source =>
+                $"Source: {definition.Name} (topics: {definition.Pattern?.Text ?? $"[{string.Join(", ", definition.Topics)}]"})\n      --> {Names(Children)}",
+            NodeKind.Sink =>
+                $"Sink: {definition.Name} ({(definition.SinkTopic is { } topic ? $"topic: {topic}" : "extractor class: the program's own")})\n      <-- {Names(Parents)}",
             _ => $"Processor: {definition.Name} (stores: [{string.Join(", ", definition.Stores)}])\n      --> {Names(Children)}\n      <-- {Names(Parents)}",
         };
 
-        private static string Names(IEnumerable<Entry> nodes) => string.Join(", ", nodes.Select(node => node.Definition.Name)) is { Length: > 0 } names ? names : "none";
+        private static string Names(IEnumerable<Entry> nodes) =>
+            string.Join(", ", nodes.Select(node => node.Definition.Name)) is { Length: > 0 } names ? names : "none";
     }
 }
 

@@ -34,7 +34,9 @@ public sealed class TopologyTestDriver : IDisposable
         options = (options ?? new StreamsOptions { ApplicationId = "test", BootstrapServers = [] }) with { EmitInterval = TimeSpan.Zero };
         _failures = new Failures(options, NullLogger.Instance);
         _globals = topology.Globals() is { } part ? new StreamTask(topology, part, 0, options, Take, () => WallClockTime.ToUnixTimeMilliseconds()) : null;
-        _task = new StreamTask(topology, topology.Whole(), 0, options, Take, () => WallClockTime.ToUnixTimeMilliseconds(), _globals, options.OnFailedRecord is null ? null : _failures);
+        _task = new StreamTask(
+            topology, topology.Whole(), 0, options, Take, () => WallClockTime.ToUnixTimeMilliseconds(), _globals,
+            options.OnFailedRecord is null ? null : _failures);
         _globals?.Begin();
         _task.Begin();
     }
@@ -49,13 +51,15 @@ public sealed class TopologyTestDriver : IDisposable
     /// <param name="topic">The topic.</param>
     /// <param name="keys">The bytes of keys; null to take those of their type.</param>
     /// <param name="values">The bytes of values; null to take those of their type.</param>
-    public TestInputTopic<TKey, TValue> CreateInputTopic<TKey, TValue>(string topic, Serde<TKey>? keys = null, Serde<TValue>? values = null) => new(this, topic, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
+    public TestInputTopic<TKey, TValue> CreateInputTopic<TKey, TValue>(string topic, Serde<TKey>? keys = null, Serde<TValue>? values = null) =>
+        new(this, topic, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
 
     /// <summary>A topic to read what the topology has written.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="keys">The bytes of keys; null to take those of their type.</param>
     /// <param name="values">The bytes of values; null to take those of their type.</param>
-    public TestOutputTopic<TKey, TValue> CreateOutputTopic<TKey, TValue>(string topic, Serde<TKey>? keys = null, Serde<TValue>? values = null) => new(this, topic, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
+    public TestOutputTopic<TKey, TValue> CreateOutputTopic<TKey, TValue>(string topic, Serde<TKey>? keys = null, Serde<TValue>? values = null) =>
+        new(this, topic, keys ?? Serdes.For<TKey>(), values ?? Serdes.For<TValue>());
 
     /// <summary>A store of the topology, to look into and to fill.</summary>
     public IKeyValueStore<TKey, TValue> KeyValueStore<TKey, TValue>(string name) => Store<IKeyValueStore<TKey, TValue>>(name);
@@ -97,7 +101,8 @@ public sealed class TopologyTestDriver : IDisposable
     internal int Count(string topic) => _written.TryGetValue(topic, out var records) ? records.Count : 0;
 
     private TStore Store<TStore>(string name)
-        where TStore : class => (_globals?.Has(name) is true ? _globals : _task).View<TStore>(name) ?? throw new TopologyException($"Store {name} is no {typeof(TStore).Name}.");
+        where TStore : class =>
+            (_globals?.Has(name) is true ? _globals : _task).View<TStore>(name) ?? throw new TopologyException($"Store {name} is no {typeof(TStore).Name}.");
 
     private void Take(in OutputRecord lent)
     {
@@ -115,7 +120,8 @@ public sealed class TopologyTestDriver : IDisposable
         {
             var offset = _offsets.GetValueOrDefault(record.Topic);
             _offsets[record.Topic] = offset + 1;
-            (_globals?.Reads(record.Topic) is true ? _globals : _task).Process(new(record.Topic, 0, offset, record.Key, record.Value, record.Timestamp ?? -1, record.Headers));
+            (_globals?.Reads(record.Topic) is true ? _globals : _task)
+                .Process(new(record.Topic, 0, offset, record.Key, record.Value, record.Timestamp ?? -1, record.Headers));
             _task.Flush();
             while (_failures.DeadLetters.TryDequeue(out var letter)) Take(letter);
         }
@@ -131,7 +137,8 @@ public sealed class TestInputTopic<TKey, TValue>
     private readonly Serde<TValue> _values;
     private readonly ArrayBufferWriter<byte> _buffer = new();
 
-    internal TestInputTopic(TopologyTestDriver driver, string topic, Serde<TKey> keys, Serde<TValue> values) => (_driver, _topic, _keys, _values) = (driver, topic, keys, values);
+    internal TestInputTopic(TopologyTestDriver driver, string topic, Serde<TKey> keys, Serde<TValue> values) =>
+        (_driver, _topic, _keys, _values) = (driver, topic, keys, values);
 
     /// <summary>Writes a record, and returns when the topology is done with all that comes of it.</summary>
     /// <param name="key">The key.</param>
@@ -139,7 +146,10 @@ public sealed class TestInputTopic<TKey, TValue>
     /// <param name="timestamp">Its time; null for what the clock says.</param>
     /// <param name="headers">Its headers.</param>
     public void PipeInput(TKey key, TValue value, DateTimeOffset? timestamp = null, IReadOnlyList<RecordHeader>? headers = null) =>
-        _driver.Pipe(new OutputRecord(_topic, Bytes(_keys, key, isKey: true), Bytes(_values, value, isKey: false), (timestamp ?? _driver.WallClockTime).ToUnixTimeMilliseconds(), headers ?? []));
+        _driver.Pipe(
+            new OutputRecord(
+                _topic, Bytes(_keys, key, isKey: true), Bytes(_values, value, isKey: false), (timestamp ?? _driver.WallClockTime).ToUnixTimeMilliseconds(),
+                headers ?? []));
 
     private byte[]? Bytes<T>(Serde<T> serde, T data, bool isKey) => data is null ? null : serde.BytesOf(data, _buffer, new SerializationContext(_topic, isKey));
 }
@@ -152,7 +162,8 @@ public sealed class TestOutputTopic<TKey, TValue>
     private readonly Serde<TKey> _keys;
     private readonly Serde<TValue> _values;
 
-    internal TestOutputTopic(TopologyTestDriver driver, string topic, Serde<TKey> keys, Serde<TValue> values) => (_driver, _topic, _keys, _values) = (driver, topic, keys, values);
+    internal TestOutputTopic(TopologyTestDriver driver, string topic, Serde<TKey> keys, Serde<TValue> values) =>
+        (_driver, _topic, _keys, _values) = (driver, topic, keys, values);
 
     /// <summary>How many records wait to be read.</summary>
     public int QueueSize => _driver.Count(_topic);
@@ -162,7 +173,9 @@ public sealed class TestOutputTopic<TKey, TValue>
     public Record<TKey, TValue> ReadRecord()
     {
         var record = _driver.Next(_topic) ?? throw new InvalidOperationException($"Topic {_topic} has no more records.");
-        return new Record<TKey, TValue>(Read(_keys, record.Key, isKey: true), Read(_values, record.Value, isKey: false), record.Timestamp ?? -1, record.Headers, !record.Key.IsThere, !record.Value.IsThere);
+        return new Record<TKey, TValue>(
+            Read(_keys, record.Key, isKey: true), Read(_values, record.Value, isKey: false), record.Timestamp ?? -1, record.Headers, !record.Key.IsThere,
+            !record.Value.IsThere);
     }
 
     /// <summary>The key and the value of the next record.</summary>
@@ -177,5 +190,6 @@ public sealed class TestOutputTopic<TKey, TValue>
         return all;
     }
 
-    private T Read<T>(Serde<T> serde, LentBytes bytes, bool isKey) => !bytes.IsThere ? default! : serde.Deserializer.Deserialize(bytes.Span, isNull: false, new SerializationContext(_topic, isKey));
+    private T Read<T>(Serde<T> serde, LentBytes bytes, bool isKey) =>
+        !bytes.IsThere ? default! : serde.Deserializer.Deserialize(bytes.Span, isNull: false, new SerializationContext(_topic, isKey));
 }

@@ -20,12 +20,16 @@ internal sealed class Api(HttpClient http)
 
     /// <summary>Changes something.</summary>
     /// <returns>The answer, or why there is none.</returns>
-    public Task<(TAnswer? Data, string? Failure)> SendAsync<TBody, TAnswer>(string method, string path, TBody body, JsonTypeInfo<TBody> bodyType, JsonTypeInfo<TAnswer> answerType)
-        where TAnswer : class => SendAsync(new HttpRequestMessage(new HttpMethod(method), new Uri(path, UriKind.Relative)) { Content = JsonContent.Create(body, bodyType) }, answerType, default);
+    public Task<(TAnswer? Data, string? Failure)> SendAsync<TBody, TAnswer>(
+        string method, string path, TBody body, JsonTypeInfo<TBody> bodyType, JsonTypeInfo<TAnswer> answerType)
+        where TAnswer : class =>
+            SendAsync(new HttpRequestMessage(new HttpMethod(method), new Uri(path, UriKind.Relative)) { Content = JsonContent.Create(body, bodyType) },
+                answerType, default);
 
     /// <summary>Changes something.</summary>
     /// <returns>Null when it is done, or why it is not.</returns>
-    public async Task<string?> DoAsync<TBody>(string method, string path, TBody body, JsonTypeInfo<TBody> bodyType) => (await SendAsync(method, path, body, bodyType, ConsoleJson.Default.Success)).Failure;
+    public async Task<string?> DoAsync<TBody>(string method, string path, TBody body, JsonTypeInfo<TBody> bodyType) =>
+        (await SendAsync(method, path, body, bodyType, ConsoleJson.Default.Success)).Failure;
 
     /// <summary>Changes something.</summary>
     /// <returns>Null when it is done, or why it is not.</returns>
@@ -56,7 +60,8 @@ internal sealed class Api(HttpClient http)
                 yield break;
             }
             var events = SseParser.Create(await response.Content.ReadAsStreamAsync(stop), static (type, data) =>
-                type == "failure" ? (Found: (FoundRecords?)null, Failure: JsonSerializer.Deserialize(data, ConsoleJson.Default.Failure)?.Message) : (JsonSerializer.Deserialize(data, ConsoleJson.Default.FoundRecords), null));
+                type == "failure" ? (Found: (FoundRecords?)null, Failure: JsonSerializer.Deserialize(data, ConsoleJson.Default.Failure)?.Message)
+                    : (JsonSerializer.Deserialize(data, ConsoleJson.Default.FoundRecords), null));
             await foreach (var one in events.EnumerateAsync(stop)) yield return one.Data;
         }
     }

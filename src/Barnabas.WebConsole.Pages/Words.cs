@@ -14,7 +14,8 @@ internal static class Words
 
     public static string Role(NodeRole role) => string.Join(", ", new[]
     {
-        role.HasFlag(NodeRole.Broker) ? Of("broker") : "", role.HasFlag(NodeRole.ActiveController) ? Of("active controller") : role.HasFlag(NodeRole.Controller) ? Of("controller") : "",
+        role.HasFlag(NodeRole.Broker) ? Of("broker") : "",
+        role.HasFlag(NodeRole.ActiveController) ? Of("active controller") : role.HasFlag(NodeRole.Controller) ? Of("controller") : "",
     }.Where(name => name.Length > 0));
 
     public static string Kind(FlowKind kind) => kind switch
@@ -36,5 +37,7 @@ internal static class Words
     public static string Bytes(long? bytes) => Wording.Bytes(bytes);
 
     public static string Time(long milliseconds) =>
-        milliseconds < 0 ? "" : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
+        milliseconds < 0
+            ? ""
+            : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
 }

@@ -20,7 +20,8 @@ public sealed class ConsoleServer : IAsyncDisposable
     private static readonly string[] LocalNames = ["localhost", "127.0.0.1", "[::1]"];
 
     // A record that is written by hand, or a connector's configuration.
-    private static readonly HttpServerOptions Server = new() { Name = "web console", Limits = new HttpLimits { BodyBytes = 2 * 1024 * 1024 }, RequestLevel = LogLevel.Debug };
+    private static readonly HttpServerOptions Server =
+        new() { Name = "web console", Limits = new HttpLimits { BodyBytes = 2 * 1024 * 1024 }, RequestLevel = LogLevel.Debug };
 
     private readonly HttpServer _server;
     private readonly VisitorList _visitors;
@@ -44,11 +45,15 @@ public sealed class ConsoleServer : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(environment);
         var visitors = new VisitorList(options.Properties, environment);
         var worker = options.Connect is null ? null : new ConnectWorker(options.Connect, environment.Time);
-        var names = IPAddress.IsLoopback(listener.LocalEndPoint.Address) || LocalNames.Contains(host, StringComparer.OrdinalIgnoreCase) ? LocalNames.Append(host).Distinct().ToList() : null;
+        var names = IPAddress.IsLoopback(listener.LocalEndPoint.Address) || LocalNames.Contains(host, StringComparer.OrdinalIgnoreCase)
+            ? LocalNames.Append(host).Distinct().ToList()
+            : null;
         // Browsers share the cookies of all ports of a machine.
         var cookie = string.Create(CultureInfo.InvariantCulture, $"barnabas-{listener.LocalEndPoint.Port}");
         var handler = new ConsoleHandler(new PageFolder(options.Pages), visitors, worker, options, names, cookie);
-        return new ConsoleServer(await HttpServer.StartAsync([listener], handler, Server, environment.Time, environment.LoggerFactory.CreateLogger("Barnabas.WebConsole")), visitors, worker);
+        return new ConsoleServer(
+            await HttpServer.StartAsync([listener], handler, Server, environment.Time, environment.LoggerFactory.CreateLogger("Barnabas.WebConsole")), visitors,
+            worker);
     }
 
     /// <summary>Returns when the cluster has answered; at once where visitors have to sign in first.</summary>

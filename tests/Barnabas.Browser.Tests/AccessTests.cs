@@ -4,15 +4,19 @@ namespace Barnabas.Browser.Tests;
 
 public sealed class AccessTests
 {
-    private const string Module = "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\"secret\" user_admin=\"secret\" user_alice=\"wonder\";";
+    private const string Module =
+        "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" password=\"secret\" user_admin=\"secret\" user_alice=\"wonder\";";
 
     [Fact]
     public async Task Who_signs_in_may_do_what_that_user_may()
     {
         await using var node = await StartedNode.StartAsync(
-            "--override", "listeners=SASL_PLAINTEXT://HOST:PORT,CONTROLLER://localhost:0", "--override", "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "--override", "sasl.mechanism.inter.broker.protocol=PLAIN",
-            "--override", "security.inter.broker.protocol=SASL_PLAINTEXT", "--override", "listener.name.sasl_plaintext.plain.sasl.jaas.config=" + Module, "--override", "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
-            "--override", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "--override", "super.users=User:admin;User:ANONYMOUS");
+            "--override", "listeners=SASL_PLAINTEXT://HOST:PORT,CONTROLLER://localhost:0", "--override", "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256",
+            "--override", "sasl.mechanism.inter.broker.protocol=PLAIN",
+            "--override", "security.inter.broker.protocol=SASL_PLAINTEXT", "--override", "listener.name.sasl_plaintext.plain.sasl.jaas.config=" + Module,
+            "--override", "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;",
+            "--override", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "--override",
+            "super.users=User:admin;User:ANONYMOUS");
         await using var visit = await Visit.StartAsync(node.Address);
         await visit.OpenAsync("/topics", "Sign in");
         Assert.Empty(await visit.LookAsync("sign-in-1400-en"));

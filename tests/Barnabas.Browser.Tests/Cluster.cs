@@ -7,7 +7,8 @@ internal sealed class Cluster : IAsyncDisposable
     private readonly ServerProcess _server;
     private readonly PrintingProcess _console;
 
-    private Cluster(DataFolder folder, ServerProcess server, PrintingProcess console) => (_folder, _server, _console, Address) = (folder, server, console, console.Lines[^1].Split(' ')[1]);
+    private Cluster(DataFolder folder, ServerProcess server, PrintingProcess console) =>
+        (_folder, _server, _console, Address) = (folder, server, console, console.Lines[^1].Split(' ')[1]);
 
     /// <summary>The console's address.</summary>
     public string Address { get; }
@@ -30,7 +31,8 @@ internal sealed class Cluster : IAsyncDisposable
 
     public static async Task<PrintingProcess> ConsoleAsync(string bootstrap, params string[] options)
     {
-        string[] arguments = [Path.Combine(Distribution.Barnabas.Home, "bin", "barnabas"), "console", "--port", "0", "--bootstrap-server", bootstrap, .. options];
+        string[] arguments =
+            [Path.Combine(Distribution.Barnabas.Home, "bin", "barnabas"), "console", "--port", "0", "--bootstrap-server", bootstrap, .. options];
         var console = new PrintingProcess("sh", ["-c", "exec \"$0\" \"$@\" 2>&1", .. arguments]);
         await console.WaitForAsync(line => line.StartsWith("Console: ", StringComparison.Ordinal));
         return console;

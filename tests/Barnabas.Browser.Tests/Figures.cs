@@ -47,7 +47,8 @@ public sealed class Figures
             for (var number = 0; number < 50; number++)
             {
                 var began = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-                (await http.PostAsJsonAsync($"{cluster.Address}/api/topics/orders/records", new { key = $"number {number}.", value = "value", form = "Text" })).EnsureSuccessStatusCode();
+                (await http.PostAsJsonAsync($"{cluster.Address}/api/topics/orders/records", new { key = $"number {number}.", value = "value", form = "Text" }))
+                    .EnsureSuccessStatusCode();
                 await visit.Row($"number {number}.").WaitForAsync();
                 seen.Add(await visit.Page.EvaluateAsync<double>($"() => times.seen[{number}]") - began);
             }

@@ -49,7 +49,8 @@ public sealed class GroupTests
         await cluster.RunAsync("kafka-console-producer", "all streams lead to kafka\n", "--topic", "streams-plaintext-input");
         var properties = Path.Combine(cluster.Folder, "streams.properties");
         await File.WriteAllTextAsync(properties, $"bootstrap.servers={cluster.Bootstrap}\ncommit.interval.ms=100\n");
-        using var demo = new PrintingProcess(Distribution.Barnabas.Tool("kafka-run-class"), "org.apache.kafka.streams.examples.wordcount.WordCountDemo", properties);
+        using var demo =
+            new PrintingProcess(Distribution.Barnabas.Tool("kafka-run-class"), "org.apache.kafka.streams.examples.wordcount.WordCountDemo", properties);
         await visit.OpenAsync("/groups", "Groups");
         await visit.Page.GetByRole(AriaRole.Link, new() { Name = "streams-wordcount" }).ClickAsync();
         await visit.SeeAsync("streams-wordcount-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog");
@@ -65,13 +66,17 @@ public sealed class GroupTests
         string[] at = ["--bootstrap-server", node.Bootstrap];
         await RunAsync("kafka-topics", "--create", "--topic", "jobs", "--partitions", "1");
         await RunAsync("kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "workers", "--add-config", "share.auto.offset.reset=earliest");
-        (await Command.RunAsync(Distribution.Barnabas.Tool("kafka-console-producer"), [.. at, "--topic", "jobs"], string.Concat(Enumerable.Range(0, 2000).Select(job => $"{job:0000} {new string('.', 200)}\n")))).EnsureSuccess();
+        (await Command.RunAsync(
+            Distribution.Barnabas.Tool("kafka-console-producer"), [.. at, "--topic", "jobs"],
+            string.Concat(Enumerable.Range(0, 2000).Select(job => $"{job:0000} {new string('.', 200)}\n")))).EnsureSuccess();
         // Nobody reads what it prints: it stands still in the middle of its work.
-        using var consumer = new PrintingProcess("sh", "-c", $"'{Distribution.Barnabas.Tool("kafka-console-share-consumer")}' --bootstrap-server {node.Bootstrap} --topic jobs --group workers | sleep 60");
+        using var consumer = new PrintingProcess(
+            "sh", "-c", $"'{Distribution.Barnabas.Tool("kafka-console-share-consumer")}' --bootstrap-server {node.Bootstrap} --topic jobs --group workers | sleep 60");
         await using var visit = await Visit.StartAsync(node.Address);
         await visit.OpenAsync("/groups/workers", "workers");
         await Assertions.Expect(visit.Row("jobs").Locator("td[data-label=Locked]")).ToHaveTextAsync(new System.Text.RegularExpressions.Regex("^[1-9]"));
 
-        async Task RunAsync(string tool, params string[] arguments) => (await Command.RunAsync(Distribution.Barnabas.Tool(tool), [.. at, .. arguments])).EnsureSuccess();
+        async Task RunAsync(string tool, params string[] arguments) =>
+            (await Command.RunAsync(Distribution.Barnabas.Tool(tool), [.. at, .. arguments])).EnsureSuccess();
     }
 }

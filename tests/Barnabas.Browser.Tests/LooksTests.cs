@@ -3,18 +3,25 @@ namespace Barnabas.Browser.Tests;
 /// <summary>Every page at three widths, in both languages, light and dark: axe finds nothing, and nothing sticks out. The pictures are for people.</summary>
 public sealed class LooksTests
 {
-    private static readonly (string Name, string Path)[] Pages = [("now", "/"), ("topics", "/topics"), ("topic", "/topics/orders"), ("groups", "/groups"), ("group", "/groups/billing"), ("access", "/access"), ("missing", "/nowhere")];
+    private static readonly (string Name, string Path)[] Pages = [("now", "/"), ("topics", "/topics"), ("topic", "/topics/orders"), ("groups", "/groups"),
+        ("group", "/groups/billing"), ("access", "/access"), ("missing", "/nowhere")];
 
     [Fact]
     public async Task Every_page_suits_every_window_and_reader()
     {
         await using var cluster = await Cluster.StartAsync();
         await cluster.RunAsync("kafka-topics", null, "--create", "--topic", "orders", "--partitions", "6");
-        await cluster.RunAsync("kafka-console-producer", string.Concat(Enumerable.Range(1, 30).Select(order => $"{{\"order\": {order}, \"customer\": \"서연\", \"items\": [\"tea\", \"coffee\"], \"note\": \"<b>bold</b>\"}}\n")), "--topic", "orders");
+        await cluster.RunAsync(
+            "kafka-console-producer",
+            string.Concat(
+                Enumerable.Range(1, 30).Select(
+                    order => $"{{\"order\": {order}, \"customer\": \"서연\", \"items\": [\"tea\", \"coffee\"], \"note\": \"<b>bold</b>\"}}\n")), "--topic",
+                    "orders");
         await cluster.RunAsync("kafka-console-consumer", null, "--topic", "orders", "--group", "billing", "--from-beginning", "--max-messages", "20");
         var found = new List<string>();
         // Axe sees colours and structure: a phone in light and a wide window in dark have all of these.
-        foreach (var (width, language, isDark, withAxe) in new[] { (390, "en-US", false, true), (820, "ko-KR", true, true), (1920, "en-US", true, false), (390, "ko-KR", false, false) })
+        foreach (var (width, language, isDark,
+            withAxe) in new[] { (390, "en-US", false, true), (820, "ko-KR", true, true), (1920, "en-US", true, false), (390, "ko-KR", false, false) })
         {
             await using var visit = await Visit.StartAsync(cluster.Address, width, language, isDark);
             await visit.OpenAsync("/");

@@ -7,7 +7,8 @@ public sealed class SensorTests
     [Fact]
     public async Task The_demo_shows_its_machines_live()
     {
-        string[] demo = [Path.Combine(Distribution.Barnabas.Home, "bin", "barnabas"), "demo", "fms", "--sqlite", "--port", "0", "--connect-port", "0", "--simulator-port", "0", "--console-port", "0"];
+        string[] demo = [Path.Combine(Distribution.Barnabas.Home, "bin", "barnabas"), "demo", "fms", "--sqlite", "--port", "0", "--connect-port", "0",
+            "--simulator-port", "0", "--console-port", "0"];
         using var process = new PrintingProcess("sh", ["-c", "exec \"$0\" \"$@\" 2>&1", .. demo]);
         await process.WaitForAsync(line => line.StartsWith("Console: ", StringComparison.Ordinal));
         var address = process.Lines[^1].Split(' ')[1];
@@ -15,7 +16,8 @@ public sealed class SensorTests
         await visit.OpenAsync(address, "Sensors");
         await visit.Page.GetByRole(AriaRole.Region, new() { Name = "Machine 1" }).WaitForAsync();
         await visit.SeeAsync("motor3");
-        var simulator = process.Lines.Single(line => line.StartsWith("simulator ", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries)[1];
+        var simulator = process.Lines.Single(line => line.StartsWith("simulator ", StringComparison.Ordinal))
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)[1];
         using var http = new HttpClient();
         (await http.PutAsync($"{simulator[..simulator.LastIndexOf("/1/", StringComparison.Ordinal)]}/faults/failing?device=1", null)).EnsureSuccessStatusCode();
         await visit.Page.GetByRole(AriaRole.Region, new() { Name = "Machine 1" }).GetByText("has failed").WaitForAsync();

@@ -36,7 +36,9 @@ public sealed class TopicTests
         await page.Keyboard.PressAsync("Escape");
         // It is on the page without anybody asking for it, and so is what others write.
         await visit.Row("anna").WaitForAsync();
-        await cluster.RunAsync("kafka-console-producer", string.Concat(Enumerable.Range(1, 200).Select(price => $"bob:{{\"price\": {price}}}\n")), "--topic", "orders", "--property", "parse.key=true", "--property", "key.separator=:");
+        await cluster.RunAsync(
+            "kafka-console-producer", string.Concat(Enumerable.Range(1, 200).Select(price => $"bob:{{\"price\": {price}}}\n")), "--topic", "orders",
+            "--property", "parse.key=true", "--property", "key.separator=:");
         await visit.Row("{\"price\": 200}").WaitForAsync();
 
         // JSON, over the whole topic.

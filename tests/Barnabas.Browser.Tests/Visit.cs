@@ -47,7 +47,8 @@ internal sealed class Visit : IAsyncDisposable
         visit.Page.Console += (_, message) =>
         {
             // That a question was refused is told by the page itself.
-            if (message.Type == "error" && !message.Text.Contains("the server responded with a status of", StringComparison.Ordinal)) visit._complaints.Enqueue(message.Text);
+            if (message.Type == "error" && !message.Text.Contains("the server responded with a status of", StringComparison.Ordinal))
+                visit._complaints.Enqueue(message.Text);
         };
         visit.Page.Dialog += (_, dialog) => visit._complaints.Enqueue($"a script of a stranger says {dialog.Message}");
         return visit;
@@ -89,9 +90,11 @@ internal sealed class Visit : IAsyncDisposable
     public async Task<IReadOnlyList<string>> LookAsync(string name, bool withAxe = true)
     {
         // What still fades in has not its colours yet.
-        await Page.EvaluateAsync("Promise.all(document.getAnimations().filter(one => one.playState == 'running' && one.effect.getComputedTiming().endTime < Infinity).map(one => one.finished.catch(() => {})))");
+        await Page.EvaluateAsync(
+            "Promise.all(document.getAnimations().filter(one => one.playState == 'running' && one.effect.getComputedTiming().endTime < Infinity).map(one => one.finished.catch(() => {})))");
         await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, name + ".png"), FullPage = true });
-        var found = !withAxe ? [] : (await Page.RunAxe()).Violations.Select(violation => $"{name}: {violation.Id}: {violation.Help}: {string.Join("; ", violation.Nodes.Take(4).Select(node => node.Html))}").ToList();
+        var found = !withAxe ? [] : (await Page.RunAxe()).Violations.Select(
+            violation => $"{name}: {violation.Id}: {violation.Help}: {string.Join("; ", violation.Nodes.Take(4).Select(node => node.Html))}").ToList();
         var overflow = await Page.EvaluateAsync<int>("document.documentElement.scrollWidth - document.documentElement.clientWidth");
         if (overflow > 0) found.Add($"{name} is {overflow} pixels wider than the window");
         return found;
@@ -111,7 +114,11 @@ internal sealed class Visit : IAsyncDisposable
         try
         {
             // Its sandbox does not start for root.
-            return s_browser ??= await (await Playwright.CreateAsync()).Chromium.LaunchAsync(new() { ExecutablePath = Chromium, Args = Environment.UserName == "root" ? ["--no-sandbox"] : [] });
+            return s_browser ??= await (await Playwright.CreateAsync()).Chromium.LaunchAsync(new()
+            {
+                ExecutablePath = Chromium,
+                Args = Environment.UserName == "root" ? ["--no-sandbox"] : [],
+            });
         }
         finally
         {

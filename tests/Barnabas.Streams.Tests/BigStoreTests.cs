@@ -29,7 +29,9 @@ public sealed class BigStoreTests
 
         Assert.Equal(rows, store.All());
         Assert.Equal(rows, await store.ReadAllAsync(TestContext.Current.CancellationToken).ToListAsync(TestContext.Current.CancellationToken));
-        Assert.Equal(rows.Where(row => string.CompareOrdinal(row.Key, Key(77)) >= 0 && string.CompareOrdinal(row.Key, Key(6_500)) <= 0), store.Range(Key(77), Key(6_500)));
+        Assert.Equal(
+            rows.Where(row => string.CompareOrdinal(row.Key, Key(77)) >= 0 && string.CompareOrdinal(row.Key, Key(6_500)) <= 0),
+            store.Range(Key(77), Key(6_500)));
         Assert.Empty(store.Range(Key(2), Key(1)));
         Assert.Equal(rows.Where(row => row.Key.StartsWith("06", StringComparison.Ordinal)), store.PrefixScan("06"));
 
@@ -86,7 +88,8 @@ public sealed class BigStoreTests
         }).GroupByKey().Count(new() { Name = "all" }));
         await cluster.WriteAsync("clicks", ("a", "1"), ("a", "slow"));
         await busy.Task.WaitAsync(TestContext.Current.CancellationToken);
-        await using var rows = streams.Store<string, long>("all").ReadAllAsync(TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
+        await using var rows = streams.Store<string, long>("all").ReadAllAsync(TestContext.Current.CancellationToken)
+            .GetAsyncEnumerator(TestContext.Current.CancellationToken);
         var first = rows.MoveNextAsync().AsTask();
         Assert.False(first.IsCompleted || goOn.IsSet);
         goOn.Set();

@@ -13,7 +13,8 @@ public sealed class ClassicGroupTests
         await using var one = await StartAsync("one:80");
         await using var other = await StartAsync("other:80");
         await Place.WaitUntilAsync(() => one.Instances.Count(host => host.ActivePartitions.Count(partition => partition.Topic == "wide") == 4) == 2);
-        Assert.All(one.Instances, host => Assert.All(host.ActivePartitions, partition => Assert.Contains(new("wide", partition.Partition), host.ActivePartitions)));
+        Assert.All(one.Instances,
+            host => Assert.All(host.ActivePartitions, partition => Assert.Contains(new("wide", partition.Partition), host.ActivePartitions)));
         Assert.True((await cluster.Admin.DescribeStreamsGroupsAsync(["classic"]))["classic"].Error is not null);
         await cluster.WriteAsync("wide", ("anna", "1"));
         await cluster.ReadUntilAsync("counts", ("anna", 1L));

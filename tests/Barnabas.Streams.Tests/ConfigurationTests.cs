@@ -26,7 +26,9 @@ public sealed class ConfigurationTests
         });
         Assert.Equal(("billing", 3, TimeSpan.FromMilliseconds(250)), (options.ApplicationId, options.ThreadCount, options.CommitInterval));
         Assert.Equal(["one:9092", "two:9092"], options.BootstrapServers);
-        Assert.Equal((ProcessingGuarantee.ExactlyOnceV2, StreamsGroupProtocol.Classic, 0L, (short?)3), (options.ProcessingGuarantee, options.GroupProtocol, options.CacheMaxBytes, options.ReplicationFactor));
+        Assert.Equal(
+            (ProcessingGuarantee.ExactlyOnceV2, StreamsGroupProtocol.Classic, 0L, (short?)3),
+            (options.ProcessingGuarantee, options.GroupProtocol, options.CacheMaxBytes, options.ReplicationFactor));
         Assert.Equal([new("security.protocol", "SSL")], options.Properties);
     }
 
@@ -34,8 +36,13 @@ public sealed class ConfigurationTests
     public void Properties_with_a_prefix_are_for_one_kind_of_client_and_those_of_none_are_named()
     {
         var options = Place.With(
-            ("client.id", "shop"), ("linger.ms", "1"), ("max.poll.records", "1"), ("consumer.max.poll.records", "2"), ("restore.consumer.max.poll.records", "3"),
-            ("group.instance.id", "here"), ("enable.auto.commit", "true"), ("default.key.serde", "a class"))(new() { ApplicationId = "a", BootstrapServers = ["b:1"] });
+            ("client.id", "shop"), ("linger.ms", "1"), ("max.poll.records", "1"), ("consumer.max.poll.records", "2"),
+            ("restore.consumer.max.poll.records", "3"),
+            ("group.instance.id", "here"), ("enable.auto.commit", "true"), ("default.key.serde", "a class"))(new()
+            {
+                ApplicationId = "a",
+                BootstrapServers = ["b:1"],
+            });
         var clients = new Running.ClientSettings(options, "process");
         var main = clients.MainConsumer(2);
         Assert.Equal(("shop-StreamThread-2-consumer", "here-2", 2, false), (main.ClientId, main.GroupInstanceId, main.MaxPollRecords, main.EnableAutoCommit));
@@ -84,8 +91,15 @@ public sealed class ConfigurationTests
         await using var cluster = await Place.StartAsync(("lines", 1), ("long", 1));
         await cluster.WriteAsync("lines", ("a", "short"), ("b", "a long line"));
         var builder = Host.CreateApplicationBuilder();
-        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?> { ["Kafka:BootstrapServers"] = cluster.Bootstrap, ["Kafka:ApplicationId"] = "hosted", ["Kafka:ThreadCount"] = "2", ["Kafka:producer.linger.ms"] = "5" });
-        builder.Services.AddKafkaStreams(builder.Configuration.GetSection("Kafka"), streams => streams.Stream<string, string>("lines").Filter((_, line) => line.Length > 5).To("long"));
+        builder.Configuration.AddInMemoryCollection(new Dictionary<string, string?>
+        {
+            ["Kafka:BootstrapServers"] = cluster.Bootstrap,
+            ["Kafka:ApplicationId"] = "hosted",
+            ["Kafka:ThreadCount"] = "2",
+            ["Kafka:producer.linger.ms"] = "5",
+        });
+        builder.Services.AddKafkaStreams(
+            builder.Configuration.GetSection("Kafka"), streams => streams.Stream<string, string>("lines").Filter((_, line) => line.Length > 5).To("long"));
         builder.Services.AddHealthChecks().AddKafkaStreams();
         using var host = builder.Build();
         await host.StartAsync(TestContext.Current.CancellationToken);

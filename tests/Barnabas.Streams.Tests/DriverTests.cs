@@ -39,7 +39,8 @@ public sealed class DriverTests
         var oneByte = Serdes.From<int>(number => [(byte)number], bytes => bytes[0]);
         var builder = new StreamsBuilder();
         var prices = builder.Table<string, int>("prices", materialized: new() { Values = oneByte });
-        builder.Stream<string, string>("orders").Map((_, item) => (item, 3)).WithSerdes(values: oneByte).Join(prices, (count, price) => count * price, "bill").To("out");
+        builder.Stream<string, string>("orders").Map((_, item) => (item, 3)).WithSerdes(values: oneByte).Join(prices, (count, price) => count * price, "bill")
+            .To("out");
         using var driver = new TopologyTestDriver(builder.Build());
         driver.CreateInputTopic<string, byte[]>("prices").PipeInput("tea", [5]);
         driver.CreateInputTopic<string, string>("orders").PipeInput("anna", "tea");

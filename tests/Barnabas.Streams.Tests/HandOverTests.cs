@@ -31,7 +31,8 @@ public sealed class HandOverTests
         await using var here = await RunAsync();
         await Place.WaitUntilRunningAsync(here);
         using var there = await RunJavaAsync("streams");
-        while ((await cluster.Admin.DescribeStreamsGroupsAsync(["words"]))["words"].Value.Members is var members && !(members.Count == 2 && members.All(member => member.Assignment.Active.Count > 0)))
+        while ((await cluster.Admin.DescribeStreamsGroupsAsync(["words"]))["words"].Value.Members is var members
+            && !(members.Count == 2 && members.All(member => member.Assignment.Active.Count > 0)))
             await Task.Delay(100, TestContext.Current.CancellationToken);
         await cluster.WriteAsync("lines", [.. Enumerable.Range(0, 30).Select(number => ((string?)null, $"kafka word{number}"))]);
         await cluster.ReadUntilAsync<string, long>("counts", [("kafka", 33), ("hello", 1), .. Enumerable.Range(0, 30).Select(number => ($"word{number}", 1L))]);
@@ -50,7 +51,10 @@ public sealed class HandOverTests
                 names.Join(builder.Table<string, string>("others"), name => name, (name, other) => name + other).ToStream().To("joined");
                 keyed.GroupByKey().WindowedBy(UnlimitedWindows.Of()).Count();
                 builder.AddStateStore(Stores.Window<string, string>("recent", TimeSpan.FromHours(1), TimeSpan.FromMinutes(1)));
-                builder.AddStateStore(Stores.Session<string, string>("visits", TimeSpan.FromHours(1)) with { TopicProperties = new Dictionary<string, string> { ["min.insync.replicas"] = "1" } });
+                builder.AddStateStore(Stores.Session<string, string>("visits", TimeSpan.FromHours(1)) with
+                {
+                    TopicProperties = new Dictionary<string, string> { ["min.insync.replicas"] = "1" },
+                });
                 builder.AddGlobalStore(Stores.KeyValue<string, string>("rates"), "rates", () => new Silent());
                 names.TransformValues(() => new Same(), ["recent", "visits"], materialized: new() { Name = "same" });
             },
@@ -65,7 +69,9 @@ public sealed class HandOverTests
         async Task<PrintingProcess> RunJavaAsync(string groupProtocol)
         {
             var java = new PrintingProcess(
-                "java", ["-Xmx512M", .. JavaTools.Options.Split(' '), "-cp", Path.Combine(kafka, "libs", "*"), Path.Combine(AppContext.BaseDirectory, "StreamsApp.java"), cluster.Bootstrap, "words", guarantee, optimization, groupProtocol, cluster.Folder]);
+                "java", ["-Xmx512M", .. JavaTools.Options.Split(' '), "-cp", Path.Combine(kafka, "libs", "*"),
+                    Path.Combine(AppContext.BaseDirectory, "StreamsApp.java"), cluster.Bootstrap, "words", guarantee, optimization, groupProtocol,
+                    cluster.Folder]);
             await java.WaitForAsync(line => line == "RUNNING");
             return java;
         }

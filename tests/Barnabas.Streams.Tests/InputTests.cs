@@ -70,7 +70,8 @@ public sealed class InputTests
         Assert.Equal(0, await StartOfAsync("clicks"));
 
         async Task<long> StartOfAsync(string topic) =>
-            (await cluster.Admin.ListOffsetsAsync(new Dictionary<TopicPartition, OffsetSpec> { [new(topic, 0)] = OffsetSpec.Earliest })).Single().Value.Value.Offset;
+            (await cluster.Admin.ListOffsetsAsync(new Dictionary<TopicPartition, OffsetSpec> { [new(topic, 0)] = OffsetSpec.Earliest })).Single()
+                .Value.Value.Offset;
     }
 
     [Fact]

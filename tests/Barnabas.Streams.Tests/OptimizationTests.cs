@@ -20,7 +20,8 @@ public sealed class OptimizationTests
         Assert.DoesNotContain("pets-all-changelog", await cluster.ListTopicsAsync());
 
         Task<KafkaStreams> StartAsync() => cluster.RunAsync(
-            "pets", builder => builder.Table<string, string>("pets", materialized: new() { Name = "all" }).GroupBy((name, pet) => (pet, name)).Count().ToStream().To("counts"),
+            "pets", builder => builder.Table<string, string>("pets", materialized: new() { Name = "all" }).GroupBy(
+                (name, pet) => (pet, name)).Count().ToStream().To("counts"),
             options => options with { TopologyOptimization = TopologyOptimization.ReuseKTableSourceTopics });
     }
 
@@ -29,11 +30,14 @@ public sealed class OptimizationTests
     {
         Assert.Equal(TopologyOptimization.None, Parse("none"));
         Assert.Equal(TopologyOptimization.All, Parse("all"));
-        Assert.Equal(TopologyOptimization.MergeRepartitionTopics | TopologyOptimization.SingleStoreSelfJoin, Parse("merge.repartition.topics, single.store.self.join"));
+        Assert.Equal(
+            TopologyOptimization.MergeRepartitionTopics | TopologyOptimization.SingleStoreSelfJoin, Parse("merge.repartition.topics, single.store.self.join"));
         Assert.Contains("topology.optimization", Assert.Throws<ConfigException>(() => Parse("all,none")).Message, StringComparison.Ordinal);
         Assert.Contains("topology.optimization", Assert.Throws<ConfigException>(() => Parse("faster")).Message, StringComparison.Ordinal);
 
         static TopologyOptimization Parse(string text) =>
-            StreamsOptions.Parse(new Dictionary<string, string> { ["application.id"] = "shop", ["bootstrap.servers"] = "localhost:9092", ["topology.optimization"] = text }).TopologyOptimization;
+            StreamsOptions.Parse(
+                new Dictionary<string, string> { ["application.id"] = "shop", ["bootstrap.servers"] = "localhost:9092", ["topology.optimization"] = text })
+                    .TopologyOptimization;
     }
 }

@@ -28,7 +28,8 @@ public sealed class OwnStoreTests
         Task<KafkaStreams> StartAsync() => cluster.RunAsync(
             "own-stores", builder =>
             {
-                builder.AddStateStore(Stores.Window<string, string>("windows", TimeSpan.FromHours(1), TimeSpan.FromMinutes(1))).AddStateStore(Stores.Session<string, string>("sessions", TimeSpan.FromHours(1)));
+                builder.AddStateStore(Stores.Window<string, string>("windows", TimeSpan.FromHours(1), TimeSpan.FromMinutes(1)))
+                    .AddStateStore(Stores.Session<string, string>("sessions", TimeSpan.FromHours(1)));
                 builder.Stream<string, string>("clicks").ProcessValues(() => new Collector(), ["windows", "sessions"]).To("seen");
             }, options => isOnDisk ? options with { StoreEngine = RocksDbStores.In(cluster.Folder) } : options);
     }
@@ -59,7 +60,8 @@ public sealed class OwnStoreTests
         private ISessionStore<string, string> _sessions = null!;
 
         public void Open(IFixedKeyProcessorContext<string, string> context) =>
-            (_context, _windows, _sessions) = (context, context.Store<IWindowStore<string, string>>("windows"), context.Store<ISessionStore<string, string>>("sessions"));
+            (_context, _windows, _sessions) =
+                (context, context.Store<IWindowStore<string, string>>("windows"), context.Store<ISessionStore<string, string>>("sessions"));
 
         public void Process(in FixedKeyRecord<string, string> record)
         {
@@ -86,7 +88,8 @@ public sealed class OwnStoreTests
         private IProcessorContext<string, string> _context = null!;
         private IReadOnlyKeyValueStore<string, string> _euros = null!;
 
-        public void Open(IProcessorContext<string, string> context) => (_context, _euros) = (context, context.Store<IReadOnlyKeyValueStore<string, string>>("euros"));
+        public void Open(IProcessorContext<string, string> context) =>
+            (_context, _euros) = (context, context.Store<IReadOnlyKeyValueStore<string, string>>("euros"));
 
         public void Process(in Record<string, string> record)
         {

@@ -41,7 +41,8 @@ public sealed class PatternTests
         using var driver = new TopologyTestDriver(builder.Build());
         foreach (var topic in (string[])["A", "AB", "c1"]) driver.CreateInputTopic<string, string>(topic).PipeInput("topic", topic);
         Assert.Equal(["A", "AB", "c1"], driver.CreateOutputTopic<string, string>("out").ReadRecords().Select(record => record.Value));
-        foreach (var topic in (string[])["abc", "C1"]) Assert.Throws<ArgumentException>(() => driver.CreateInputTopic<string, string>(topic).PipeInput("topic", topic));
+        foreach (var topic in (string[])["abc", "C1"])
+            Assert.Throws<ArgumentException>(() => driver.CreateInputTopic<string, string>(topic).PipeInput("topic", topic));
     }
 
     [Fact]
@@ -57,7 +58,12 @@ public sealed class PatternTests
     {
         var builder = new StreamsBuilder();
         builder.Stream<string, string>(new Regex("orders-.*")).To("all");
-        Assert.Throws<NotSupportedException>(() => new KafkaStreams(builder.Build(), new StreamsOptions { ApplicationId = "patterns", BootstrapServers = ["localhost:9092"], GroupProtocol = StreamsGroupProtocol.Streams }));
+        Assert.Throws<NotSupportedException>(() => new KafkaStreams(builder.Build(), new StreamsOptions
+        {
+            ApplicationId = "patterns",
+            BootstrapServers = ["localhost:9092"],
+            GroupProtocol = StreamsGroupProtocol.Streams,
+        }));
     }
 
     private static Task<KafkaStreams> RunAsync(Place cluster) => cluster.RunAsync(

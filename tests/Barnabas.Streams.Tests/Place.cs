@@ -39,14 +39,22 @@ internal sealed class Place : IAsyncDisposable
 
     public async Task AddTopicsAsync(params (string Name, int Partitions)[] topics)
     {
-        foreach (var made in (await Admin.CreateTopicsAsync([.. topics.Select(topic => new NewTopic { Name = topic.Name, PartitionCount = topic.Partitions })])).Values) _ = made.Value;
+        foreach (var made in (await Admin.CreateTopicsAsync([.. topics.Select(topic => new NewTopic { Name = topic.Name, PartitionCount = topic.Partitions })]))
+            .Values) _ = made.Value;
     }
 
-    public async Task<KafkaStreams> RunAsync(string application, Action<StreamsBuilder> program, Func<StreamsOptions, StreamsOptions>? change = null, Action<KafkaStreamsState, KafkaStreamsState>? changed = null)
+    public async Task<KafkaStreams> RunAsync(
+        string application, Action<StreamsBuilder> program, Func<StreamsOptions, StreamsOptions>? change = null,
+        Action<KafkaStreamsState, KafkaStreamsState>? changed = null)
     {
         var builder = new StreamsBuilder();
         program(builder);
-        var options = new StreamsOptions { ApplicationId = application, BootstrapServers = [_broker.BootstrapServers], CommitInterval = TimeSpan.FromMilliseconds(100) };
+        var options = new StreamsOptions
+        {
+            ApplicationId = application,
+            BootstrapServers = [_broker.BootstrapServers],
+            CommitInterval = TimeSpan.FromMilliseconds(100),
+        };
         options = change?.Invoke(options) ?? options;
         var streams = new KafkaStreams(builder.Build(options), options, new TestLog().Environment);
         streams.StateChanged += changed;
@@ -58,7 +66,8 @@ internal sealed class Place : IAsyncDisposable
 
     public async Task WriteAsync(string topic, DateTimeOffset? time, params (string? Key, string Value)[] records)
     {
-        foreach (var (key, value) in records) await _producer.EnqueueAsync(new ProducerRecord<string?, string>(topic, key, value) { Timestamp = time?.ToUnixTimeMilliseconds() });
+        foreach (var (key, value) in records)
+            await _producer.EnqueueAsync(new ProducerRecord<string?, string>(topic, key, value) { Timestamp = time?.ToUnixTimeMilliseconds() });
         await _producer.FlushAsync();
     }
 
@@ -71,8 +80,10 @@ internal sealed class Place : IAsyncDisposable
     public async Task EmptyAsync(string topic)
     {
         var resource = new ConfigResource(ConfigResourceType.Topic, topic);
-        _ = (await Admin.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [resource] = [new("cleanup.policy", AlterConfigOperation.Set, "delete")] }))[resource].Value;
-        var partitions = (await Admin.DescribeTopicsAsync([topic]))[topic].Value.Partitions.Select(partition => new Barnabas.Protocol.TopicPartition(topic, partition.Partition));
+        _ = (await Admin.IncrementalAlterConfigsAsync(
+            new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [resource] = [new("cleanup.policy", AlterConfigOperation.Set, "delete")] }))[resource].Value;
+        var partitions = (await Admin.DescribeTopicsAsync([topic]))[topic].Value.Partitions.Select(
+            partition => new Barnabas.Protocol.TopicPartition(topic, partition.Partition));
         foreach (var deleted in (await Admin.DeleteRecordsAsync(partitions.ToDictionary(partition => partition, _ => -1L))).Values) _ = deleted.Value;
     }
 
@@ -89,7 +100,8 @@ internal sealed class Place : IAsyncDisposable
     public static Func<StreamsOptions, StreamsOptions> With(params (string Name, string Value)[] properties) =>
         options => options with { Properties = properties.ToDictionary() };
 
-    public static Task WaitUntilRunningAsync(params KafkaStreams[] instances) => WaitUntilAsync(() => instances.All(one => one.State == KafkaStreamsState.Running));
+    public static Task WaitUntilRunningAsync(params KafkaStreams[] instances) =>
+        WaitUntilAsync(() => instances.All(one => one.State == KafkaStreamsState.Running));
 
     public static Task WaitUntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>
         WaitUntilAsync(() => Task.FromResult(condition()), what);
@@ -141,8 +153,14 @@ internal sealed class Place : IAsyncDisposable
     private async Task FollowAsync<TKey, TValue>(string topic, Func<ConsumeResult<TKey, TValue>, bool> isLast, Func<string> found)
     {
         await using var consumer = new Consumer<TKey, TValue>(
-            new ConsumerOptions { BootstrapServers = [_broker.BootstrapServers], AutoOffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadCommitted });
-        var partitions = (await consumer.PartitionsForAsync(topic)).Select(partition => new Barnabas.Protocol.TopicPartition(topic, partition.Partition)).ToList();
+            new ConsumerOptions
+            {
+                BootstrapServers = [_broker.BootstrapServers],
+                AutoOffsetReset = OffsetReset.Earliest,
+                IsolationLevel = IsolationLevel.ReadCommitted,
+            });
+        var partitions = (await consumer.PartitionsForAsync(topic)).Select(partition => new Barnabas.Protocol.TopicPartition(topic, partition.Partition))
+            .ToList();
         consumer.Assign(partitions);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Patience);

@@ -88,24 +88,32 @@ public sealed class RunningTests
             streams.State == KafkaStreamsState.Running ? streams.Store<string, long>("all", allowStale: true).TryGet(key, out _) : null;
 
         Task<KafkaStreams> StartAsync(string server) => cluster.RunAsync(
-            "shared-out", builder => builder.Stream<string, string>("clicks").GroupByKey().Count(new() { Name = "all" }).ToStream().To("counts"), options => options with { ApplicationServer = server });
+            "shared-out", builder => builder.Stream<string, string>("clicks").GroupByKey().Count(new() { Name = "all" }).ToStream().To("counts"),
+            options => options with { ApplicationServer = server });
     }
 
     [Fact]
     public async Task Each_record_counts_once_though_processing_fails_again_and_again()
     {
         await using var cluster = await Place.StartAsync(("numbers", 2), ("copies", 2), ("counts", 2));
-        await cluster.WriteAsync("numbers", [.. Enumerable.Range(0, 3_000).Select(number => ((string?)$"key {number % 7}", number.ToString(CultureInfo.InvariantCulture)))]);
+        await cluster.WriteAsync(
+            "numbers", [.. Enumerable.Range(0, 3_000).Select(number => ((string?)$"key {number % 7}", number.ToString(CultureInfo.InvariantCulture)))]);
         var failed = new ConcurrentDictionary<string, bool>();
         await using var streams = await cluster.RunAsync("once", builder =>
         {
             var numbers = builder.Stream<string, string>("numbers").Peek((_, number) =>
             {
-                if (number.EndsWith("777", StringComparison.Ordinal) && failed.TryAdd(number, true)) throw new InvalidOperationException("It fails the first time.");
+                if (number.EndsWith("777", StringComparison.Ordinal) && failed.TryAdd(number, true))
+                    throw new InvalidOperationException("It fails the first time.");
             });
             numbers.To("copies");
             numbers.GroupByKey().Count().ToStream().To("counts");
-        }, options => options with { ProcessingGuarantee = ProcessingGuarantee.ExactlyOnceV2, ThreadCount = 2, OnUncaughtException = _ => UncaughtExceptionResponse.ReplaceThread });
+        }, options => options with
+        {
+            ProcessingGuarantee = ProcessingGuarantee.ExactlyOnceV2,
+            ThreadCount = 2,
+            OnUncaughtException = _ => UncaughtExceptionResponse.ReplaceThread,
+        });
         await cluster.ReadUntilAsync<string, long>("counts", ("key 0", 429), ("key 6", 428));
         var copies = await cluster.ReadAsync<string, string>("copies", 3_000);
         Assert.Equal(Enumerable.Range(0, 3_000), copies.Select(copy => int.Parse(copy.Value, CultureInfo.InvariantCulture)).Order());
@@ -139,13 +147,21 @@ public sealed class RunningTests
         await using var cluster = await Place.StartAsync(("numbers", 1), ("doubled", 1), ("failed", 1));
         await cluster.WriteAsync("numbers", ("a", "1"), ("b", "two"), ("c", "3"));
         await using var streams = await cluster.RunAsync(
-            "failures", builder => builder.Stream<string, string>("numbers").MapValues(text => (int.Parse(text, CultureInfo.InvariantCulture) * 2).ToString(CultureInfo.InvariantCulture)).To("doubled"),
-            options => options with { DeadLetterTopic = "failed", OnFailedRecord = (record, _) => record.Stage == FailureStage.Processing ? FailureResponse.Continue : FailureResponse.Fail });
+            "failures", builder => builder.Stream<string, string>("numbers").MapValues(
+                text => (int.Parse(text, CultureInfo.InvariantCulture) * 2).ToString(CultureInfo.InvariantCulture)).To("doubled"),
+            options => options with
+            {
+                DeadLetterTopic = "failed",
+                OnFailedRecord = (record, _) => record.Stage == FailureStage.Processing ? FailureResponse.Continue : FailureResponse.Fail,
+            });
         await cluster.ReadUntilAsync<string, string>("doubled", ("a", "2"), ("c", "6"));
         var failed = Assert.Single(await cluster.ReadAsync<string, string>("failed", 1));
         Assert.Equal(("b", "two"), (failed.Key, failed.Value));
         var headers = failed.Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!.Value.Span));
-        Assert.Equal(("numbers", "0", "1", "System.FormatException"), (headers["__streams.errors.topic"], headers["__streams.errors.partition"], headers["__streams.errors.offset"], headers["__streams.errors.exception"]));
+        Assert.Equal(
+            ("numbers", "0", "1", "System.FormatException"),
+            (headers["__streams.errors.topic"], headers["__streams.errors.partition"], headers["__streams.errors.offset"],
+                headers["__streams.errors.exception"]));
     }
 
     [Fact]
@@ -153,12 +169,16 @@ public sealed class RunningTests
     {
         await using var cluster = await Place.StartAsync(("in", 1), ("out", 1));
         await using var streams = await cluster.RunAsync(
-            "last-partition", builder => builder.Stream<string, string>("in").To("out", new Produced<string, string> { Partitioner = (_, _, count) => count - 1 }),
+            "last-partition", builder => builder.Stream<string, string>("in").To("out", new Produced<string, string>
+            {
+                Partitioner = (_, _, count) => count - 1,
+            }),
             options => options with { Properties = new Dictionary<string, string> { ["metadata.max.age.ms"] = "200" } });
         await cluster.WriteAsync("in", ("a", "first"));
         Assert.Equal(0, (await cluster.ReadAsync<string, string>("out", 1))[0].Partition);
         await cluster.AddPartitionsAsync("out", 3);
-        for (var written = 2; (await cluster.ReadAsync<string, string>("out", written - 1)).All(record => record.Partition != 2); written++) await cluster.WriteAsync("in", ("a", "next"));
+        for (var written = 2; (await cluster.ReadAsync<string, string>("out", written - 1)).All(record => record.Partition != 2); written++)
+            await cluster.WriteAsync("in", ("a", "next"));
     }
 
     [Fact]

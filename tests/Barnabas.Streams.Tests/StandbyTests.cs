@@ -85,7 +85,8 @@ public sealed class StandbyTests
     {
         // Before the first one has joined there is no group.
         while ((await cluster.Admin.DescribeStreamsGroupsAsync([application]))[application] is var group
-            && !(group.IsSuccess && group.Value.Members.Count(member => CountOf(member.Assignment.Active) == 2 && CountOf(member.Assignment.Standby) == 2) == 2))
+            && !(group.IsSuccess
+            && group.Value.Members.Count(member => CountOf(member.Assignment.Active) == 2 && CountOf(member.Assignment.Standby) == 2) == 2))
             await Task.Delay(100, TestContext.Current.CancellationToken);
 
         static int CountOf(IReadOnlyList<(string SubtopologyId, IReadOnlyList<int> Partitions)> tasks) => tasks.Sum(part => part.Partitions.Count);
@@ -144,7 +145,8 @@ public sealed class StandbyTests
         {
             _listener.InstrumentPublished = (instrument, self) =>
             {
-                if (instrument.Meter.Name == ClientTelemetry.Name && instrument.Name == "messaging.client.consumed.messages") self.EnableMeasurementEvents(instrument);
+                if (instrument.Meter.Name == ClientTelemetry.Name && instrument.Name == "messaging.client.consumed.messages")
+                    self.EnableMeasurementEvents(instrument);
             };
             _listener.SetMeasurementEventCallback<long>((_, count, tags, _) =>
             {

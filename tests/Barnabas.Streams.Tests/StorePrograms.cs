@@ -46,7 +46,8 @@ internal static class StorePrograms
         {
             (_context, _store) = (context, context.Store<IKeyValueStore<string, string?>>(name));
             context.Schedule(TimeSpan.FromMilliseconds(45), PunctuationType.StreamTime, time => Tell("stream", time));
-            context.Schedule(TimeSpan.FromMilliseconds(90), PunctuationType.StreamTime, time => Tell("later", time), DateTimeOffset.FromUnixTimeMilliseconds(1_001));
+            context.Schedule(
+                TimeSpan.FromMilliseconds(90), PunctuationType.StreamTime, time => Tell("later", time), DateTimeOffset.FromUnixTimeMilliseconds(1_001));
             context.Schedule(TimeSpan.FromMilliseconds(100), PunctuationType.WallClockTime, time => Tell("clock", time));
         }
 
@@ -118,7 +119,8 @@ internal static class StorePrograms
             var start = time / 50 * 50;
             store.TryFetch(key, start, out var old);
             store.Put(key, value is null ? null : Programs.Join(old, value), start);
-            return string.Concat(store.Fetch(key, time - 100, time).Select(row => $"{row.Key.Start}={row.Value},")) + string.Concat(store.BackwardFetch(key, time - 300, time + 100).Select(row => $"{row.Key.Start}={row.Value},"))
+            return string.Concat(store.Fetch(key, time - 100, time).Select(row => $"{row.Key.Start}={row.Value},"))
+                + string.Concat(store.BackwardFetch(key, time - 300, time + 100).Select(row => $"{row.Key.Start}={row.Value},"))
                 + Text(store.FetchAll(time - 60, time + 60)) + Text(store.All());
         }
 

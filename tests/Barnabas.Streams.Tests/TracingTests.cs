@@ -35,7 +35,8 @@ public sealed class TracingTests
         var (first, second) = (await spans.WaitForAsync("process traced-orders"), await spans.WaitForAsync($"process {between}"));
         Activity[] chain =
         [
-            request, await spans.WaitForAsync("send traced-orders"), first, await spans.WaitForAsync($"send {between}"), second, await spans.WaitForAsync("send traced-counts"),
+            request, await spans.WaitForAsync("send traced-orders"), first, await spans.WaitForAsync($"send {between}"), second,
+            await spans.WaitForAsync("send traced-counts"),
             await spans.WaitForAsync("process traced-counts"),
         ];
         Assert.All(chain.Zip(chain.Skip(1)), pair => Assert.Equal((pair.First.TraceId, pair.First.SpanId), (pair.Second.TraceId, pair.Second.ParentSpanId)));
@@ -43,7 +44,8 @@ public sealed class TracingTests
         Assert.All([first, second], span => Assert.Equal((ActivityKind.Consumer, ActivityStatusCode.Unset), (span.Kind, span.Status)));
         Assert.Equal(
             [
-                ("messaging.system", "kafka"), ("messaging.operation.name", "process"), ("messaging.operation.type", "process"), ("messaging.destination.name", between),
+                ("messaging.system", "kafka"), ("messaging.operation.name", "process"), ("messaging.operation.type", "process"),
+                ("messaging.destination.name", between),
                 ("messaging.destination.partition.id", "0"), ("messaging.kafka.offset", 0L), ("messaging.consumer.group.name", "traced"), ("task.id", "1_0"),
             ],
             second.TagObjects.Select(tag => (tag.Key, tag.Value!)));
@@ -56,7 +58,9 @@ public sealed class TracingTests
         using var spans = new Spans(StreamsTelemetry.Name);
         await using var cluster = await Place.StartAsync(("traced-numbers", 1), ("traced-doubles", 1), ("traced-failures", 1));
         await using var streams = await cluster.RunAsync(
-            "traced-failing", builder => builder.Stream<string, string>("traced-numbers").MapValues(text => 2 * int.Parse(text, CultureInfo.InvariantCulture)).To("traced-doubles"),
+            "traced-failing",
+            builder => builder.Stream<string, string>("traced-numbers").MapValues(text => 2 * int.Parse(text, CultureInfo.InvariantCulture))
+                .To("traced-doubles"),
             options => options with { DeadLetterTopic = "traced-failures", OnFailedRecord = (_, _) => FailureResponse.Continue });
         await cluster.WriteAsync("traced-numbers", ("a", "two"), ("b", "2"));
         var doubled = Assert.Single(await cluster.ReadAsync<string, int>("traced-doubles", 1));
@@ -70,7 +74,8 @@ public sealed class TracingTests
         Assert.Equal(("exception", typeof(FormatException).FullName), (told.Name, told.Tags.Single(tag => tag.Key == "exception.type").Value));
         Assert.Equal((failed.Id, fine.Id), (TraceOf(copy.Headers), TraceOf(doubled.Headers)));
 
-        static string TraceOf(IReadOnlyList<RecordHeader> headers) => Encoding.UTF8.GetString(headers.Single(header => header.Key == "traceparent").Value!.Value.Span);
+        static string TraceOf(IReadOnlyList<RecordHeader> headers) =>
+            Encoding.UTF8.GetString(headers.Single(header => header.Key == "traceparent").Value!.Value.Span);
     }
 
     /// <summary>Collects the spans of some sources.</summary>
@@ -81,7 +86,12 @@ public sealed class TracingTests
 
         public Spans(params string[] sources)
         {
-            _listener = new ActivityListener { ShouldListenTo = source => sources.Contains(source.Name), Sample = static (ref _) => ActivitySamplingResult.AllDataAndRecorded, ActivityStopped = _ended.Enqueue };
+            _listener = new ActivityListener
+            {
+                ShouldListenTo = source => sources.Contains(source.Name),
+                Sample = static (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+                ActivityStopped = _ended.Enqueue,
+            };
             ActivitySource.AddActivityListener(_listener);
         }
 

@@ -10,17 +10,19 @@ public sealed class TwinTests
     private static readonly int FirstSeed = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_SEED"), out var given) ? given : 1;
 
     [Fact]
-    public async Task Random_programs_write_what_Java_writes() => ThrowFirst(await FindDifferencesAsync([.. Enumerable.Range(FirstSeed, 200).Select(seed => Random(seed, isOnDisk: true))]));
+    public async Task Random_programs_write_what_Java_writes() =>
+        ThrowFirst(await FindDifferencesAsync([.. Enumerable.Range(FirstSeed, 200).Select(seed => Random(seed, isOnDisk: true))]));
 
     /// <summary>
-    /// Thousands, since Java's stores in memory take a tenth of the time. They forget windows sooner than those on disk, which decide where there is a difference;
-    /// results at the close of windows are left to them altogether.
+    /// Thousands, since Java's stores in memory take a tenth of the time. They forget windows sooner than those on disk, which decide where there is a
+    /// difference; results at the close of windows are left to them altogether.
     /// </summary>
     [Fact]
     public async Task Thousands_of_random_programs_write_what_Java_writes()
     {
         var programs = Enumerable.Range(FirstSeed, int.MaxValue - FirstSeed).Select(seed => Random(seed, isOnDisk: false));
-        var different = await FindDifferencesAsync([.. programs.Where(program => !program.Steps.Any(step => step.StartsWith("closed", StringComparison.Ordinal))).Take(2_000)]);
+        var different = await FindDifferencesAsync(
+            [.. programs.Where(program => !program.Steps.Any(step => step.StartsWith("closed", StringComparison.Ordinal))).Take(2_000)]);
         // More than a few are a fault, and take long.
         ThrowFirst(different.Count > 20 ? different : await FindDifferencesAsync([.. different.Select(one => Random(one.Seed, isOnDisk: true))]));
     }
@@ -40,7 +42,8 @@ public sealed class TwinTests
         return (seed, isOnDisk ? [.. steps, "disk"] : steps);
     }
 
-    private static void ThrowFirst(List<(int Seed, string Message)> different) => Assert.True(different.Count == 0, $"{different.Count} differ. {different.FirstOrDefault().Message}");
+    private static void ThrowFirst(List<(int Seed, string Message)> different) =>
+        Assert.True(different.Count == 0, $"{different.Count} differ. {different.FirstOrDefault().Message}");
 
     private static async Task<List<(int Seed, string Message)>> FindDifferencesAsync(List<(int Seed, IReadOnlyList<string> Steps)> programs)
     {
@@ -49,7 +52,9 @@ public sealed class TwinTests
         {
             await File.WriteAllLinesAsync(file, programs.SelectMany(program => program.Steps.Append("end")));
             var libraries = Path.Combine(Peers.Folder(), "kafka", "libs", "*");
-            var twin = await Command.RunAsync("java", ["-Xmx512M", .. JavaTools.Options.Split(' '), "-cp", libraries, Path.Combine(AppContext.BaseDirectory, "StreamsTwin.java"), file], patience: Patience);
+            var twin = await Command.RunAsync(
+                "java", ["-Xmx512M", .. JavaTools.Options.Split(' '), "-cp", libraries, Path.Combine(AppContext.BaseDirectory, "StreamsTwin.java"), file],
+                patience: Patience);
             var answers = twin.EnsureSuccess().Output.Split("end\n");
             Assert.Equal(programs.Count + 1, answers.Length);
             var different = new List<(int, string)>();

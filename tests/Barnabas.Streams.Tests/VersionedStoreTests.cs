@@ -31,9 +31,11 @@ public sealed class VersionedStoreTests
     public void A_record_is_joined_with_the_row_of_its_time_once_late_rows_had_time_to_come()
     {
         var builder = new StreamsBuilder();
-        builder.Stream<string, string>("orders").Join(builder.Table("prices", materialized: Prices), (order, price) => $"{order} for {price}", gracePeriod: TimeSpan.FromMinutes(5)).To("sold");
+        builder.Stream<string, string>("orders")
+            .Join(builder.Table("prices", materialized: Prices), (order, price) => $"{order} for {price}", gracePeriod: TimeSpan.FromMinutes(5)).To("sold");
         using var driver = new TopologyTestDriver(builder.Build());
-        var (prices, orders, sold) = (driver.CreateInputTopic<string, string>("prices"), driver.CreateInputTopic<string, string>("orders"), driver.CreateOutputTopic<string, string>("sold"));
+        var (prices, orders, sold) = (driver.CreateInputTopic<string, string>("prices"), driver.CreateInputTopic<string, string>("orders"),
+            driver.CreateOutputTopic<string, string>("sold"));
         prices.PipeInput("tea", "3", Noon);
         orders.PipeInput("tea", "one", Noon.AddMinutes(2));
         Assert.Equal(0, sold.QueueSize);
@@ -48,8 +50,10 @@ public sealed class VersionedStoreTests
     {
         var builder = new StreamsBuilder();
         var orders = builder.Stream<string, string>("orders");
-        Assert.Throws<TopologyException>(() => orders.Join(builder.Table<string, string>("prices"), (order, price) => order + price, gracePeriod: TimeSpan.FromMinutes(5)));
-        Assert.Throws<TopologyException>(() => orders.Join(builder.Table("old-prices", materialized: Prices), (order, price) => order + price, gracePeriod: TimeSpan.FromHours(2)));
+        Assert.Throws<TopologyException>(
+            () => orders.Join(builder.Table<string, string>("prices"), (order, price) => order + price, gracePeriod: TimeSpan.FromMinutes(5)));
+        Assert.Throws<TopologyException>(
+            () => orders.Join(builder.Table("old-prices", materialized: Prices), (order, price) => order + price, gracePeriod: TimeSpan.FromHours(2)));
     }
 
     [Theory]
@@ -67,7 +71,8 @@ public sealed class VersionedStoreTests
             await cluster.ReadUntilAsync<string, string>("seen", ("tea", "one"));
         }
         // On disk they are there even without their changelogs.
-        if (isOnDisk) foreach (var topic in await cluster.ListTopicsAsync()) if (topic.EndsWith("-changelog", StringComparison.Ordinal)) await cluster.EmptyAsync(topic);
+        if (isOnDisk)
+            foreach (var topic in await cluster.ListTopicsAsync()) if (topic.EndsWith("-changelog", StringComparison.Ordinal)) await cluster.EmptyAsync(topic);
         await using var streams = await StartAsync();
         await cluster.WriteAsync("orders", Noon.AddMinutes(40), ("tea", "two"));
         await cluster.ReadUntilAsync<string, string>("sold", ("tea", "one for 3"));

@@ -19,7 +19,8 @@ public sealed class PictureTests
         Picture? picture = null;
         // 400 records a second are written, and 100 are read; another group is behind and keeps up.
         for (var second = 0; second <= 60; second += 2)
-            picture = new Picture(Look(written: 10_000 + 400 * second, inSync: [One, Two], ("billing", 100 * second), ("slow", 400 * second)), start.AddSeconds(second), picture);
+            picture = new Picture(
+                Look(written: 10_000 + 400 * second, inSync: [One, Two], ("billing", 100 * second), ("slow", 400 * second)), start.AddSeconds(second), picture);
         var problem = Assert.Single(picture!.Cluster().Problems);
         Assert.Equal((ProblemKind.FallingBehind, "billing", "orders"), (problem.Kind, problem.Subject, problem.Topic));
         Assert.InRange(problem.Figure, 290, 300);
@@ -37,7 +38,8 @@ public sealed class PictureTests
         // 400 records a second are written; all are read, and committed every 5 seconds.
         for (var second = 0; second <= 90; second++)
         {
-            picture = new Picture(Look(written: 400 * second, inSync: [One, Two], ("billing", 400 * (second / 5 * 5))), DateTimeOffset.UnixEpoch.AddSeconds(second), picture);
+            picture = new Picture(
+                Look(written: 400 * second, inSync: [One, Two], ("billing", 400 * (second / 5 * 5))), DateTimeOffset.UnixEpoch.AddSeconds(second), picture);
             Assert.Empty(picture.Cluster().Problems);
         }
     }

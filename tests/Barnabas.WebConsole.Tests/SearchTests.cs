@@ -26,7 +26,8 @@ public sealed class SearchTests
             found.AddRange(page);
         }
         while (next is not null);
-        var expected = topic.SelectMany(partition => partition).OrderBy(record => record.Timestamp).ThenBy(record => record.Partition).ThenBy(record => record.Offset).Select(record => (record.Partition, record.Offset));
+        var expected = topic.SelectMany(partition => partition).OrderBy(record => record.Timestamp).ThenBy(record => record.Partition)
+            .ThenBy(record => record.Offset).Select(record => (record.Partition, record.Offset));
         Assert.Equal(from == SearchFrom.Newest ? expected.Reverse() : expected, found.Select(record => (record.Partition, record.Offset)));
     }
 
@@ -57,7 +58,8 @@ public sealed class SearchTests
     }
 
     [Fact]
-    public void What_is_no_path_is_told_with_examples() => Assert.Contains("$.price > 5", Assert.Throws<FormatException>(() => new RecordFilter("", "", "$.price >")).Message, StringComparison.Ordinal);
+    public void What_is_no_path_is_told_with_examples() =>
+        Assert.Contains("$.price > 5", Assert.Throws<FormatException>(() => new RecordFilter("", "", "$.price >")).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("0000000000000005", ContentKind.Number, "5")]
@@ -72,7 +74,8 @@ public sealed class SearchTests
         Assert.Equal((kind, text), (content.Kind, content.Text));
     }
 
-    private static Dictionary<int, long> Positions(string text) => text.Split(',').Select(part => part.Split(':')).ToDictionary(part => int.Parse(part[0]), part => long.Parse(part[1]));
+    private static Dictionary<int, long> Positions(string text) =>
+        text.Split(',').Select(part => part.Split(':')).ToDictionary(part => int.Parse(part[0]), part => long.Parse(part[1]));
 
     private static List<ConsumeResult<byte[]?, byte[]?>>[] Topic(Random random, int partitions, int records)
     {
@@ -89,7 +92,8 @@ public sealed class SearchTests
     // As RecordSearch does it, with a consumer.
     private static List<RecordRow> Run(List<ConsumeResult<byte[]?, byte[]?>>[] topic, RecordQuery query, out string? next, out int read)
     {
-        var stretches = Enumerable.Range(0, topic.Length).ToDictionary(partition => new TopicPartition("t", partition), partition => query.From == SearchFrom.Newest
+        var stretches = Enumerable.Range(0, topic.Length)
+            .ToDictionary(partition => new TopicPartition("t", partition), partition => query.From == SearchFrom.Newest
             ? (0L, query.Positions?[partition] ?? topic[partition].Count) : (query.Positions?[partition] ?? 0L, (long)topic[partition].Count));
         var search = new Search(query, stretches);
         read = 0;
@@ -104,6 +108,10 @@ public sealed class SearchTests
         }
         var last = search.Tell(isLast: true);
         next = last.Next;
-        return [.. query.From == SearchFrom.Newest ? last.Records.OrderDescending(Comparer<RecordRow>.Create(RecordRow.Compare)) : last.Records.Order(Comparer<RecordRow>.Create(RecordRow.Compare))];
+        return
+        [
+            .. query.From == SearchFrom.Newest ? last.Records.OrderDescending(Comparer<RecordRow>.Create(RecordRow.Compare))
+                : last.Records.Order(Comparer<RecordRow>.Create(RecordRow.Compare)),
+        ];
     }
 }

@@ -17,7 +17,8 @@ public sealed class ShareGroupTests
         {
             _ = (await admin.CreateTopicsAsync([new NewTopic { Name = "jobs", PartitionCount = 1 }]))["jobs"].Value;
             var group = new ConfigResource(ConfigResourceType.Group, "workers");
-            _ = (await admin.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [group] = [new("share.auto.offset.reset", AlterConfigOperation.Set, "earliest")] }))[group].Value;
+            _ = (await admin.IncrementalAlterConfigsAsync(
+                new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [group] = [new("share.auto.offset.reset", AlterConfigOperation.Set, "earliest")] }))[group].Value;
         }
         await using (var producer = new Producer<string, string>(new ProducerOptions { BootstrapServers = servers }))
         {
@@ -32,7 +33,8 @@ public sealed class ShareGroupTests
             {
                 foreach (var job in await consumer.PollAsync(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken))
                 {
-                    consumer.Acknowledge(job, job.Record.Value switch { "done" => AcknowledgeType.Accept, "again" => AcknowledgeType.Release, _ => AcknowledgeType.Reject });
+                    consumer.Acknowledge(
+                        job, job.Record.Value switch { "done" => AcknowledgeType.Accept, "again" => AcknowledgeType.Release, _ => AcknowledgeType.Reject });
                     taken++;
                 }
             }

@@ -12,8 +12,12 @@ public sealed class SteeringTests
     public async Task Nothing_is_changed_for_another_site_without_json_or_by_a_console_that_only_reads()
     {
         await using var console = await TestConsole.StartAsync();
-        Assert.Equal(HttpStatusCode.Forbidden, (await console.ChangeAsync(HttpMethod.Post, "topics", Orders, ConsoleJson.Default.NewTopicForm, ("Sec-Fetch-Site", "cross-site"))).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await console.ChangeAsync(HttpMethod.Post, "topics", Orders, ConsoleJson.Default.NewTopicForm, ("Origin", "http://localhost:1"))).Status);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await console.ChangeAsync(HttpMethod.Post, "topics", Orders, ConsoleJson.Default.NewTopicForm, ("Sec-Fetch-Site", "cross-site"))).Status);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await console.ChangeAsync(HttpMethod.Post, "topics", Orders, ConsoleJson.Default.NewTopicForm, ("Origin", "http://localhost:1"))).Status);
         await using var reader = await TestConsole.StartAsync(isReadOnly: true);
         var (status, text) = await reader.ChangeAsync(HttpMethod.Post, "topics", Orders, ConsoleJson.Default.NewTopicForm);
         Assert.Equal(HttpStatusCode.Forbidden, status);
@@ -30,7 +34,9 @@ public sealed class SteeringTests
         var (status, text) = await console.ChangeAsync(HttpMethod.Post, "topics", Orders, ConsoleJson.Default.NewTopicForm);
         Assert.Equal(HttpStatusCode.Conflict, status);
         Assert.Contains("already exists", text, StringComparison.Ordinal);
-        Assert.Equal(HttpStatusCode.BadRequest, (await console.ChangeAsync(HttpMethod.Post, "topics", Orders with { Name = "a b" }, ConsoleJson.Default.NewTopicForm)).Status);
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            (await console.ChangeAsync(HttpMethod.Post, "topics", Orders with { Name = "a b" }, ConsoleJson.Default.NewTopicForm)).Status);
     }
 
     [Fact]
@@ -62,10 +68,12 @@ public sealed class SteeringTests
         await using var console = await TestConsole.StartAsync();
         await console.ChangeAsync(HttpMethod.Post, "topics", Orders, ConsoleJson.Default.NewTopicForm);
         foreach (var value in (string[])["=HYPERLINK(\"http://other.example\")", "-5", "a,\"b\"\nc"])
-            await console.ChangeAsync(HttpMethod.Post, "topics/orders/records", new NewRecordForm(0, "+1 a", value, RecordForm.Text, null), ConsoleJson.Default.NewRecordForm);
+            await console.ChangeAsync(
+                HttpMethod.Post, "topics/orders/records", new NewRecordForm(0, "+1 a", value, RecordForm.Text, null), ConsoleJson.Default.NewRecordForm);
         var file = await console.SendAsync("/api/topics/orders/file?format=csv");
         Assert.Equal("attachment; filename=\"orders.csv\"", file.Content.Headers.GetValues("Content-Disposition").Single());
-        var cells = (await file.Content.ReadAsStringAsync(TestContext.Current.CancellationToken)).Split("\r\n")[1..^1].Select(line => line[(line.IndexOf('Z', StringComparison.Ordinal) + 2)..]);
+        var cells = (await file.Content.ReadAsStringAsync(TestContext.Current.CancellationToken))
+            .Split("\r\n")[1..^1].Select(line => line[(line.IndexOf('Z', StringComparison.Ordinal) + 2)..]);
         Assert.Equal(["'+1 a,\"'=HYPERLINK(\"\"http://other.example\"\")\",", "'+1 a,-5,", "'+1 a,\"a,\"\"b\"\"\nc\","], cells);
     }
 }

@@ -59,7 +59,8 @@ internal sealed class TestConsole : IAsyncDisposable
     }
 
     /// <summary>Changes something.</summary>
-    public async Task<(HttpStatusCode Status, string Text)> ChangeAsync<T>(HttpMethod method, string path, T body, JsonTypeInfo<T> type, params (string Name, string Value)[] headers)
+    public async Task<(HttpStatusCode Status, string Text)> ChangeAsync<T>(
+        HttpMethod method, string path, T body, JsonTypeInfo<T> type, params (string Name, string Value)[] headers)
     {
         using var request = new HttpRequestMessage(method, new Uri($"/api/{path}", UriKind.Relative)) { Content = JsonContent.Create(body, type) };
         foreach (var (name, value) in headers) request.Headers.TryAddWithoutValidation(name, value);
@@ -74,7 +75,9 @@ internal sealed class TestConsole : IAsyncDisposable
         request.Headers.Accept.Add(new("text/event-stream"));
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TestContext.Current.CancellationToken);
         Assert.Equal("text/event-stream", response.Content.Headers.ContentType!.MediaType);
-        var events = SseParser.Create(await response.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken), (_, data) => JsonSerializer.Deserialize(data, ConsoleJson.Default.FoundRecords)!);
+        var events = SseParser.Create(
+            await response.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken),
+            (_, data) => JsonSerializer.Deserialize(data, ConsoleJson.Default.FoundRecords)!);
         await foreach (var one in events.EnumerateAsync(TestContext.Current.CancellationToken)) yield return one.Data;
     }
 

@@ -12,7 +12,8 @@ internal static class StreamsLoad
     {
         if (arguments[0] == "table")
         {
-            await RunTableAsync(arguments[1], arguments[2], int.Parse(arguments[3], CultureInfo.InvariantCulture), int.Parse(arguments[4], CultureInfo.InvariantCulture));
+            await RunTableAsync(
+                arguments[1], arguments[2], int.Parse(arguments[3], CultureInfo.InvariantCulture), int.Parse(arguments[4], CultureInfo.InvariantCulture));
             return;
         }
         var (kind, topic, output, table) = (arguments[0], arguments[3], arguments[4], arguments[5]);
@@ -30,7 +31,9 @@ internal static class StreamsLoad
         {
             case "map": stream.MapValues(value => value + "!").To(output); break;
             case "count": stream.GroupByKey().Count().ToStream().To(output); break;
-            case "window": stream.GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMinutes(1))).Count().ToStream((key, _) => key.Key).To(output); break;
+            case "window":
+                stream.GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMinutes(1))).Count().ToStream((key, _) => key.Key).To(output);
+                break;
             case "join": stream.Join(builder.Table<string, string>(table), (value, row) => value + row).To(output); break;
             default: throw new ArgumentException(kind);
         }
@@ -53,19 +56,24 @@ internal static class StreamsLoad
         });
         using var folder = new TemporaryFolder();
         var began = Stopwatch.GetTimestamp();
-        await using var streams = new KafkaStreams(builder.Build(), Options(table + "-rows", servers, ("statestore.cache.max.bytes", "0")) with { StoreEngine = RocksDbStores.In(folder.Path) });
+        await using var streams = new KafkaStreams(builder.Build(), Options(table + "-rows", servers, ("statestore.cache.max.bytes", "0")) with
+        {
+            StoreEngine = RocksDbStores.In(folder.Path),
+        });
         await streams.StartAsync();
         await await Task.WhenAny(end.Task, streams.Completion);
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(began).TotalSeconds:F3} {Environment.CpuUsage.TotalTime.TotalSeconds:F3}"));
+        Console.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"{Stopwatch.GetElapsedTime(began).TotalSeconds:F3} {Environment.CpuUsage.TotalTime.TotalSeconds:F3}"));
         using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (streams.State == KafkaStreamsState.Rebalancing) await looks.WaitForNextTickAsync();
         var found = streams.Store<string, string>("rows").PrefixScan("key ").Count();
         if (found != keys) throw new BenchException($"The table has {found} keys instead of {keys}.");
     }
 
-    private static StreamsOptions Options(string application, string servers, params (string Name, string Value)[] more) => StreamsOptions.Parse(new Dictionary<string, string>(
+    private static StreamsOptions Options(string application, string servers, params (string Name, string Value)[] more) =>
+        StreamsOptions.Parse(new Dictionary<string, string>(
         more.Select(one => KeyValuePair.Create(one.Name, one.Value)))
-    { ["application.id"] = application, ["bootstrap.servers"] = servers, ["num.stream.threads"] = "2", ["batch.size"] = "65536" });
+        { ["application.id"] = application, ["bootstrap.servers"] = servers, ["num.stream.threads"] = "2", ["batch.size"] = "65536" });
 
     private sealed class TemporaryFolder : IDisposable
     {

@@ -5,7 +5,9 @@ using Barnabas.Client.Producer;
 
 namespace Barnabas.Bench.Rows;
 
-/// <summary>An application of Barnabas.Streams against the same one of Kafka's own library, both on the same broker (Barnabas), with two threads each.</summary>
+/// <summary>
+/// An application of Barnabas.Streams against the same one of Kafka's own library, both on the same broker (Barnabas), with two threads each.
+/// </summary>
 internal sealed class StreamsRow(string kind, bool isExactlyOnce) : IRow
 {
     private const int Partitions = 6;
@@ -43,15 +45,23 @@ internal sealed class StreamsRow(string kind, bool isExactlyOnce) : IRow
     {
         var result = side == Side.Barnabas
             ? await Command.RunAsync("dotnet", [Path.Combine(AppContext.BaseDirectory, "Barnabas.Bench.dll"), "streams", .. arguments], context.Cancellation)
-            : await Command.RunAsync("java", ["-Xmx2G", "-cp", Path.Combine(context.Options.Peers, "kafka", "libs", "*"), Path.Combine(AppContext.BaseDirectory, "Clients", "StreamsLoad.java"), .. arguments], context.Cancellation);
+            : await Command.RunAsync(
+                "java", ["-Xmx2G", "-cp", Path.Combine(context.Options.Peers, "kafka", "libs", "*"),
+                    Path.Combine(AppContext.BaseDirectory, "Clients", "StreamsLoad.java"), .. arguments], context.Cancellation);
         return Array.ConvertAll(result.Output.TrimEnd().Split('\n')[^1].Split(' '), text => double.Parse(text, CultureInfo.InvariantCulture));
     }
 
     internal static async Task FillAsync(RowContext context, string topic, int records, int keys)
     {
-        await using var producer = new Producer<string, string>(new ProducerOptions { BootstrapServers = [context.Broker.Bootstrap], BatchSizeBytes = 1_000_000 });
+        await using var producer = new Producer<string, string>(new ProducerOptions
+        {
+            BootstrapServers = [context.Broker.Bootstrap],
+            BatchSizeBytes = 1_000_000,
+        });
         for (var record = 0; record < records; record++)
-            await producer.EnqueueAsync(new(topic, string.Create(CultureInfo.InvariantCulture, $"key {record % keys}"), "a value with some seventy letters, as sensors and shops have them at last"), context.Cancellation);
+            await producer.EnqueueAsync(
+                new(topic, string.Create(CultureInfo.InvariantCulture, $"key {record % keys}"),
+                    "a value with some seventy letters, as sensors and shops have them at last"), context.Cancellation);
         await producer.FlushAsync(context.Cancellation);
     }
 }
@@ -78,7 +88,8 @@ internal sealed class StreamsRestoreRow : IRow
         {
             // What comes next is processed when the rest is there again.
             await using (var producer = new Producer<string, string>(new ProducerOptions { BootstrapServers = [context.Broker.Bootstrap] }))
-                for (var partition = 0; partition < Partitions; partition++) await producer.ProduceAsync(new(table, "next", "now") { Partition = partition }, context.Cancellation);
+                for (var partition = 0; partition < Partitions; partition++)
+                    await producer.ProduceAsync(new(table, "next", "now") { Partition = partition }, context.Cancellation);
             var figures = await StreamsRow.RunAsync(context, side, "table", context.Broker.Bootstrap, table, $"{Partitions}", $"{keys}");
             context.Report(side, "time", figures[0]);
             context.Report(side, "CPU", figures[1]);

@@ -5,7 +5,9 @@ using TopicInfo = Barnabas.Protocol.Messages.StreamsGroupHeartbeatRequest.TopicI
 
 namespace Barnabas.Streams.Groups;
 
-/// <summary>A topology as the coordinator of a streams group wants it (KIP-1071): which topics each part reads and writes, and those to be made for it.</summary>
+/// <summary>
+/// A topology as the coordinator of a streams group wants it (KIP-1071): which topics each part reads and writes, and those to be made for it.
+/// </summary>
 internal static class GroupTopology
 {
     public static StreamsGroupHeartbeatRequest.TopologyData Of(Topology topology, StreamsOptions options)
@@ -25,13 +27,16 @@ internal static class GroupTopology
                     SourceTopics = sources,
                     SourceTopicRegex = [],
                     StateChangelogTopics = Sorted(topology.StoresOf(part).Where(store => store.IsRestored).Select(internalTopics.Changelog)),
-                    RepartitionSinkTopics = [.. part.Nodes.Where(node => node.SinkTopic is { } topic && topology.IsInternal(topic)).Select(node => topology.NameOf(node.SinkTopic!, options.ApplicationId)).Distinct().Order(StringComparer.Ordinal)],
+                    RepartitionSinkTopics = [.. part.Nodes.Where(node => node.SinkTopic is { } topic && topology.IsInternal(topic))
+                        .Select(node => topology.NameOf(node.SinkTopic!, options.ApplicationId)).Distinct().Order(StringComparer.Ordinal)],
                     RepartitionSourceTopics = own,
-                    CopartitionGroups = [.. together.Where(group => group.Any(topic => sources.Contains(topic) || own.Exists(one => one.Name == topic))).Select(group => new StreamsGroupHeartbeatRequest.CopartitionGroup
+                    CopartitionGroups = [.. together.Where(group => group.Any(topic => sources.Contains(topic) || own.Exists(one => one.Name == topic)))
+                        .Select(group => new StreamsGroupHeartbeatRequest.CopartitionGroup
                     {
                         SourceTopics = [.. group.Where(sources.Contains).Select(topic => (short)sources.IndexOf(topic))],
                         SourceTopicRegex = [],
-                        RepartitionSourceTopics = [.. group.Select(topic => own.FindIndex(one => one.Name == topic)).Where(index => index >= 0).Select(index => (short)index)],
+                        RepartitionSourceTopics =
+                            [.. group.Select(topic => own.FindIndex(one => one.Name == topic)).Where(index => index >= 0).Select(index => (short)index)],
                     })],
                 };
             })],

@@ -35,11 +35,17 @@ internal static class Combinations
         new(() => new(0, true), (_, _, count) => count.Value + 1) { Merge = (_, one, other) => one.Value + other, CountsMissing = true };
 
     public static Combination<TKey, TValue, TValue> Reduce<TKey, TValue>(Func<TValue, TValue, TValue> reduce) =>
-        new(() => default, (_, value, old) => old.IsThere ? reduce(old.Value, value) : value) { Merge = (_, one, other) => one.IsThere ? reduce(one.Value, other) : other };
+        new(() => default, (_, value, old) => old.IsThere ? reduce(old.Value, value) : value)
+        {
+            Merge = (_, one, other) => one.IsThere ? reduce(one.Value, other) : other,
+        };
 
     public static Combination<TKey, TValue, TAggregate> Aggregate<TKey, TValue, TAggregate>(
         Func<TAggregate> begin, Func<TKey, TValue, TAggregate, TAggregate> add, Func<TKey, TAggregate, TAggregate, TAggregate>? merge = null) =>
-        new(() => Maybe.Of(begin()), (key, value, old) => add(key, value, old.Value)) { Merge = merge is null ? null : (key, one, other) => merge(key, one.Value, other) };
+        new(() => Maybe.Of(begin()), (key, value, old) => add(key, value, old.Value))
+        {
+            Merge = merge is null ? null : (key, one, other) => merge(key, one.Value, other),
+        };
 }
 
 /// <summary>Combines the values of each key, one after the other, and forwards what comes of them.</summary>

@@ -75,7 +75,8 @@ internal delegate Func<int, int>? RecordPartitioner<TKey, TValue>(Record<TKey, T
 /// <param name="values">The bytes of values.</param>
 /// <param name="partitioner">Chooses partitions; null to find them by the keys.</param>
 internal sealed class SinkNode<TKey, TValue>(
-    string name, Func<Record<TKey, TValue>, string> topicOf, Serde<TKey> keys, Serde<TValue> values, RecordPartitioner<TKey, TValue>? partitioner = null) : Node(name), IReceiver<TKey, TValue>
+    string name, Func<Record<TKey, TValue>, string> topicOf, Serde<TKey> keys, Serde<TValue> values,
+    RecordPartitioner<TKey, TValue>? partitioner = null) : Node(name), IReceiver<TKey, TValue>
 {
     private readonly ArrayBufferWriter<byte> _keyBuffer = new();
     private readonly ArrayBufferWriter<byte> _valueBuffer = new();

@@ -40,7 +40,8 @@ internal sealed class ForeignKeyBytes<TKey, TValue, TForeignKey>(string topic, S
 {
     private readonly ArrayBufferWriter<byte> _buffer = new();
 
-    public UInt128? HashOf(Maybe<TValue> value) => value.IsThere ? Murmur3.Hash(values.BytesOf(value.Value, _buffer, new SerializationContext(topic + "-vh", IsKey: false))) : null;
+    public UInt128? HashOf(Maybe<TValue> value) =>
+        value.IsThere ? Murmur3.Hash(values.BytesOf(value.Value, _buffer, new SerializationContext(topic + "-vh", IsKey: false))) : null;
 
     public byte[]? BytesOf(TForeignKey? key) => key is null ? null : foreignKeys.BytesOf(key, _buffer, new SerializationContext(topic + "-fk", IsKey: true));
 
@@ -53,11 +54,13 @@ internal sealed class ForeignKeyBytes<TKey, TValue, TForeignKey>(string topic, S
         return _buffer.WrittenSpan.ToArray();
     }
 
-    public byte[] NameOf(TForeignKey foreignKey, TKey key) => [.. PrefixOf(foreignKey), .. keys.BytesOf(key, _buffer, new SerializationContext(topic + "-pk", IsKey: true))!];
+    public byte[] NameOf(TForeignKey foreignKey, TKey key) =>
+        [.. PrefixOf(foreignKey), .. keys.BytesOf(key, _buffer, new SerializationContext(topic + "-pk", IsKey: true))!];
 }
 
 /// <summary>Tells the rows that another table refers to of each change there.</summary>
-internal sealed class SubscriptionSendNode<TKey, TValue, TForeignKey>(string name, Func<TKey, TValue, TForeignKey?> foreignKeyOf, ForeignKeyBytes<TKey, TValue, TForeignKey> bytes, bool isLeft)
+internal sealed class SubscriptionSendNode<TKey, TValue, TForeignKey>(
+    string name, Func<TKey, TValue, TForeignKey?> foreignKeyOf, ForeignKeyBytes<TKey, TValue, TForeignKey> bytes, bool isLeft)
     : Node<TForeignKey, Subscription<TKey>>(name), IReceiver<TKey, Change<TValue>>
 {
     public void Receive(in Record<TKey, Change<TValue>> record)
@@ -81,7 +84,9 @@ internal sealed class SubscriptionSendNode<TKey, TValue, TForeignKey>(string nam
     private Maybe<TForeignKey?> KeyOf(TKey key, Maybe<TValue> value) => value.IsThere ? Maybe.Of(foreignKeyOf(key, value.Value)) : default;
 
     private void Send(in Record<TKey, Change<TValue>> record, Maybe<TForeignKey?> key, Instruction instruction) => Forward(
-        new Record<TForeignKey, Subscription<TKey>>(key.Value!, new(bytes.HashOf(record.Value.New), instruction, record.Key, Task.Origin?.Partition), record.Timestamp, record.Headers, !key.IsThere, isValueNull: false));
+        new Record<TForeignKey, Subscription<TKey>>(
+            key.Value!, new(bytes.HashOf(record.Value.New), instruction, record.Key, Task.Origin?.Partition), record.Timestamp, record.Headers, !key.IsThere,
+            isValueNull: false));
 }
 
 /// <summary>Remembers who refers to which row.</summary>
@@ -119,7 +124,8 @@ internal sealed class SubscriptionJoinNode<TKey, TForeignKey, TForeign>(string n
         var subscription = record.Value;
         var row = record.HasKey ? _foreign(record.Key) : default;
         if (subscription.Instruction == Instruction.Forget || subscription.Instruction == Instruction.AnswerIfThere && !row.IsThere) return;
-        var answer = new SubscriptionAnswer<TForeign>(subscription.Hash, subscription.Instruction == Instruction.ForgetAndAnswer ? default : row.WithoutTime(), subscription.PrimaryPartition);
+        var answer = new SubscriptionAnswer<TForeign>(
+            subscription.Hash, subscription.Instruction == Instruction.ForgetAndAnswer ? default : row.WithoutTime(), subscription.PrimaryPartition);
         Forward(record.WithKey(subscription.PrimaryKey).WithValue(answer).At(row.IsThere ? Math.Max(record.Timestamp, row.Value.Timestamp) : record.Timestamp));
     }
 }
@@ -137,7 +143,8 @@ internal sealed class ForeignTableJoinNode<TKey, TValue, TForeignKey, TForeign>(
         if (!record.HasKey || record.Value.IsLate) return;
         var prefix = bytes.PrefixOf(record.Key);
         foreach (var (_, subscription) in _subscriptions.Range(prefix, ByteOrder.EndOf(prefix)).Where(one => one.Key.AsSpan().StartsWith(prefix)))
-            Forward(record.WithKey(subscription.PrimaryKey).WithValue(new SubscriptionAnswer<TForeign>(subscription.Hash, record.Value.New, subscription.PrimaryPartition)));
+            Forward(record.WithKey(subscription.PrimaryKey)
+                .WithValue(new SubscriptionAnswer<TForeign>(subscription.Hash, record.Value.New, subscription.PrimaryPartition)));
     }
 }
 

@@ -15,7 +15,8 @@ internal delegate Maybe<TRowKey> RowKey<TKey, TValue, TRowKey>(in Record<TKey, T
 /// <param name="join">What comes of both.</param>
 /// <param name="waiting">The store where records wait for late rows; null to join each at once.</param>
 internal sealed class StreamTableJoinNode<TKey, TValue, TRowKey, TRow, TResult>(
-    string name, TableRows<TRowKey, TRow> table, bool isLeft, RowKey<TKey, TValue, TRowKey> keyOf, Func<TKey, TValue, TRow, TResult> join, string? waiting = null)
+    string name, TableRows<TRowKey, TRow> table, bool isLeft, RowKey<TKey, TValue, TRowKey> keyOf, Func<TKey, TValue, TRow, TResult> join,
+    string? waiting = null)
     : Node<TKey, TResult>(name), IReceiver<TKey, TValue>
 {
     private RowLookup<TRowKey, TRow> _table = null!;

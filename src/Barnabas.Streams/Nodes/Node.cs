@@ -37,7 +37,8 @@ internal abstract class Node<TKey, TValue>(string name) : Node(name)
     public override void Connect(Node child) => _children =
     [
         .. _children,
-        child as IReceiver<TKey, TValue> ?? throw new TopologyException($"{child.Name} takes other records than {Name} forwards: {typeof(TKey).Name} with {typeof(TValue).Name}."),
+        child as IReceiver<TKey, TValue>
+            ?? throw new TopologyException($"{child.Name} takes other records than {Name} forwards: {typeof(TKey).Name} with {typeof(TValue).Name}."),
     ];
 
     public void Forward(in Record<TKey, TValue> record)
@@ -48,7 +49,9 @@ internal abstract class Node<TKey, TValue>(string name) : Node(name)
     /// <summary>Gives a record to one child.</summary>
     /// <exception cref="TopologyException">There is no such child.</exception>
     public void Forward(in Record<TKey, TValue> record, string child) =>
-        Give(record, Array.Find(_children, one => ((Node)one).Name == child) ?? throw new TopologyException($"Unknown downstream node: {child} either does not exist or is not connected to {Name}."));
+        Give(record,
+            Array.Find(_children, one => ((Node)one).Name == child)
+                ?? throw new TopologyException($"Unknown downstream node: {child} either does not exist or is not connected to {Name}."));
 
     private void Give(in Record<TKey, TValue> record, IReceiver<TKey, TValue> child)
     {
@@ -67,7 +70,8 @@ internal abstract class Node<TKey, TValue>(string name) : Node(name)
 internal delegate void Step<TKeyIn, TValueIn, TKeyOut, TValueOut>(in Record<TKeyIn, TValueIn> record, Node<TKeyOut, TValueOut> self);
 
 /// <summary>A node without state.</summary>
-internal sealed class StepNode<TKeyIn, TValueIn, TKeyOut, TValueOut>(string name, Step<TKeyIn, TValueIn, TKeyOut, TValueOut> step) : Node<TKeyOut, TValueOut>(name), IReceiver<TKeyIn, TValueIn>
+internal sealed class StepNode<TKeyIn, TValueIn, TKeyOut, TValueOut>(string name, Step<TKeyIn, TValueIn, TKeyOut, TValueOut> step) : Node<TKeyOut, TValueOut>(
+    name), IReceiver<TKeyIn, TValueIn>
 {
     public void Receive(in Record<TKeyIn, TValueIn> record) => step(record, this);
 }
@@ -97,7 +101,8 @@ internal sealed class BranchNode<TKey, TValue>(string name, IReadOnlyList<Func<T
 }
 
 /// <summary>A processor that somebody wrote, in its place in the topology.</summary>
-internal sealed class ProcessorNode<TKeyIn, TValueIn, TKeyOut, TValueOut>(string name, IProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut> processor, IReadOnlyCollection<string> stores)
+internal sealed class ProcessorNode<TKeyIn, TValueIn, TKeyOut, TValueOut>(
+    string name, IProcessor<TKeyIn, TValueIn, TKeyOut, TValueOut> processor, IReadOnlyCollection<string> stores)
     : Node<TKeyOut, TValueOut>(name), IReceiver<TKeyIn, TValueIn>
 {
     public override void Open(StreamTask task) => processor.Open(new Context(this, task, stores));

@@ -96,14 +96,17 @@ internal sealed class StreamJoinNode<TKey, TValue, TOther, TResult>(
             var key = Read(keys, place.Key, isKey: true);
             foreach (var value in waiting)
             {
-                var result = place.IsLeft == side.IsLeft ? join(key, Read(values, value, isKey: false), default!) : join(key, default!, Read(others, value, isKey: false));
+                var result = place.IsLeft == side.IsLeft
+                    ? join(key, Read(values, value, isKey: false), default!)
+                    : join(key, default!, Read(others, value, isKey: false));
                 Forward(record.WithKey(key).WithValue(result).At(place.Time));
             }
             lonely.Remove(place, record.Timestamp);
         }
     }
 
-    private T Read<T>(Serde<T> serde, byte[] bytes, bool isKey) => serde.Deserializer.Deserialize(bytes, isNull: false, new SerializationContext(_lonely!.Changelog, isKey));
+    private T Read<T>(Serde<T> serde, byte[] bytes, bool isKey) =>
+        serde.Deserializer.Deserialize(bytes, isNull: false, new SerializationContext(_lonely!.Changelog, isKey));
 
     private byte[] Write<T>(Serde<T> serde, T data, bool isKey)
     {

@@ -24,7 +24,8 @@ internal sealed class SuppressedRows<TKey, TValue>(TableRows<TKey, TValue> from,
 /// <param name="wait">For how long, in milliseconds.</param>
 /// <param name="isFinal">Whether they wait by the ends of their windows.</param>
 /// <param name="limits">How many may wait.</param>
-internal sealed class SuppressNode<TKey, TValue>(string name, string store, long wait, bool isFinal, BufferConfig limits) : Node<TKey, Change<TValue>>(name), IReceiver<TKey, Change<TValue>>
+internal sealed class SuppressNode<TKey, TValue>(string name, string store, long wait, bool isFinal, BufferConfig limits) : Node<TKey, Change<TValue>>(name),
+IReceiver<TKey, Change<TValue>>
 {
     private ChangeBuffer<TKey, TValue> _buffer = null!;
     private long _newest = -1;
@@ -40,7 +41,11 @@ internal sealed class SuppressNode<TKey, TValue>(string name, string store, long
         while (_buffer.OldestTime <= _newest - wait) _buffer.TakeOldest(Emit);
         while (IsFull)
         {
-            if (!limits.EmitsEarly) throw new InvalidOperationException($"{Name} holds back {_buffer.Count} changes with {_buffer.Bytes} bytes, more than it may: raise the limits of its BufferConfig, or let it emit early.");
+            if (!limits.EmitsEarly)
+            {
+                throw new InvalidOperationException(
+                    $"{Name} holds back {_buffer.Count} changes with {_buffer.Bytes} bytes: raise the limits of its BufferConfig, or let it emit early.");
+            }
             _buffer.TakeOldest(Emit);
         }
     }

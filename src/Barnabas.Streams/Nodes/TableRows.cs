@@ -87,7 +87,8 @@ internal sealed class StoredRows<TKey, TValue>(StoreDefinition<TKey, TValue> sto
 /// <param name="from">The other table.</param>
 /// <param name="step">Makes a row of one.</param>
 /// <param name="own">Where they are kept; null to work them out again whenever somebody asks.</param>
-internal sealed class WorkedOutRows<TKey, TFrom, TValue>(TableRows<TKey, TFrom> from, Func<TKey, TFrom, Maybe<TValue>> step, StoredRows<TKey, TValue>? own) : TableRows<TKey, TValue>
+internal sealed class WorkedOutRows<TKey, TFrom, TValue>(TableRows<TKey, TFrom> from, Func<TKey, TFrom, Maybe<TValue>> step, StoredRows<TKey, TValue>? own)
+    : TableRows<TKey, TValue>
 {
     /// <summary>Whether it was said how the rows are kept, though not that they are: Java's library takes that for a table without versions.</summary>
     public bool IsPlain { get; init; }
@@ -133,7 +134,8 @@ internal sealed class WorkedOutRows<TKey, TFrom, TValue>(TableRows<TKey, TFrom> 
 /// <param name="needsRight">Whether there is no row without one on the right.</param>
 /// <param name="own">Where they are kept; null to join them again whenever somebody asks.</param>
 internal sealed class JoinedRows<TKey, TLeft, TRight, TValue>(
-    TableRows<TKey, TLeft> left, TableRows<TKey, TRight> right, Func<TLeft, TRight, TValue> join, bool needsLeft, bool needsRight, StoredRows<TKey, TValue>? own) : TableRows<TKey, TValue>
+    TableRows<TKey, TLeft> left, TableRows<TKey, TRight> right, Func<TLeft, TRight, TValue> join, bool needsLeft, bool needsRight,
+    StoredRows<TKey, TValue>? own) : TableRows<TKey, TValue>
 {
     public override TimeSpan? HistoryRetention => own?.HistoryRetention;
 

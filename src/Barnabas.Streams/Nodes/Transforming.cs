@@ -10,7 +10,8 @@ namespace Barnabas.Streams.Nodes;
 /// <param name="stores">The stores that it uses.</param>
 /// <param name="own">Where the rows are kept; null to make them again whenever somebody asks.</param>
 internal sealed class TransformedRows<TKey, TFrom, TValue>(
-    TableRows<TKey, TFrom> from, Func<IValueTransformer<TKey, TFrom, TValue>> supplier, IReadOnlyCollection<string> stores, StoredRows<TKey, TValue>? own) : TableRows<TKey, TValue>
+    TableRows<TKey, TFrom> from, Func<IValueTransformer<TKey, TFrom, TValue>> supplier, IReadOnlyCollection<string> stores, StoredRows<TKey, TValue>? own)
+        : TableRows<TKey, TValue>
 {
     /// <summary>Whether it was said how the rows are kept, though not that they are: Java's library takes that for a table without versions.</summary>
     public bool IsPlain { get; init; }
@@ -67,7 +68,13 @@ internal sealed class TransformNode<TKey, TFrom, TValue>(string name, Transforme
     public void Receive(in Record<TKey, Change<TFrom>> record)
     {
         var now = _transform(record.With(record.Value.New));
-        if (_store is null) Forward(record.WithValue(new Change<TValue>(now, rows.TellsOld ? _transform(record.With(record.Value.Old)) : default) { IsLate = record.Value.IsLate && rows.HistoryRetention is not null }));
+        if (_store is null)
+        {
+            Forward(record.WithValue(new Change<TValue>(now, rows.TellsOld ? _transform(record.With(record.Value.Old)) : default)
+            {
+                IsLate = record.Value.IsLate && rows.HistoryRetention is not null,
+            }));
+        }
         else _store.Change(record.With(now), record.Timestamp, rows.TellsOld ? _store.Find(record.Key).WithoutTime() : default);
     }
 }

@@ -61,7 +61,8 @@ internal sealed record FixedWindows(long Size, long Grace, Func<long, IEnumerabl
 
 /// <summary>Combines the values of each key in windows of a size.</summary>
 internal sealed class TimeWindowNode<TKey, TValue, TAggregate>(
-    string name, StoredRows<Windowed<TKey>, TAggregate> rows, FixedWindows windows, Combination<TKey, TValue, TAggregate> combination, bool isAtClose) : WindowNode<TKey, TValue, TAggregate>(name, rows, isAtClose)
+    string name, StoredRows<Windowed<TKey>, TAggregate> rows, FixedWindows windows, Combination<TKey, TValue, TAggregate> combination, bool isAtClose)
+        : WindowNode<TKey, TValue, TAggregate>(name, rows, isAtClose)
 {
     protected override long ClosedUntil => Newest - windows.Grace;
 
@@ -89,7 +90,8 @@ internal sealed class TimeWindowNode<TKey, TValue, TAggregate>(
 
 /// <summary>Combines the values of each key in sessions, which end where nothing comes for a while and grow together where something does.</summary>
 internal sealed class SessionNode<TKey, TValue, TAggregate>(
-    string name, StoredRows<Windowed<TKey>, TAggregate> rows, SessionWindows windows, Combination<TKey, TValue, TAggregate> combination, bool isAtClose) : WindowNode<TKey, TValue, TAggregate>(name, rows, isAtClose)
+    string name, StoredRows<Windowed<TKey>, TAggregate> rows, SessionWindows windows, Combination<TKey, TValue, TAggregate> combination, bool isAtClose)
+        : WindowNode<TKey, TValue, TAggregate>(name, rows, isAtClose)
 {
     protected override long ClosedUntil => Newest - windows.GraceMilliseconds - windows.GapMilliseconds;
 
@@ -99,7 +101,8 @@ internal sealed class SessionNode<TKey, TValue, TAggregate>(
     {
         var (key, time, gap) = (record.Key, record.Timestamp, windows.GapMilliseconds);
         // Stored by their ends: those that ended before the gap cannot be near, those that begin behind it neither.
-        var near = Results.Windows(new(key, new(0, Math.Max(0, time - gap))), new(key, new(long.MaxValue, long.MaxValue))).Where(session => session.Key.Window.Start <= time + gap).ToList();
+        var near = Results.Windows(new(key, new(0, Math.Max(0, time - gap))), new(key, new(long.MaxValue, long.MaxValue)))
+            .Where(session => session.Key.Window.Start <= time + gap).ToList();
         var (window, aggregate) = (new Window(time, time), combination.Begin());
         foreach (var (session, result) in near)
         {
@@ -113,7 +116,8 @@ internal sealed class SessionNode<TKey, TValue, TAggregate>(
         }
         if (window != new Window(time, time))
         {
-            foreach (var (session, result) in near) Results.Change(record.WithKey(session).WithoutValue<TAggregate>().At(session.Window.End), time, Maybe.Of(result.Value));
+            foreach (var (session, result) in near)
+                Results.Change(record.WithKey(session).WithoutValue<TAggregate>().At(session.Window.End), time, Maybe.Of(result.Value));
         }
         Results.Change(record.WithKey(new Windowed<TKey>(key, window)).WithValue(combination.Add(key, record.Value, aggregate)).At(window.End), time, default);
         return true;
@@ -126,7 +130,8 @@ internal sealed class SessionNode<TKey, TValue, TAggregate>(
 /// Combines the values of each key in windows that end with a record or begin right behind one: so each set of records that lie near each other has one.
 /// </summary>
 internal sealed class SlidingWindowNode<TKey, TValue, TAggregate>(
-    string name, StoredRows<Windowed<TKey>, TAggregate> rows, SlidingWindows windows, Combination<TKey, TValue, TAggregate> combination, bool isAtClose) : WindowNode<TKey, TValue, TAggregate>(name, rows, isAtClose)
+    string name, StoredRows<Windowed<TKey>, TAggregate> rows, SlidingWindows windows, Combination<TKey, TValue, TAggregate> combination, bool isAtClose)
+        : WindowNode<TKey, TValue, TAggregate>(name, rows, isAtClose)
 {
     protected override long ClosedUntil => Newest - windows.GraceMilliseconds;
 
@@ -227,7 +232,8 @@ internal sealed class SlidingWindowNode<TKey, TValue, TAggregate>(
         Change(record, 0, first.IsThere ? first : Begin(time));
     }
 
-    private IReadOnlyList<(Windowed<TKey> Key, ValueAndTimestamp<TAggregate> Value)> Find(TKey key, long from, long to) => Results.Windows(new(key, new(from, 0)), new(key, new(to, 0)));
+    private IReadOnlyList<(Windowed<TKey> Key, ValueAndTimestamp<TAggregate> Value)> Find(TKey key, long from, long to) =>
+        Results.Windows(new(key, new(from, 0)), new(key, new(to, 0)));
 
     private Maybe<ValueAndTimestamp<TAggregate>> Begin(long time)
     {
@@ -240,7 +246,8 @@ internal sealed class SlidingWindowNode<TKey, TValue, TAggregate>(
         if (start + windows.DifferenceMilliseconds < ClosedUntil) return;
         var row = new Windowed<TKey>(record.Key, new(start, start + windows.DifferenceMilliseconds));
         var time = before.IsThere ? Math.Max(record.Timestamp, before.Value.Timestamp) : record.Timestamp;
-        Results.Change(record.WithKey(row).WithValue(combination.Add(record.Key, record.Value, before.WithoutTime())).At(time), record.Timestamp, before.WithoutTime());
+        Results.Change(
+            record.WithKey(row).WithValue(combination.Add(record.Key, record.Value, before.WithoutTime())).At(time), record.Timestamp, before.WithoutTime());
     }
 
     // The window that begins right behind this record has the newer ones, where there are any.

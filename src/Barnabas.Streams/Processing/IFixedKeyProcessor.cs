@@ -68,7 +68,8 @@ public readonly struct FixedKeyRecord<TKey, TValue>
 }
 
 /// <summary>Puts such a processor in the place of any other one.</summary>
-internal sealed class FixedKeyProcessor<TKey, TValueIn, TValueOut>(IFixedKeyProcessor<TKey, TValueIn, TValueOut> processor) : IProcessor<TKey, TValueIn, TKey, TValueOut>
+internal sealed class FixedKeyProcessor<TKey, TValueIn, TValueOut>(IFixedKeyProcessor<TKey, TValueIn, TValueOut> processor)
+    : IProcessor<TKey, TValueIn, TKey, TValueOut>
 {
     public void Open(IProcessorContext<TKey, TValueOut> context) => processor.Open(new Context(context));
 
@@ -93,7 +94,8 @@ internal sealed class FixedKeyProcessor<TKey, TValueIn, TValueOut>(IFixedKeyProc
         public TStore Store<TStore>(string name)
             where TStore : class => context.Store<TStore>(name);
 
-        public IDisposable Schedule(TimeSpan interval, PunctuationType type, Action<long> punctuate, DateTimeOffset? start = null) => context.Schedule(interval, type, punctuate, start);
+        public IDisposable Schedule(TimeSpan interval, PunctuationType type, Action<long> punctuate, DateTimeOffset? start = null) =>
+            context.Schedule(interval, type, punctuate, start);
 
         public void RequestCommit() => context.RequestCommit();
     }

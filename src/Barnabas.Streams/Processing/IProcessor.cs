@@ -60,7 +60,9 @@ public interface ITaskContext
     /// <param name="interval">How often.</param>
     /// <param name="type">By which time.</param>
     /// <param name="punctuate">Called with the time.</param>
-    /// <param name="start">When it is called first; null for the first record by stream time, and for an interval from now by the clock. One that is past gives the rhythm alone.</param>
+    /// <param name="start">
+    /// When it is called first; null for the first record by stream time, and for an interval from now by the clock. One that is past gives the rhythm alone.
+    /// </param>
     /// <returns>Ends it when it is disposed of.</returns>
     IDisposable Schedule(TimeSpan interval, PunctuationType type, Action<long> punctuate, DateTimeOffset? start = null);
 

@@ -1,8 +1,8 @@
 namespace Barnabas.Streams.Processing;
 
 /// <summary>
-/// Makes the rows of a table out of another one's, with what it keeps in stores. One for each task, on the thread of that task; where the rows are kept nowhere, another
-/// one for each node that looks them up.
+/// Makes the rows of a table out of another one's, with what it keeps in stores. One for each task, on the thread of that task; where the rows are kept
+/// nowhere, another one for each node that looks them up.
 /// </summary>
 /// <typeparam name="TKey">The keys.</typeparam>
 /// <typeparam name="TValueIn">The values of the rows that it takes.</typeparam>

@@ -4,8 +4,8 @@ using Barnabas.Streams.State;
 namespace Barnabas.Streams.Running;
 
 /// <summary>
-/// What is committed with an offset, as Java's library writes it: the newest time of the partition, and what nodes have to know again. So an application goes on
-/// in its own time, wherever it starts again.
+/// What is committed with an offset, as Java's library writes it: the newest time of the partition, and what nodes have to know again. So an application goes
+/// on in its own time, wherever it starts again.
 /// </summary>
 internal static class CommitMetadata
 {
@@ -31,7 +31,8 @@ internal static class CommitMetadata
     public static long Read(string? metadata, StreamTask task)
     {
         var bytes = new byte[metadata?.Length ?? 0];
-        if (string.IsNullOrEmpty(metadata) || !Convert.TryFromBase64String(metadata, bytes, out var length) || length <= sizeof(long) || bytes[0] is not (1 or WithMarks)) return -1;
+        if (string.IsNullOrEmpty(metadata) || !Convert.TryFromBase64String(metadata, bytes, out var length) || length <= sizeof(long)
+            || bytes[0] is not (1 or WithMarks)) return -1;
         var reader = new JavaReader(bytes.AsSpan(1, length - 1));
         var time = reader.Int64();
         task.GoOnFrom(time);

@@ -3,8 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace Barnabas.Streams.Running;
 
 /// <summary>
-/// The records that wait for a task, by topic. The oldest one goes first; of several that are as old, the one that Java's library takes, whose queues stand in a
-/// binary heap: so both write the same records in the same order.
+/// The records that wait for a task, by topic. The oldest one goes first; of several that are as old, the one that Java's library takes, whose queues stand in
+/// a binary heap: so both write the same records in the same order.
 /// </summary>
 internal sealed class RecordQueues<TRecord>(Func<TRecord, long> timeOf)
 {

@@ -33,7 +33,9 @@ internal sealed class StreamTask : IDisposable
     /// <param name="globals">The one that has the global stores; null without any.</param>
     /// <param name="failures">Decides about records that fail; null to stop at each.</param>
     /// <exception cref="TopologyException">Parts of it do not fit together.</exception>
-    public StreamTask(Topology topology, Subtopology subtopology, int partition, StreamsOptions options, SendRecord send, Func<long> now, StreamTask? globals = null, Failures? failures = null)
+    public StreamTask(
+        Topology topology, Subtopology subtopology, int partition, StreamsOptions options, SendRecord send, Func<long> now, StreamTask? globals = null,
+        Failures? failures = null)
     {
         (Id, Partition, ApplicationId) = (subtopology.IsGlobal ? "global" : $"{subtopology.Id}_{partition}", partition, options.ApplicationId);
         (_send, _now, Globals, _failures, IsCaching, _isExactlyOnce) = (send, now, globals, failures, options.CacheMaxBytes > 0, options.IsExactlyOnce);
@@ -118,7 +120,9 @@ internal sealed class StreamTask : IDisposable
     /// <summary>Where the record is from that is being processed, or that has led to what is done now.</summary>
     public RecordOrigin? Origin { get; private set; }
 
-    /// <summary>When the record is from that a processor has in hand, in milliseconds since 1970: what it puts into stores is as old. 0 outside of that.</summary>
+    /// <summary>
+    /// When the record is from that a processor has in hand, in milliseconds since 1970: what it puts into stores is as old. 0 outside of that.
+    /// </summary>
     public long RecordTime { get; private set; }
 
     /// <summary>Raised once, when its processors are closed.</summary>
@@ -149,7 +153,8 @@ internal sealed class StreamTask : IDisposable
         where TStore : class
     {
         var store = Store(name);
-        if (IsGlobal(name) && Globals is { } globals) return (store as IViewedStore)?.Shared(new(name, allowStale: false, () => [ThreadTasks.Of(globals)])) as TStore;
+        if (IsGlobal(name) && Globals is { } globals)
+            return (store as IViewedStore)?.Shared(new(name, allowStale: false, () => [ThreadTasks.Of(globals)])) as TStore;
         return store as TStore ?? (store as IViewedStore)?.View as TStore;
     }
 

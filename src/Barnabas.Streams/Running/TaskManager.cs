@@ -170,7 +170,8 @@ internal sealed class TaskManager(
         Show();
     }
 
-    private void CloseUnwantedStandbys(GroupAssignment assignment) => CloseClean(_standbys, _standbys.Keys.Except(assignment.Standby).Except(assignment.Active));
+    private void CloseUnwantedStandbys(GroupAssignment assignment) =>
+        CloseClean(_standbys, _standbys.Keys.Except(assignment.Standby).Except(assignment.Active));
 
     private void CloseClean(Dictionary<TaskId, StreamTask> tasks, IEnumerable<TaskId> ids)
     {

@@ -55,7 +55,8 @@ internal sealed class ByteStore : IDisposable
     private readonly Retention? _retention;
     private readonly LogChange? _log;
     private readonly SortedSet<(long Time, byte[] Key)> _byTime =
-        new(Comparer<(long Time, byte[] Key)>.Create((one, other) => one.Time != other.Time ? one.Time.CompareTo(other.Time) : ByteOrder.Instance.Compare(one.Key, other.Key)));
+        new(Comparer<(long Time, byte[] Key)>.Create(
+            (one, other) => one.Time != other.Time ? one.Time.CompareTo(other.Time) : ByteOrder.Instance.Compare(one.Key, other.Key)));
 
     private long _newest = long.MinValue;
 
@@ -82,7 +83,8 @@ internal sealed class ByteStore : IDisposable
     public Entry? Find(ReadOnlySpan<byte> key) => Entries.Find(key) is { } entry && !IsHidden(key) ? entry : null;
 
     /// <summary>An entry that is to be shown still, also by a cache.</summary>
-    public Entry? FindFresh(ReadOnlySpan<byte> key) => Entries.Find(key) is { } entry && _retention?.IsOver(_retention.TimeOf(key), _newest) is not true ? entry : null;
+    public Entry? FindFresh(ReadOnlySpan<byte> key) =>
+        Entries.Find(key) is { } entry && _retention?.IsOver(_retention.TimeOf(key), _newest) is not true ? entry : null;
 
     /// <summary>Whether an entry is there that is not to be shown any more.</summary>
     public bool IsHidden(ReadOnlySpan<byte> key) => HidesOld && _retention is not null && _retention.IsOver(_retention.TimeOf(key), _newest);
@@ -119,7 +121,8 @@ internal sealed class ByteStore : IDisposable
     public IReadOnlyList<Entry> Between(long from, long to)
     {
         if (from > to || _byTime.Count == 0) return [];
-        var found = _byTime.GetViewBetween((from, []), (Math.Min(to, long.MaxValue - 1) + 1, [])).Where(one => _retention!.ShowsOldByTime || !IsHidden(one.Key));
+        var found = _byTime.GetViewBetween((from, []), (Math.Min(to, long.MaxValue - 1) + 1, []))
+            .Where(one => _retention!.ShowsOldByTime || !IsHidden(one.Key));
         return [.. found.Select(one => Entries.Find(one.Key)!)];
     }
 

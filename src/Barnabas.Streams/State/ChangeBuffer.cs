@@ -19,8 +19,8 @@ internal interface ILateStore
 }
 
 /// <summary>
-/// Changes of rows that wait for their time, the oldest first; of a row the last one. The changelog holds them with all that is known of their records, byte for
-/// byte as Java's library writes it. For one thread.
+/// Changes of rows that wait for their time, the oldest first; of a row the last one. The changelog holds them with all that is known of their records, byte
+/// for byte as Java's library writes it. For one thread.
 /// </summary>
 internal sealed class ChangeBuffer<TKey, TValue>(Serde<TKey> keys, Serde<TValue> values, LogChange? log, string changelog) : ILateStore, IRestoredStore
 {
@@ -34,7 +34,8 @@ internal sealed class ChangeBuffer<TKey, TValue>(Serde<TKey> keys, Serde<TValue>
 
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly Dictionary<byte[], Waiting> _byKey = new(ByteOrder.Instance);
-    private readonly SortedSet<Waiting> _byTime = new(Comparer<Waiting>.Create((one, other) => one.Time != other.Time ? one.Time.CompareTo(other.Time) : ByteOrder.Instance.Compare(one.Key, other.Key)));
+    private readonly SortedSet<Waiting> _byTime =
+        new(Comparer<Waiting>.Create((one, other) => one.Time != other.Time ? one.Time.CompareTo(other.Time) : ByteOrder.Instance.Compare(one.Key, other.Key)));
     private readonly OrderedDictionary<byte[], bool> _unwritten = new(ByteOrder.Instance);
     private int _tableSize = JavaHashOrder.SmallestTable;
 
@@ -64,14 +65,17 @@ internal sealed class ChangeBuffer<TKey, TValue>(Serde<TKey> keys, Serde<TValue>
     {
         var oldest = _byTime.Min!;
         var change = new Change<TValue>(ValueOf(oldest.New), ValueOf(oldest.Old));
-        emit(new(keys.Deserializer.Deserialize(oldest.Key, isNull: false, new SerializationContext(changelog, IsKey: true)), change, oldest.Timestamp, oldest.Headers), oldest.Origin);
+        emit(new(keys.Deserializer.Deserialize(oldest.Key, isNull: false, new SerializationContext(changelog, IsKey: true)), change, oldest.Timestamp,
+            oldest.Headers), oldest.Origin);
         Drop(oldest.Key);
         _unwritten.TryAdd(oldest.Key, true);
     }
 
     /// <summary>What those behind know of a row whose change still waits; nothing where none does.</summary>
     public Maybe<Maybe<TValue>> KnownOf(TKey key) =>
-        _byKey.TryGetValue(keys.BytesOf(key, _buffer, new SerializationContext(changelog, IsKey: true))!, out var waiting) ? new(ValueOf(waiting.Prior), true) : default;
+        _byKey.TryGetValue(keys.BytesOf(key, _buffer, new SerializationContext(changelog, IsKey: true))!, out var waiting)
+            ? new(ValueOf(waiting.Prior), true)
+            : default;
 
     public void WriteChanges()
     {
@@ -91,7 +95,8 @@ internal sealed class ChangeBuffer<TKey, TValue>(Serde<TKey> keys, Serde<TValue>
             return;
         }
         if (headers.LastOrDefault(header => header.Key == VersionHeader).Value is not { Length: 1 } version || version.Span[0] != Version)
-            throw new SerializationException($"{changelog} has a change in the format of a Kafka Streams before 2.5: let that version or a later one of Java's library run once.");
+            throw new SerializationException(
+                $"{changelog} has a change in the format of a Kafka Streams before 2.5: let that version or a later one of Java's library run once.");
         Keep(Read(key, value));
     }
 
@@ -110,9 +115,11 @@ internal sealed class ChangeBuffer<TKey, TValue>(Serde<TKey> keys, Serde<TValue>
         Bytes -= waiting.Size;
     }
 
-    private byte[]? BytesOf(Maybe<TValue> value) => value.IsThere ? values.BytesOf(value.Value, _buffer, new SerializationContext(changelog, IsKey: false)) : null;
+    private byte[]? BytesOf(Maybe<TValue> value) =>
+        value.IsThere ? values.BytesOf(value.Value, _buffer, new SerializationContext(changelog, IsKey: false)) : null;
 
-    private Maybe<TValue> ValueOf(byte[]? value) => value is null ? default : new(values.Deserializer.Deserialize(value, isNull: false, new SerializationContext(changelog, IsKey: false)), true);
+    private Maybe<TValue> ValueOf(byte[]? value) =>
+        value is null ? default : new(values.Deserializer.Deserialize(value, isNull: false, new SerializationContext(changelog, IsKey: false)), true);
 
     // Java's hash of an array of bytes.
     private static int HashOf(byte[] key) => key.Aggregate(1, (hash, one) => unchecked(31 * hash + (sbyte)one));
@@ -150,7 +157,8 @@ internal sealed class ChangeBuffer<TKey, TValue>(Serde<TKey> keys, Serde<TValue>
     /// <param name="Timestamp">When the record is from that has led to it.</param>
     /// <param name="Origin">Where that record is from.</param>
     /// <param name="Headers">Its headers.</param>
-    private sealed record Waiting(long Time, byte[] Key, byte[]? Prior, byte[]? Old, byte[]? New, long Timestamp, RecordOrigin Origin, IReadOnlyList<RecordHeader> Headers)
+    private sealed record Waiting(
+        long Time, byte[] Key, byte[]? Prior, byte[]? Old, byte[]? New, long Timestamp, RecordOrigin Origin, IReadOnlyList<RecordHeader> Headers)
     {
         public bool HasSamePrior { get; } = Prior is null ? Old is null : Old is not null && Prior.AsSpan().SequenceEqual(Old);
 

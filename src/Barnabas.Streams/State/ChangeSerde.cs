@@ -5,8 +5,8 @@ using Barnabas.Streams.Processing;
 namespace Barnabas.Streams.State;
 
 /// <summary>
-/// Changes of rows on their way through a topic, as Java's library writes them: the last byte tells whether there is an old value (0), a new one (1) or both (2),
-/// with the new one's length and the new one first.
+/// Changes of rows on their way through a topic, as Java's library writes them: the last byte tells whether there is an old value (0), a new one (1) or both
+/// (2), with the new one's length and the new one first.
 /// </summary>
 internal sealed class ChangeSerde<TValue>(Serde<TValue> values) : ISerializer<Change<TValue>>, IDeserializer<Change<TValue>>
 {
@@ -54,7 +54,8 @@ internal sealed class ChangeSerde<TValue>(Serde<TValue> values) : ISerializer<Ch
         throw new SerializationException($"This is no change of a row: it ends with {data[^1]}.");
     }
 
-    private Maybe<TValue> Read(ReadOnlySpan<byte> value, SerializationContext context) => new(values.Deserializer.Deserialize(value, isNull: false, context), true);
+    private Maybe<TValue> Read(ReadOnlySpan<byte> value, SerializationContext context) =>
+        new(values.Deserializer.Deserialize(value, isNull: false, context), true);
 
     // Zigzag and seven bits a byte, as in records; a length is never negative.
     private static void WriteLength(IBufferWriter<byte> output, int length)

@@ -11,8 +11,8 @@ public interface IReadOnlyKeyValueStore<TKey, TValue>
     bool TryGet(TKey key, out TValue value);
 
     /// <summary>
-    /// All entries, in the order of their keys' bytes. Of a running application (<see cref="KafkaStreams.Store"/>) each task has an order of its own, and works on meanwhile:
-    /// an entry is as it is when its turn comes, and a new one may be missing.
+    /// All entries, in the order of their keys' bytes. Of a running application (<see cref="KafkaStreams.Store"/>) each task has an order of its own, and works
+    /// on meanwhile: an entry is as it is when its turn comes, and a new one may be missing.
     /// </summary>
     IEnumerable<KeyValuePair<TKey, TValue>> All();
 

@@ -17,7 +17,8 @@ public interface ISessionStore<TKey, TValue> : IReadOnlyWindowStore<TKey, TValue
     IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FindSessions(TKey key, long earliestEnd, long latestStart);
 
     /// <summary>The same sessions, the last one first.</summary>
-    IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> BackwardFindSessions(TKey key, long earliestEnd, long latestStart) => [.. FindSessions(key, earliestEnd, latestStart).Reverse()];
+    IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> BackwardFindSessions(TKey key, long earliestEnd, long latestStart) =>
+        [.. FindSessions(key, earliestEnd, latestStart).Reverse()];
 
     /// <summary>The sessions of all keys that end from one time to another, both included.</summary>
     IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FindSessions(long earliestEnd, long latestEnd);

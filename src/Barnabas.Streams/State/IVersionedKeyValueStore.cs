@@ -22,7 +22,10 @@ public interface IVersionedKeyValueStore<TKey, TValue> : IReadOnlyVersionedKeyVa
     /// <param name="key">The key.</param>
     /// <param name="value">The value; null deletes.</param>
     /// <param name="timestamp">Since when it has it.</param>
-    /// <returns>Until when it has it, as in <see cref="VersionedRecord{TValue}.ValidTo"/>; null where the time is older than the store's history, which leaves all as it is.</returns>
+    /// <returns>
+    /// Until when it has it, as in <see cref="VersionedRecord{TValue}.ValidTo"/>; null where the time is older than the store's history, which leaves all as it
+    /// is.
+    /// </returns>
     long? Put(TKey key, TValue value, long timestamp);
 
     /// <summary>Takes a key away from a time on, until that of the next value.</summary>

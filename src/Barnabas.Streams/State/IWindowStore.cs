@@ -1,8 +1,8 @@
 namespace Barnabas.Streams.State;
 
 /// <summary>
-/// A store of values by key and the start of their window, kept by one task and restored from its changelog. Times are in milliseconds since 1970. Each can be had
-/// with the times of its values too, as one of <see cref="ValueAndTimestamp{TValue}"/>.
+/// A store of values by key and the start of their window, kept by one task and restored from its changelog. Times are in milliseconds since 1970. Each can be
+/// had with the times of its values too, as one of <see cref="ValueAndTimestamp{TValue}"/>.
 /// </summary>
 public interface IWindowStore<TKey, TValue> : IReadOnlyWindowStore<TKey, TValue>
 {
@@ -31,7 +31,9 @@ public interface IWindowStore<TKey, TValue> : IReadOnlyWindowStore<TKey, TValue>
     /// <summary>All windows of all keys, the oldest first.</summary>
     IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> All() => FetchAll(0, long.MaxValue);
 
-    IReadOnlyList<KeyValuePair<Window, TValue>> IReadOnlyWindowStore<TKey, TValue>.Fetch(TKey key, DateTimeOffset from, DateTimeOffset to) => Fetch(key, from.ToUnixTimeMilliseconds(), to.ToUnixTimeMilliseconds());
+    IReadOnlyList<KeyValuePair<Window, TValue>> IReadOnlyWindowStore<TKey, TValue>.Fetch(TKey key, DateTimeOffset from, DateTimeOffset to) =>
+        Fetch(key, from.ToUnixTimeMilliseconds(), to.ToUnixTimeMilliseconds());
 
-    IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> IReadOnlyWindowStore<TKey, TValue>.FetchAll(DateTimeOffset from, DateTimeOffset to) => FetchAll(from.ToUnixTimeMilliseconds(), to.ToUnixTimeMilliseconds());
+    IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> IReadOnlyWindowStore<TKey, TValue>.FetchAll(DateTimeOffset from, DateTimeOffset to) =>
+        FetchAll(from.ToUnixTimeMilliseconds(), to.ToUnixTimeMilliseconds());
 }

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Barnabas.Streams.State;
 
 /// <summary>
-/// Keeps stores in memory. What a task has left complete is there for the next one that comes soon, on any thread of the instance: so a standby task becomes an active
-/// one, and the other way around. Safe from any thread.
+/// Keeps stores in memory. What a task has left complete is there for the next one that comes soon, on any thread of the instance: so a standby task becomes an
+/// active one, and the other way around. Safe from any thread.
 /// </summary>
 internal sealed class MemoryStores(TimeProvider time) : StoreEngine
 {

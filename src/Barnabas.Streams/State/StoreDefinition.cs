@@ -80,7 +80,8 @@ internal sealed class StoreDefinition<TKey, TValue>(string name, Serde<TKey> key
 
     public override object Open(ByteStore bytes, LogChange? log, string changelog, StreamTask task)
     {
-        if (HistoryRetention is { } history) return new VersionedKeyValueStore<TKey, TValue>(new VersionedBytes(bytes.Entries, (long)history.TotalMilliseconds), keys, values, log, changelog);
+        if (HistoryRetention is { } history)
+            return new VersionedKeyValueStore<TKey, TValue>(new VersionedBytes(bytes.Entries, (long)history.TotalMilliseconds), keys, values, log, changelog);
         var isCaching = IsCached && task.IsCaching;
         bytes.HidesOld = !isCaching;
         var store = new KeyValueStore<TKey, TValue>(bytes, keys, values, changelog, task) { IsCaching = isCaching, TimeOf = TimeOf };
@@ -99,7 +100,8 @@ internal sealed class RecordStoreDefinition<TKey, TValue>(string name, Serde<TKe
 {
     public override string CleanupPolicy => "delete";
 
-    public override object Open(ByteStore bytes, LogChange? log, string changelog, StreamTask task) => new RecordStore<TKey, TValue>(bytes, keys, values, changelog);
+    public override object Open(ByteStore bytes, LogChange? log, string changelog, StreamTask task) =>
+        new RecordStore<TKey, TValue>(bytes, keys, values, changelog);
 }
 
 /// <summary>A store of records that wait for one of another stream.</summary>
@@ -113,7 +115,8 @@ internal sealed class ChangeBufferDefinition<TKey, TValue>(string name, Serde<TK
 {
     public override bool MayBeIn(StoreEngine engine) => false;
 
-    public override object Open(ByteStore bytes, LogChange? log, string changelog, StreamTask task) => new ChangeBuffer<TKey, TValue>(keys, values, log, changelog);
+    public override object Open(ByteStore bytes, LogChange? log, string changelog, StreamTask task) =>
+        new ChangeBuffer<TKey, TValue>(keys, values, log, changelog);
 }
 
 /// <summary>State stores for processors that somebody writes.</summary>
@@ -133,11 +136,13 @@ public static class Stores
     /// <param name="keys">The bytes of keys; null to take those of their type.</param>
     /// <param name="values">The bytes of values; null to take those of their type.</param>
     /// <exception cref="ArgumentOutOfRangeException">Windows would go before they end.</exception>
-    public static StoreBuilder Window<TKey, TValue>(string name, TimeSpan retention, TimeSpan windowSize, Serde<TKey>? keys = null, Serde<TValue>? values = null)
+    public static StoreBuilder Window<TKey, TValue>(
+        string name, TimeSpan retention, TimeSpan windowSize, Serde<TKey>? keys = null, Serde<TValue>? values = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(retention, windowSize);
         var size = (long)windowSize.TotalMilliseconds;
-        return new(new StoreDefinition<Windowed<TKey>, TValue>(name, WindowBytes.Serde(keys ?? Serdes.For<TKey>(), WindowFormat.StoredTime, size), values ?? Serdes.For<TValue>())
+        return new(new StoreDefinition<Windowed<TKey>, TValue>(
+            name, WindowBytes.Serde(keys ?? Serdes.For<TKey>(), WindowFormat.StoredTime, size), values ?? Serdes.For<TValue>())
         {
             Retention = WindowBytes.Retention(WindowFormat.StoredTime, retention),
             View = rows => new WindowStore<TKey, TValue>(rows, size),
@@ -150,7 +155,8 @@ public static class Stores
     /// <param name="keys">The bytes of keys; null to take those of their type.</param>
     /// <param name="values">The bytes of values; null to take those of their type.</param>
     public static StoreBuilder Session<TKey, TValue>(string name, TimeSpan retention, Serde<TKey>? keys = null, Serde<TValue>? values = null) =>
-        new(new StoreDefinition<Windowed<TKey>, TValue>(name, WindowBytes.Serde(keys ?? Serdes.For<TKey>(), WindowFormat.Session), values ?? Serdes.For<TValue>())
+        new(new StoreDefinition<Windowed<TKey>, TValue>(
+            name, WindowBytes.Serde(keys ?? Serdes.For<TKey>(), WindowFormat.Session), values ?? Serdes.For<TValue>())
         {
             Retention = WindowBytes.Retention(WindowFormat.Session, retention),
             TimeOf = session => session.Window.End,
@@ -159,7 +165,9 @@ public static class Stores
 
     /// <summary>A store of keys and values that knows what its keys had before: an <see cref="IVersionedKeyValueStore{TKey, TValue}"/> (KIP-889).</summary>
     /// <param name="name">Its name.</param>
-    /// <param name="historyRetention">How far back it knows that, counted from the newest time that it has had. What is put for a time before is not taken.</param>
+    /// <param name="historyRetention">
+    /// How far back it knows that, counted from the newest time that it has had. What is put for a time before is not taken.
+    /// </param>
     /// <param name="keys">The bytes of keys; null to take those of their type.</param>
     /// <param name="values">The bytes of values; null to take those of their type.</param>
     /// <exception cref="ArgumentOutOfRangeException">The retention is negative.</exception>

@@ -42,12 +42,14 @@ internal sealed class SubscriptionSerde<TKey>(string topic, Serde<TKey> keys) : 
         if (number > WithPartition) throw new SerializationException($"A subscription of version {number} is newer than this library.");
         var key = number == 0 ? reader.Rest : reader.Rest[..^sizeof(int)];
         return new Subscription<TKey>(
-            hash, instruction, keys.Deserializer.Deserialize(key, isNull: false, new SerializationContext(topic + "-pk", IsKey: true)), number == 0 ? null : BinaryPrimitives.ReadInt32BigEndian(reader.Rest[^sizeof(int)..]));
+            hash, instruction, keys.Deserializer.Deserialize(key, isNull: false, new SerializationContext(topic + "-pk", IsKey: true)),
+            number == 0 ? null : BinaryPrimitives.ReadInt32BigEndian(reader.Rest[^sizeof(int)..]));
     }
 }
 
 /// <summary>Answers to subscriptions, as Java's library writes them: a version as above, the hash, and the row if it is there.</summary>
-internal sealed class SubscriptionAnswerSerde<TForeign>(Serde<TForeign> values) : ISerializer<SubscriptionAnswer<TForeign>>, IDeserializer<SubscriptionAnswer<TForeign>>
+internal sealed class SubscriptionAnswerSerde<TForeign>(Serde<TForeign> values) : ISerializer<SubscriptionAnswer<TForeign>>,
+IDeserializer<SubscriptionAnswer<TForeign>>
 {
     public static Serde<SubscriptionAnswer<TForeign>> Of(Serde<TForeign> values)
     {
@@ -67,7 +69,8 @@ internal sealed class SubscriptionAnswerSerde<TForeign>(Serde<TForeign> values) 
     {
         var reader = new JavaReader(data);
         var hash = HashBytes.Read(reader.Byte(), ref reader);
-        return new SubscriptionAnswer<TForeign>(hash, reader.Rest.IsEmpty ? default : new(values.Deserializer.Deserialize(reader.Rest, isNull: false, context), true), null);
+        return new SubscriptionAnswer<TForeign>(
+            hash, reader.Rest.IsEmpty ? default : new(values.Deserializer.Deserialize(reader.Rest, isNull: false, context), true), null);
     }
 }
 
@@ -83,7 +86,8 @@ internal static class HashBytes
         output.Advance(16);
     }
 
-    public static UInt128? Read(byte version, ref JavaReader reader) => (version & IsMissing) != 0 ? null : new UInt128((ulong)reader.Int64(), (ulong)reader.Int64());
+    public static UInt128? Read(byte version, ref JavaReader reader) =>
+        (version & IsMissing) != 0 ? null : new UInt128((ulong)reader.Int64(), (ulong)reader.Int64());
 }
 
 /// <summary>The 128 bits that Java's library knows values again by.</summary>

@@ -5,12 +5,14 @@ namespace Barnabas.Streams.State;
 /// <summary>What a key had for a time.</summary>
 /// <param name="Value">The value; null for nothing.</param>
 /// <param name="From">Since when.</param>
-/// <param name="To">Until when, this moment not included. A deletion behind which nothing is known ends when it begins: it is there to end what is put before it.</param>
+/// <param name="To">
+/// Until when, this moment not included. A deletion behind which nothing is known ends when it begins: it is there to end what is put before it.
+/// </param>
 internal readonly record struct Version(byte[]? Value, long From, long To);
 
 /// <summary>
-/// Keys with all that they had, as far back as the store's history goes. What a key still has stays for ever. All else is in segments, by the time when it ended,
-/// and a segment goes as a whole when it is too old. For one thread.
+/// Keys with all that they had, as far back as the store's history goes. What a key still has stays for ever. All else is in segments, by the time when it
+/// ended, and a segment goes as a whole when it is too old. For one thread.
 /// </summary>
 /// <param name="entries">Where it is kept: by segment, key and end, with the beginning as its time.</param>
 /// <param name="history">How far back the history goes, in milliseconds.</param>
@@ -114,7 +116,8 @@ internal sealed class VersionedBytes(IEntries entries, long history)
     private void Set(byte[] key, Version version) => entries.Put(NameOf(key, version.To), version.Value, version.Value is null ? ~version.From : version.From);
 
     private static Version Read(Entry entry) =>
-        new(entry.Timestamp < 0 ? null : entry.Value, entry.Timestamp < 0 ? ~entry.Timestamp : entry.Timestamp, BinaryPrimitives.ReadInt64BigEndian(entry.Key.AsSpan(entry.Key.Length - sizeof(long))));
+        new(entry.Timestamp < 0 ? null : entry.Value, entry.Timestamp < 0 ? ~entry.Timestamp : entry.Timestamp,
+            BinaryPrimitives.ReadInt64BigEndian(entry.Key.AsSpan(entry.Key.Length - sizeof(long))));
 
     private byte[] NameOf(byte[] key, long end) => NameOf(SegmentOf(end), key, end);
 

@@ -5,7 +5,9 @@ using Barnabas.Streams.Processing;
 
 namespace Barnabas.Streams.State;
 
-/// <summary>A store that knows what its keys had before, for processors and for the rows of a table. Nothing waits for a commit in it. For one thread.</summary>
+/// <summary>
+/// A store that knows what its keys had before, for processors and for the rows of a table. Nothing waits for a commit in it. For one thread.
+/// </summary>
 internal sealed class VersionedKeyValueStore<TKey, TValue>(VersionedBytes bytes, Serde<TKey> keys, Serde<TValue> values, LogChange? log, string changelog)
     : IVersionedKeyValueStore<TKey, TValue>, IRowStore<TKey, TValue>, IRestoredStore
 {
@@ -21,9 +23,11 @@ internal sealed class VersionedKeyValueStore<TKey, TValue>(VersionedBytes bytes,
 
     public VersionedRecord<TValue>? Get(TKey key, long asOf) => Read(bytes.Find(NameOf(key), asOf));
 
-    public IReadOnlyList<VersionedRecord<TValue>> History(TKey key, long from, long to) => [.. bytes.Between(NameOf(key), from, to).Select(version => Read(version)!.Value)];
+    public IReadOnlyList<VersionedRecord<TValue>> History(TKey key, long from, long to) =>
+        [.. bytes.Between(NameOf(key), from, to).Select(version => Read(version)!.Value)];
 
-    public long? Put(TKey key, TValue value, long timestamp) => Put(NameOf(key), values.BytesOf(value, _buffer, new SerializationContext(changelog, IsKey: false)), timestamp);
+    public long? Put(TKey key, TValue value, long timestamp) =>
+        Put(NameOf(key), values.BytesOf(value, _buffer, new SerializationContext(changelog, IsKey: false)), timestamp);
 
     public VersionedRecord<TValue>? Delete(TKey key, long timestamp)
     {
@@ -54,7 +58,10 @@ internal sealed class VersionedKeyValueStore<TKey, TValue>(VersionedBytes bytes,
     }
 
     private VersionedRecord<TValue>? Read(Version? version) =>
-        version is { } found ? new(values.Deserializer.Deserialize(found.Value, isNull: false, new SerializationContext(changelog, IsKey: false)), found.From, found.To) : null;
+        version is { } found
+            ? new(values.Deserializer.Deserialize(found.Value, isNull: false, new SerializationContext(changelog, IsKey: false)), found.From, found.To)
+            : null;
 
-    private byte[] NameOf(TKey key) => keys.BytesOf(key, _buffer, new SerializationContext(changelog, IsKey: true)) ?? throw new ArgumentNullException(nameof(key));
+    private byte[] NameOf(TKey key) =>
+        keys.BytesOf(key, _buffer, new SerializationContext(changelog, IsKey: true)) ?? throw new ArgumentNullException(nameof(key));
 }

@@ -7,8 +7,8 @@ using Barnabas.Streams.Running;
 namespace Barnabas.Streams.State;
 
 /// <summary>
-/// Records of a stream that wait for late rows of the table that they are joined with (KIP-923), the oldest first. Its changelog is that of Java's library. For one
-/// thread.
+/// Records of a stream that wait for late rows of the table that they are joined with (KIP-923), the oldest first. Its changelog is that of Java's library. For
+/// one thread.
 /// </summary>
 /// <param name="bytes">Where they wait.</param>
 /// <param name="keys">The bytes of keys.</param>
@@ -72,7 +72,8 @@ internal sealed class WaitingRecords<TKey, TValue>(ByteStore bytes, Serde<TKey> 
             var context = RecordContextBytes.Read(ref input);
             input.Array();
             input.Array();
-            var key = keys.Deserializer.Deserialize(entry.Key.AsSpan()[(1 + sizeof(long))..^sizeof(int)], isNull: false, new SerializationContext(topic, IsKey: true));
+            var key = keys.Deserializer.Deserialize(
+                entry.Key.AsSpan()[(1 + sizeof(long))..^sizeof(int)], isNull: false, new SerializationContext(topic, IsKey: true));
             var value = values.Deserializer.Deserialize(input.Array(), isNull: false, new SerializationContext(topic, IsKey: false));
             emit(new Record<TKey, TValue>(key, value, context.Timestamp, context.Headers), context.Origin);
             bytes.Restore(entry.Key, null, context.Timestamp);
@@ -92,7 +93,8 @@ internal sealed class WaitingRecords<TKey, TValue>(ByteStore bytes, Serde<TKey> 
 }
 
 /// <summary>A store of records that wait for late rows of a table.</summary>
-internal sealed class WaitingRecordsDefinition<TKey, TValue>(string name, Serde<TKey> keys, Serde<TValue> values, string topic, TimeSpan grace) : StoreDefinition(name)
+internal sealed class WaitingRecordsDefinition<TKey, TValue>(string name, Serde<TKey> keys, Serde<TValue> values, string topic, TimeSpan grace)
+    : StoreDefinition(name)
 {
     public override object Open(ByteStore bytes, LogChange? log, string changelog, StreamTask task) =>
         new WaitingRecords<TKey, TValue>(bytes, keys, values, topic, (long)grace.TotalMilliseconds, log);

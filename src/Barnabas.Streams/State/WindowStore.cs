@@ -5,7 +5,8 @@ namespace Barnabas.Streams.State;
 /// <summary>Rows by key and window, as processors see them. For one thread.</summary>
 /// <param name="rows">The rows.</param>
 /// <param name="size">How long a window is, in milliseconds.</param>
-internal sealed class WindowStore<TKey, TValue>(KeyValueStore<Windowed<TKey>, TValue> rows, long size) : IWindowStore<TKey, TValue>, IWindowStore<TKey, ValueAndTimestamp<TValue>>, IViewedStore
+internal sealed class WindowStore<TKey, TValue>(KeyValueStore<Windowed<TKey>, TValue> rows, long size) : IWindowStore<TKey, TValue>,
+IWindowStore<TKey, ValueAndTimestamp<TValue>>, IViewedStore
 {
     private readonly IKeyValueStore<Windowed<TKey>, ValueAndTimestamp<TValue>> _withTimes = rows;
 
@@ -21,21 +22,25 @@ internal sealed class WindowStore<TKey, TValue>(KeyValueStore<Windowed<TKey>, TV
 
     public bool TryFetch(TKey key, long start, out TValue value) => rows.TryGet(RowOf(key, start), out value);
 
-    bool IWindowStore<TKey, ValueAndTimestamp<TValue>>.TryFetch(TKey key, long start, out ValueAndTimestamp<TValue> value) => _withTimes.TryGet(RowOf(key, start), out value);
+    bool IWindowStore<TKey, ValueAndTimestamp<TValue>>.TryFetch(TKey key, long start, out ValueAndTimestamp<TValue> value) =>
+        _withTimes.TryGet(RowOf(key, start), out value);
 
-    public IReadOnlyList<KeyValuePair<Window, TValue>> Fetch(TKey key, long from, long to) => [.. Find(key, from, to).Select(row => KeyValuePair.Create(row.Key.Window, row.Value.Value))];
+    public IReadOnlyList<KeyValuePair<Window, TValue>> Fetch(TKey key, long from, long to) =>
+        [.. Find(key, from, to).Select(row => KeyValuePair.Create(row.Key.Window, row.Value.Value))];
 
     IReadOnlyList<KeyValuePair<Window, ValueAndTimestamp<TValue>>> IWindowStore<TKey, ValueAndTimestamp<TValue>>.Fetch(TKey key, long from, long to) =>
         [.. Find(key, from, to).Select(row => KeyValuePair.Create(row.Key.Window, row.Value))];
 
-    public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FetchAll(long from, long to) => [.. rows.Between(Math.Max(0, from), to).Select(row => KeyValuePair.Create(row.Key, row.Value.Value))];
+    public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FetchAll(long from, long to) =>
+        [.. rows.Between(Math.Max(0, from), to).Select(row => KeyValuePair.Create(row.Key, row.Value.Value))];
 
     IReadOnlyList<KeyValuePair<Windowed<TKey>, ValueAndTimestamp<TValue>>> IWindowStore<TKey, ValueAndTimestamp<TValue>>.FetchAll(long from, long to) =>
         [.. rows.Between(Math.Max(0, from), to).Select(row => KeyValuePair.Create(row.Key, row.Value))];
 
     private Windowed<TKey> RowOf(TKey key, long start) => new(key, WindowBytes.WindowOf(start, size));
 
-    private IReadOnlyList<(Windowed<TKey> Key, ValueAndTimestamp<TValue> Value)> Find(TKey key, long from, long to) => from > to ? [] : rows.Windows(RowOf(key, Math.Max(0, from)), RowOf(key, to));
+    private IReadOnlyList<(Windowed<TKey> Key, ValueAndTimestamp<TValue> Value)> Find(TKey key, long from, long to) =>
+        from > to ? [] : rows.Windows(RowOf(key, Math.Max(0, from)), RowOf(key, to));
 }
 
 /// <summary>Rows by key and session, as processors see them. For one thread.</summary>
@@ -53,7 +58,8 @@ internal sealed class SessionStore<TKey, TValue>(KeyValueStore<Windowed<TKey>, T
 
     // Kept by their ends.
     public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FindSessions(TKey key, long earliestEnd, long latestStart) =>
-        [.. rows.Windows(new(key, new(0, Math.Max(0, earliestEnd))), new(key, new(long.MaxValue, long.MaxValue))).Where(row => row.Key.Window.Start <= latestStart).Select(row => KeyValuePair.Create(row.Key, row.Value.Value))];
+        [.. rows.Windows(new(key, new(0, Math.Max(0, earliestEnd))), new(key, new(long.MaxValue, long.MaxValue)))
+            .Where(row => row.Key.Window.Start <= latestStart).Select(row => KeyValuePair.Create(row.Key, row.Value.Value))];
 
     public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FindSessions(long earliestEnd, long latestEnd) =>
         [.. rows.Between(Math.Max(0, earliestEnd), latestEnd).Select(row => KeyValuePair.Create(row.Key, row.Value.Value))];
@@ -61,7 +67,11 @@ internal sealed class SessionStore<TKey, TValue>(KeyValueStore<Windowed<TKey>, T
     public IReadOnlyList<KeyValuePair<Window, TValue>> Fetch(TKey key, DateTimeOffset from, DateTimeOffset to)
     {
         var first = from.ToUnixTimeMilliseconds();
-        return [.. FindSessions(key, first, to.ToUnixTimeMilliseconds()).Where(row => row.Key.Window.Start >= first).Select(row => KeyValuePair.Create(row.Key.Window, row.Value)).OrderBy(row => row.Key.Start)];
+        return
+        [
+            .. FindSessions(key, first, to.ToUnixTimeMilliseconds()).Where(row => row.Key.Window.Start >= first)
+                .Select(row => KeyValuePair.Create(row.Key.Window, row.Value)).OrderBy(row => row.Key.Start),
+        ];
     }
 
     public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FetchAll(DateTimeOffset from, DateTimeOffset to)

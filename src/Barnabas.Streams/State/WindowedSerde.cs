@@ -23,7 +23,8 @@ internal enum WindowFormat
 /// <param name="keys">The bytes of keys.</param>
 /// <param name="format">What stands behind them.</param>
 /// <param name="size">How long a time window is, in milliseconds.</param>
-internal sealed class WindowedSerde<TKey>(Serde<TKey> keys, WindowFormat format, long size) : ISerializer<Windowed<TKey>>, IDeserializer<Windowed<TKey>>, IWindowedSerde
+internal sealed class WindowedSerde<TKey>(Serde<TKey> keys, WindowFormat format, long size) : ISerializer<Windowed<TKey>>, IDeserializer<Windowed<TKey>>,
+IWindowedSerde
 {
     public WindowFormat Format => format;
 
@@ -43,7 +44,9 @@ internal sealed class WindowedSerde<TKey>(Serde<TKey> keys, WindowFormat format,
         var length = data.Length - WindowBytes.Length(format);
         if (length < 0) throw new SerializationException($"{data.Length} bytes are too few for a key with its window.");
         var time = BinaryPrimitives.ReadInt64BigEndian(data[length..]);
-        var window = format == WindowFormat.Session ? new Window(BinaryPrimitives.ReadInt64BigEndian(data[(length + sizeof(long))..]), time) : WindowBytes.WindowOf(time, size);
+        var window = format == WindowFormat.Session
+            ? new Window(BinaryPrimitives.ReadInt64BigEndian(data[(length + sizeof(long))..]), time)
+            : WindowBytes.WindowOf(time, size);
         return new Windowed<TKey>(keys.Deserializer.Deserialize(data[..length], isNull: false, context), window);
     }
 }
@@ -70,7 +73,8 @@ internal static class WindowBytes
     public static Window WindowOf(long start, long size) => new(start, start > long.MaxValue - size ? long.MaxValue : start + size);
 
     /// <summary>How long a store keeps its windows, by the time that stands behind their keys.</summary>
-    public static Retention Retention(WindowFormat format, TimeSpan time) => new(time == TimeSpan.MaxValue ? long.MaxValue : (long)time.TotalMilliseconds, key => BinaryPrimitives.ReadInt64BigEndian(key[^Length(format)..]));
+    public static Retention Retention(WindowFormat format, TimeSpan time) =>
+        new(time == TimeSpan.MaxValue ? long.MaxValue : (long)time.TotalMilliseconds, key => BinaryPrimitives.ReadInt64BigEndian(key[^Length(format)..]));
 
     public static Serde<Windowed<TKey>> Serde<TKey>(Serde<TKey> keys, WindowFormat format, long size = 0)
     {

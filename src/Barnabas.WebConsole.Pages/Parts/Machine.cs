@@ -40,7 +40,8 @@ internal sealed class Machine(int id)
     /// <returns>Null where it is something else.</returns>
     public static (int Id, bool IsCritical, string What)? ReadAlert(RecordRow record)
     {
-        if (Parse(record.Value) is not { ValueKind: JsonValueKind.Object } json || DeviceOf(json) is not { } number || Field(json, "status", JsonValueKind.String) is not { } status) return null;
+        if (Parse(record.Value) is not { ValueKind: JsonValueKind.Object } json || DeviceOf(json) is not { } number
+            || Field(json, "status", JsonValueKind.String) is not { } status) return null;
         var what = new List<string>();
         if (json.TryGetProperty("alerts", out var alerts) && alerts.ValueKind == JsonValueKind.Array)
         {
@@ -65,7 +66,8 @@ internal sealed class Machine(int id)
         if (_history.Count > PointsKept) _history.Dequeue();
     }
 
-    public IReadOnlyList<Point> History(DateTimeOffset now) => [.. _history.Select(point => new Point((now.ToUnixTimeMilliseconds() - point.Timestamp) / 1000.0, point.Value))];
+    public IReadOnlyList<Point> History(DateTimeOffset now) =>
+        [.. _history.Select(point => new Point((now.ToUnixTimeMilliseconds() - point.Timestamp) / 1000.0, point.Value))];
 
     // Anybody may write anything into these topics.
     private static JsonElement? Field(JsonElement json, string name, JsonValueKind kind) =>
@@ -73,7 +75,8 @@ internal sealed class Machine(int id)
 
     private static int? DeviceOf(JsonElement json) => Field(json, "deviceId", JsonValueKind.Number)?.TryGetInt32(out var number) is true ? number : null;
 
-    private static double ThresholdOf(string name) => Thresholds.GetValueOrDefault(name, name.StartsWith("motor", StringComparison.Ordinal) ? MotorThreshold : SensorThreshold);
+    private static double ThresholdOf(string name) =>
+        Thresholds.GetValueOrDefault(name, name.StartsWith("motor", StringComparison.Ordinal) ? MotorThreshold : SensorThreshold);
 
     private static JsonElement? Parse(Content content)
     {

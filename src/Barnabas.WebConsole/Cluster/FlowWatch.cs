@@ -35,47 +35,65 @@ internal sealed class FlowWatch(IAdminClient admin, TimeProvider time)
     {
         var fed = connectors.Where(one => one.IsSource).SelectMany(one => one.Topics).ToHashSet(StringComparer.Ordinal);
         var busiest = picture.Look.Topics.Values.Where(topic => !topic.IsInternal && !ConnectTopics.Contains(topic.Name))
-            .Select(topic => (Topic: topic, Row: picture.Topic(topic.Name), Read: picture.ReadersOf(topic.Name).Sum(group => ReadingOf(picture, group, topic.Name).ReadPerSecond)))
-            .OrderByDescending(one => one.Row.WrittenPerSecond + one.Read).ThenByDescending(one => one.Row.Groups).ThenByDescending(one => one.Row.Records).ThenBy(one => one.Row.Name, StringComparer.Ordinal)
+            .Select(topic => (Topic: topic, Row: picture.Topic(topic.Name),
+                Read: picture.ReadersOf(topic.Name).Sum(group => ReadingOf(picture, group, topic.Name).ReadPerSecond)))
+            .OrderByDescending(one => one.Row.WrittenPerSecond + one.Read).ThenByDescending(one => one.Row.Groups).ThenByDescending(one => one.Row.Records)
+            .ThenBy(one => one.Row.Name, StringComparer.Ordinal)
             .ToList();
         // What lies still and is read by nobody belongs to the picture only where there is nothing else.
         if (busiest.Exists(IsUsed)) busiest.RemoveAll(one => !IsUsed(one));
         busiest = busiest[..Math.Min(MostTopics, busiest.Count)];
-        var written = await WrittenAsync([.. busiest.SelectMany(one => one.Topic.Partitions.Where(partition => partition.Leader is not null).Take(MostPartitionsOfTopic).Select(partition => new TopicPartition(one.Topic.Name, partition.Partition)))], stop);
+        var written = await WrittenAsync(
+            [.. busiest.SelectMany(
+                one => one.Topic.Partitions.Where(partition => partition.Leader is not null).Take(MostPartitionsOfTopic)
+                    .Select(partition => new TopicPartition(one.Topic.Name, partition.Partition)))], stop);
         // Their shares of what the topic gets; at the first look, equal ones.
-        var sums = written.GroupBy(one => one.Key.Topic).ToDictionary(topic => topic.Key, topic => (Written: topic.Sum(one => one.Value), Count: topic.Count()), StringComparer.Ordinal);
+        var sums = written.GroupBy(one => one.Key.Topic)
+            .ToDictionary(topic => topic.Key, topic => (Written: topic.Sum(one => one.Value), Count: topic.Count()), StringComparer.Ordinal);
         written = written.ToDictionary(
-            one => one.Key, one => picture.Topic(one.Key.Topic).WrittenPerSecond * (sums[one.Key.Topic] is var (sum, count) && sum > 0 ? one.Value / sum : 1.0 / count));
+            one => one.Key,
+            one => picture.Topic(one.Key.Topic).WrittenPerSecond * (sums[one.Key.Topic] is var (sum, count) && sum > 0 ? one.Value / sum : 1.0 / count));
         var (places, streams) = (new List<FlowPlace>(), new List<FlowStream>());
         foreach (var (topic, row, _) in busiest)
         {
-            places.Add(new FlowPlace($"topic:{topic.Name}", FlowKind.Topic, topic.Name, row.WrittenPerSecond, null, [.. topic.Partitions.Take(MostParts).Select(partition => picture.WrittenPerSecond(topic.Name, partition.Partition))]));
+            places.Add(new FlowPlace(
+                $"topic:{topic.Name}", FlowKind.Topic, topic.Name, row.WrittenPerSecond, null,
+                [.. topic.Partitions.Take(MostParts).Select(partition => picture.WrittenPerSecond(topic.Name, partition.Partition))]));
         }
         var shown = busiest.Select(one => one.Topic.Name).ToHashSet(StringComparer.Ordinal);
         foreach (var connector in connectors.Where(one => one.IsSource && one.Topics.Any(shown.Contains)))
             AddSource(connector, picture, shown, places, streams);
         // A source connector's tasks are producers too.
-        foreach (var producer in written.Where(one => !fed.Contains(one.Key.Topic)).GroupBy(one => one.Key.Producer).OrderByDescending(group => group.Sum(one => one.Value)).ThenBy(group => group.Key).Take(MostProducers))
+        foreach (var producer in written.Where(one => !fed.Contains(one.Key.Topic)).GroupBy(one => one.Key.Producer)
+            .OrderByDescending(group => group.Sum(one => one.Value)).ThenBy(group => group.Key).Take(MostProducers))
         {
             var id = $"producer:{producer.Key}";
-            places.Add(new FlowPlace(id, FlowKind.Producer, producer.Key.ToString(System.Globalization.CultureInfo.InvariantCulture), Math.Round(producer.Sum(one => one.Value), 1), null, []));
+            places.Add(new FlowPlace(
+                id, FlowKind.Producer, producer.Key.ToString(System.Globalization.CultureInfo.InvariantCulture), Math.Round(producer.Sum(one => one.Value), 1),
+                null, []));
             streams.AddRange(producer.Select(one => new FlowStream(id, $"topic:{one.Key.Topic}", Math.Round(one.Value, 1))));
         }
-        var groups = shown.SelectMany(picture.ReadersOf).Distinct(StringComparer.Ordinal).Select(picture.Group).OrderByDescending(group => group.ReadPerSecond).ThenByDescending(group => group.Lag).ThenBy(group => group.Id, StringComparer.Ordinal).Take(MostGroups).ToList();
+        var groups = shown.SelectMany(picture.ReadersOf).Distinct(StringComparer.Ordinal).Select(picture.Group).OrderByDescending(group => group.ReadPerSecond)
+            .ThenByDescending(group => group.Lag).ThenBy(group => group.Id, StringComparer.Ordinal).Take(MostGroups).ToList();
         var members = await MembersAsync(groups, stop);
         foreach (var group in groups)
         {
             var sink = connectors.FirstOrDefault(one => !one.IsSource && one.Group == group.Id);
             var id = $"group:{group.Id}";
-            places.Add(new FlowPlace(id, sink is null ? FlowKind.Group : FlowKind.Sink, sink?.Name ?? group.Id, group.ReadPerSecond, group.Lag, members.GetValueOrDefault(group.Id, [])));
-            streams.AddRange(picture.ReadingsOf(group.Id).Where(one => shown.Contains(one.Topic)).Select(one => new FlowStream($"topic:{one.Topic}", id, Math.Round(one.Reading.ReadPerSecond, 1))));
+            places.Add(new FlowPlace(
+                id, sink is null ? FlowKind.Group : FlowKind.Sink, sink?.Name ?? group.Id, group.ReadPerSecond, group.Lag,
+                members.GetValueOrDefault(group.Id, [])));
+            streams.AddRange(
+                picture.ReadingsOf(group.Id).Where(one => shown.Contains(one.Topic))
+                    .Select(one => new FlowStream($"topic:{one.Topic}", id, Math.Round(one.Reading.ReadPerSecond, 1))));
             if (sink?.System is not { } target) continue;
             places.Add(new FlowPlace($"target:{sink.Name}", FlowKind.Target, target, group.ReadPerSecond, null, []));
             streams.Add(new FlowStream(id, $"target:{sink.Name}", group.ReadPerSecond));
         }
         return new Flow(places, streams);
 
-        bool IsUsed((TopicDescription Topic, TopicRow Row, double Read) one) => one.Row.WrittenPerSecond > 0 || one.Row.Groups > 0 || fed.Contains(one.Row.Name);
+        bool IsUsed((TopicDescription Topic, TopicRow Row, double Read) one) =>
+            one.Row.WrittenPerSecond > 0 || one.Row.Groups > 0 || fed.Contains(one.Row.Name);
     }
 
     private static void AddSource(FlowConnector connector, Picture picture, HashSet<string> shown, List<FlowPlace> places, List<FlowStream> streams)
@@ -90,9 +108,11 @@ internal sealed class FlowWatch(IAdminClient admin, TimeProvider time)
         streams.Add(new FlowStream($"origin:{connector.Name}", id, sum));
     }
 
-    private static Reading ReadingOf(Picture picture, string group, string topic) => picture.ReadingsOf(group).FirstOrDefault(one => one.Topic == topic).Reading;
+    private static Reading ReadingOf(Picture picture, string group, string topic) =>
+        picture.ReadingsOf(group).FirstOrDefault(one => one.Topic == topic).Reading;
 
-    private async Task<IReadOnlyDictionary<(string Topic, long Producer), double>> WrittenAsync(IReadOnlyList<TopicPartition> partitions, CancellationToken stop)
+    private async Task<IReadOnlyDictionary<(string Topic, long Producer), double>> WrittenAsync(
+        IReadOnlyList<TopicPartition> partitions, CancellationToken stop)
     {
         await _one.WaitAsync(stop);
         try
@@ -102,7 +122,8 @@ internal sealed class FlowWatch(IAdminClient admin, TimeProvider time)
             var now = time.GetUtcNow().ToUnixTimeMilliseconds();
             var sequences = new Dictionary<(TopicPartition Partition, long Producer), int>();
             var written = new Dictionary<(string Topic, long Producer), double>();
-            foreach (var (partition, producers) in partitions.Count == 0 ? new Dictionary<TopicPartition, Outcome<IReadOnlyList<ActiveProducer>>>() : await admin.DescribeProducersAsync(partitions, cancellationToken: stop))
+            foreach (var (partition, producers) in partitions.Count == 0 ? new Dictionary<TopicPartition, Outcome<IReadOnlyList<ActiveProducer>>>()
+                : await admin.DescribeProducersAsync(partitions, cancellationToken: stop))
             {
                 if (!producers.IsSuccess) continue;
                 foreach (var producer in producers.Value.Where(one => now - one.LastTimestamp < Active.TotalMilliseconds))
@@ -132,10 +153,13 @@ internal sealed class FlowWatch(IAdminClient admin, TimeProvider time)
             if (kind.Key == "streams")
             {
                 foreach (var (id, group) in await admin.DescribeStreamsGroupsAsync(ids, cancellationToken: stop))
-                    if (group.IsSuccess) members[id] = [.. group.Value.Members.Select(member => (double)member.Assignment.Active.Sum(task => task.Partitions.Count))];
+                    if (group.IsSuccess)
+                        members[id] = [.. group.Value.Members.Select(member => (double)member.Assignment.Active.Sum(task => task.Partitions.Count))];
                 continue;
             }
-            foreach (var (id, group) in kind.Key == "share" ? await admin.DescribeShareGroupsAsync(ids, cancellationToken: stop) : await admin.DescribeConsumerGroupsAsync(ids, cancellationToken: stop))
+            foreach (var (id, group) in kind.Key == "share"
+                ? await admin.DescribeShareGroupsAsync(ids, cancellationToken: stop)
+                : await admin.DescribeConsumerGroupsAsync(ids, cancellationToken: stop))
                 if (group.IsSuccess) members[id] = [.. group.Value.Members.Select(member => (double)member.Assignment.Count)];
         }
         return members;

@@ -40,7 +40,11 @@ internal sealed record Look
         var quorum = QuorumAsync(admin, stop);
         var names = (await admin.ListTopicsAsync(includeInternal: true, cancellationToken: stop)).Select(topic => topic.Name).ToList();
         var topics = Found(await admin.DescribeTopicsAsync(names, cancellationToken: stop));
-        var led = (from topic in topics.Values from partition in topic.Partitions where partition.Leader is not null select new TopicPartition(topic.Name, partition.Partition)).ToList();
+        var led = (from topic in topics.Values
+                   from partition in topic.Partitions
+                   where partition.Leader is not null
+                   select new TopicPartition(
+            topic.Name, partition.Partition)).ToList();
         var first = admin.ListOffsetsAsync(led.ToDictionary(partition => partition, _ => OffsetSpec.Earliest), cancellationToken: stop);
         var next = admin.ListOffsetsAsync(led.ToDictionary(partition => partition, _ => OffsetSpec.Latest), cancellationToken: stop);
         var disks = admin.DescribeLogDirsAsync([.. cluster.Nodes.Select(node => node.Id)], cancellationToken: stop);
@@ -100,12 +104,16 @@ internal sealed record Look
         var committed = new Dictionary<string, IReadOnlyDictionary<TopicPartition, long>>(StringComparer.Ordinal);
         if (isShared[false].Any())
         {
-            foreach (var (group, offsets) in Found(await admin.ListGroupOffsetsAsync(isShared[false].ToDictionary(id => id, _ => (IReadOnlyCollection<TopicPartition>?)null), cancellationToken: stop)))
+            foreach (var (group, offsets) in Found(
+                await admin.ListGroupOffsetsAsync(
+                    isShared[false].ToDictionary(id => id, _ => (IReadOnlyCollection<TopicPartition>?)null), cancellationToken: stop)))
                 committed[group] = offsets.Where(offset => offset.Value is not null).ToDictionary(offset => offset.Key, offset => offset.Value!.Offset);
         }
         if (isShared[true].Any())
         {
-            foreach (var (group, offsets) in Found(await admin.ListShareGroupOffsetsAsync(isShared[true].ToDictionary(id => id, _ => (IReadOnlyCollection<TopicPartition>?)null), cancellationToken: stop)))
+            foreach (var (group, offsets) in Found(
+                await admin.ListShareGroupOffsetsAsync(
+                    isShared[true].ToDictionary(id => id, _ => (IReadOnlyCollection<TopicPartition>?)null), cancellationToken: stop)))
                 committed[group] = offsets.ToDictionary(offset => offset.Key, offset => offset.Value.StartOffset);
         }
         return committed;

@@ -18,7 +18,9 @@ internal sealed class OffsetPlanner(IAdminClient admin, TimeProvider time)
         var first = await ListAsync(partitions, OffsetSpec.Earliest, stop);
         var end = await ListAsync(partitions, OffsetSpec.Latest, stop);
         var times = reset.To is ResetTo.Time or ResetTo.Ago
-            ? await ListAsync(partitions, OffsetSpec.ForTimestamp(reset.To == ResetTo.Time ? reset.Number : Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - reset.Number)), stop)
+            ? await ListAsync(
+                partitions, OffsetSpec.ForTimestamp(
+                    reset.To == ResetTo.Time ? reset.Number : Math.Max(0, time.GetUtcNow().ToUnixTimeMilliseconds() - reset.Number)), stop)
             : null;
         return partitions.ToDictionary(partition => partition, partition => Math.Clamp(reset.To switch
         {
@@ -31,7 +33,9 @@ internal sealed class OffsetPlanner(IAdminClient admin, TimeProvider time)
         }, first[partition], end[partition]));
     }
 
-    private async Task<IReadOnlyDictionary<TopicPartition, long>> ListAsync(IReadOnlyList<TopicPartition> partitions, OffsetSpec spec, CancellationToken stop) => partitions.Count == 0
+    private async Task<IReadOnlyDictionary<TopicPartition, long>> ListAsync(
+        IReadOnlyList<TopicPartition> partitions, OffsetSpec spec, CancellationToken stop) => partitions.Count == 0
         ? new Dictionary<TopicPartition, long>()
-        : (await admin.ListOffsetsAsync(partitions.ToDictionary(partition => partition, _ => spec), cancellationToken: stop)).ToDictionary(listed => listed.Key, listed => listed.Value.Value.Offset);
+        : (await admin.ListOffsetsAsync(partitions.ToDictionary(partition => partition, _ => spec), cancellationToken: stop))
+        .ToDictionary(listed => listed.Key, listed => listed.Value.Value.Offset);
 }

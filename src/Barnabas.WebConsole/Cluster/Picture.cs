@@ -34,7 +34,8 @@ internal sealed class Picture
     public Picture(Look look, DateTimeOffset at, Picture? before)
     {
         (Look, _at, _before, _seconds) = (look, at, before?.Look, before is null ? 0 : (at - before._at).TotalSeconds);
-        _writtenPerSecond = look.Topics.Values.ToDictionary(topic => topic.Name, topic => topic.Partitions.Sum(partition => WrittenPerSecond(topic.Name, partition.Partition)), StringComparer.Ordinal);
+        _writtenPerSecond = look.Topics.Values.ToDictionary(
+            topic => topic.Name, topic => topic.Partitions.Sum(partition => WrittenPerSecond(topic.Name, partition.Partition)), StringComparer.Ordinal);
         _readings = look.Committed.SelectMany(group => Readings(group.Key, group.Value, before)).ToDictionary(reading => reading.Key, reading => reading.Value);
         _readers = _readings.Keys.ToLookup(key => key.Topic, key => key.Group, StringComparer.Ordinal);
         var lags = _readings.GroupBy(one => one.Key.Group).ToDictionary(group => group.Key, group => group.Sum(one => one.Value.Lag));
@@ -63,7 +64,8 @@ internal sealed class Picture
     {
         var topic = Look.Topics[name];
         var partitions = topic.Partitions.Select(partition => new TopicPartition(name, partition.Partition)).ToList();
-        var sizes = Look.Disks.Values.SelectMany(disks => disks).SelectMany(disk => partitions.Select(partition => disk.Replicas.GetValueOrDefault(partition)?.SizeInBytes ?? 0));
+        var sizes = Look.Disks.Values.SelectMany(disks => disks)
+            .SelectMany(disk => partitions.Select(partition => disk.Replicas.GetValueOrDefault(partition)?.SizeInBytes ?? 0));
         var lags = _readers[name].Select(group => _readings[(group, name)].Lag).ToList();
         return new TopicRow(
             name, topic.IsInternal, partitions.Count, topic.Partitions.Count == 0 ? 0 : topic.Partitions[0].Replicas.Count,
@@ -90,16 +92,20 @@ internal sealed class Picture
     /// <summary>How a group reads each of its topics.</summary>
     public IEnumerable<(string Topic, Reading Reading)> ReadingsOf(string group) =>
         Look.Committed.TryGetValue(group, out var offsets)
-            ? offsets.Keys.Select(partition => partition.Topic).Distinct(StringComparer.Ordinal).Where(topic => _readings.ContainsKey((group, topic))).Select(topic => (topic, _readings[(group, topic)]))
+            ? offsets.Keys.Select(partition => partition.Topic).Distinct(StringComparer.Ordinal).Where(topic => _readings.ContainsKey((group, topic)))
+            .Select(topic => (topic, _readings[(group, topic)]))
             : [];
 
     public double WrittenPerSecond(string topic, int partition)
     {
         var key = new TopicPartition(topic, partition);
-        return _before is not null && _seconds > 0 && Look.NextOffsets.TryGetValue(key, out var next) && _before.NextOffsets.TryGetValue(key, out var old) ? Math.Max(0, next - old) / _seconds : 0;
+        return _before is not null && _seconds > 0 && Look.NextOffsets.TryGetValue(key, out var next) && _before.NextOffsets.TryGetValue(key, out var old)
+            ? Math.Max(0, next - old) / _seconds
+            : 0;
     }
 
-    private IEnumerable<KeyValuePair<(string Group, string Topic), Reading>> Readings(string group, IReadOnlyDictionary<TopicPartition, long> offsets, Picture? before)
+    private IEnumerable<KeyValuePair<(string Group, string Topic), Reading>> Readings(
+        string group, IReadOnlyDictionary<TopicPartition, long> offsets, Picture? before)
     {
         var old = _before?.Committed.GetValueOrDefault(group);
         foreach (var topic in offsets.Where(offset => Look.NextOffsets.ContainsKey(offset.Key)).GroupBy(offset => offset.Key.Topic, StringComparer.Ordinal))
@@ -150,11 +156,14 @@ internal sealed class Picture
         {
             Look.Disks.TryGetValue(node.Id, out var disks);
             yield return new NodeNow(
-                node.Id, $"{node.Host}:{node.Port}", node.Rack, NodeRole.Broker | RoleOf(node.Id), leaders.GetValueOrDefault(node.Id), replicas.GetValueOrDefault(node.Id),
-                disks?.Sum(disk => disk.Replicas.Values.Sum(replica => replica.SizeInBytes)), disks?.Sum(disk => disk.UsableBytes), disks?.Sum(disk => disk.TotalBytes),
+                node.Id, $"{node.Host}:{node.Port}", node.Rack, NodeRole.Broker | RoleOf(node.Id), leaders.GetValueOrDefault(node.Id),
+                replicas.GetValueOrDefault(node.Id),
+                disks?.Sum(disk => disk.Replicas.Values.Sum(replica => replica.SizeInBytes)), disks?.Sum(disk => disk.UsableBytes),
+                disks?.Sum(disk => disk.TotalBytes),
                 Look.Answers.GetValueOrDefault(node.Id) is { } took ? Math.Round(took.TotalMilliseconds, 2) : null);
         }
-        foreach (var voter in Look.Quorum?.Voters.Where(voter => Look.Cluster.Nodes.All(node => node.Id != voter.ReplicaId)).OrderBy(voter => voter.ReplicaId) ?? Enumerable.Empty<QuorumReplica>())
+        foreach (var voter in Look.Quorum?.Voters.Where(voter => Look.Cluster.Nodes.All(node => node.Id != voter.ReplicaId)).OrderBy(voter => voter.ReplicaId)
+            ?? Enumerable.Empty<QuorumReplica>())
             yield return new NodeNow(voter.ReplicaId, null, null, RoleOf(voter.ReplicaId), 0, 0, null, null, null, null);
     }
 
@@ -166,23 +175,28 @@ internal sealed class Picture
     private static bool IsUnderReplicated(PartitionDescription partition) => partition.InSyncReplicas.Count < partition.Replicas.Count;
 
     private static bool IsFallingBehind(Reading reading, double writtenPerSecond) =>
-        reading.LagPerSecond >= Math.Max(LeastGrowth, LeastShareOfGrowth * writtenPerSecond) && reading.Lag >= Math.Max(LeastLag, LeastSecondsBehind * writtenPerSecond);
+        reading.LagPerSecond >= Math.Max(LeastGrowth, LeastShareOfGrowth * writtenPerSecond)
+            && reading.Lag >= Math.Max(LeastLag, LeastSecondsBehind * writtenPerSecond);
 
     private IEnumerable<Problem> Problems()
     {
         var partitions = Look.Topics.Values.SelectMany(topic => topic.Partitions.Select(partition => (Topic: topic.Name, Partition: partition))).ToList();
         if (Of(ProblemKind.NoLeader, partitions.Where(one => one.Partition.Leader is null)) is { } leaderless) yield return leaderless;
-        if (Look.Disks.Values.SelectMany(disks => disks).Count(disk => disk.Error is not null) is > 0 and var offline) yield return new(ProblemKind.DirectoryOffline, null, null, offline);
+        if (Look.Disks.Values.SelectMany(disks => disks).Count(disk => disk.Error is not null) is > 0 and var offline)
+            yield return new(ProblemKind.DirectoryOffline, null, null, offline);
         foreach (var (node, took) in Look.Answers)
         {
             if (took is null) yield return new(ProblemKind.NodeSilent, null, null, node);
         }
-        if (Of(ProblemKind.UnderReplicated, partitions.Where(one => one.Partition.Leader is not null && IsUnderReplicated(one.Partition))) is { } lacking) yield return lacking;
-        foreach (var ((group, topic), reading) in _readings.Where(entry => IsFallingBehind(entry.Value, _writtenPerSecond[entry.Key.Topic])).OrderByDescending(entry => entry.Value.LagPerSecond))
+        if (Of(ProblemKind.UnderReplicated, partitions.Where(one => one.Partition.Leader is not null && IsUnderReplicated(one.Partition))) is { } lacking)
+            yield return lacking;
+        foreach (var ((group, topic), reading) in _readings.Where(entry => IsFallingBehind(entry.Value, _writtenPerSecond[entry.Key.Topic]))
+            .OrderByDescending(entry => entry.Value.LagPerSecond))
             yield return new(ProblemKind.FallingBehind, group, topic, Math.Round(reading.LagPerSecond));
         foreach (var (node, disks) in Look.Disks)
         {
-            if (disks.Any(disk => disk is { UsableBytes: { } free, TotalBytes: > 0 and var total } && free < LeastFree * total)) yield return new(ProblemKind.DiskNearlyFull, null, null, node);
+            if (disks.Any(disk => disk is { UsableBytes: { } free, TotalBytes: > 0 and var total } && free < LeastFree * total))
+                yield return new(ProblemKind.DiskNearlyFull, null, null, node);
         }
 
         static Problem? Of(ProblemKind kind, IEnumerable<(string Topic, PartitionDescription Partition)> found)

@@ -11,12 +11,14 @@ namespace Barnabas.WebConsole.Connecting;
 internal sealed class ConnectWorker(Uri url, TimeProvider time) : IDisposable
 {
     // Where an outside system stands, in the configurations of the connectors that people use most.
-    private static readonly string[] SystemKeys = ["connection.url", "database.hostname", "url", "http.api.url", "http.request.url", "mqtt.server.uri", "connection.uri", "s3.bucket.name", "file"];
+    private static readonly string[] SystemKeys =
+        ["connection.url", "database.hostname", "url", "http.api.url", "http.request.url", "mqtt.server.uri", "connection.uri", "s3.bucket.name", "file"];
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Kept = TimeSpan.FromSeconds(2);
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(2) }) { BaseAddress = url, Timeout = Patience };
+    private readonly HttpClient _http =
+        new(new SocketsHttpHandler { AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(2) }) { BaseAddress = url, Timeout = Patience };
     private readonly SemaphoreSlim _one = new(1);
     private IReadOnlyList<FlowConnector> _connectors = [];
     private bool _isOfCluster;
@@ -35,7 +37,8 @@ internal sealed class ConnectWorker(Uri url, TimeProvider time) : IDisposable
             request.Content = new ReadOnlyMemoryContent(body);
             request.Content.Headers.ContentType = new("application/json");
         }
-        if (url.UserInfo.Length > 0) request.Headers.Authorization = new("Basic", Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo))));
+        if (url.UserInfo.Length > 0)
+            request.Headers.Authorization = new("Basic", Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo))));
         using var response = await _http.SendAsync(request, stop);
         return (response.StatusCode, await response.Content.ReadAsByteArrayAsync(stop));
     }
@@ -70,9 +73,12 @@ internal sealed class ConnectWorker(Uri url, TimeProvider time) : IDisposable
             foreach (var (name, connector) in all)
             {
                 var isSource = connector.Info.Type == "source";
-                var topics = isSource && await GetAsync($"/connectors/{Uri.EscapeDataString(name)}/topics", stop) is { } used ? used[name]?["topics"]?.AsArray().Select(topic => (string)topic!).ToList() : null;
+                var topics = isSource && await GetAsync($"/connectors/{Uri.EscapeDataString(name)}/topics", stop) is { } used
+                    ? used[name]?["topics"]?.AsArray().Select(topic => (string)topic!).ToList()
+                    : null;
                 connectors.Add(new FlowConnector(
-                    name, isSource, topics ?? [], connector.Info.Config.GetValueOrDefault("consumer.override.group.id") ?? "connect-" + name, SystemOf(connector.Info.Config),
+                    name, isSource, topics ?? [], connector.Info.Config.GetValueOrDefault("consumer.override.group.id") ?? "connect-" + name,
+                    SystemOf(connector.Info.Config),
                     connector.Status.Connector.State == "FAILED" || connector.Status.Tasks.Any(task => task.State == "FAILED")));
             }
             return (true, connectors);
@@ -94,7 +100,9 @@ internal sealed class ConnectWorker(Uri url, TimeProvider time) : IDisposable
     {
         if (SystemKeys.Select(config.GetValueOrDefault).FirstOrDefault(value => !string.IsNullOrEmpty(value)) is not { } system) return null;
         system = system.Split('?', ';')[0];
-        return system.IndexOf("//", StringComparison.Ordinal) is >= 0 and var at && system.IndexOf('@', at) is >= 0 and var end ? system[..(at + 2)] + system[(end + 1)..] : system;
+        return system.IndexOf("//", StringComparison.Ordinal) is >= 0 and var at && system.IndexOf('@', at) is >= 0 and var end
+            ? system[..(at + 2)] + system[(end + 1)..]
+            : system;
     }
 }
 

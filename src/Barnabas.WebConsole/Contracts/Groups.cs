@@ -17,7 +17,8 @@ public sealed record GroupRow(string Id, string Type, string State, long? Lag, d
 /// <param name="PartitionCount">How many partitions it has read.</param>
 /// <param name="Topology">What a streams group's application does; empty for other groups.</param>
 public sealed record GroupDetail(
-    GroupRow Group, IReadOnlyList<Point> LagOverTime, IReadOnlyList<MemberRow> Members, IReadOnlyList<GroupPartition> Partitions, int PartitionCount, IReadOnlyList<SubtopologyRow> Topology);
+    GroupRow Group, IReadOnlyList<Point> LagOverTime, IReadOnlyList<MemberRow> Members, IReadOnlyList<GroupPartition> Partitions, int PartitionCount,
+    IReadOnlyList<SubtopologyRow> Topology);
 
 /// <summary>A member of a group.</summary>
 /// <param name="Id">The id that the group knows it by.</param>

@@ -28,7 +28,8 @@ public sealed record TopicDetail(TopicRow Topic, IReadOnlyList<PartitionRow> Par
 /// <param name="FirstOffset">The offset of the first record that is there.</param>
 /// <param name="NextOffset">The offset that the next record gets.</param>
 /// <param name="Bytes">What its leader holds; null where it does not say.</param>
-public sealed record PartitionRow(int Partition, int? Leader, IReadOnlyList<int> Replicas, IReadOnlyList<int> InSync, long FirstOffset, long NextOffset, long? Bytes);
+public sealed record PartitionRow(
+    int Partition, int? Leader, IReadOnlyList<int> Replicas, IReadOnlyList<int> InSync, long FirstOffset, long NextOffset, long? Bytes);
 
 /// <summary>A configuration.</summary>
 /// <param name="Name">Its name.</param>

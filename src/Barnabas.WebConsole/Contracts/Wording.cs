@@ -12,15 +12,19 @@ internal static class Wording
         var count = Count((long)problem.Figure);
         return (problem.Kind, isKorean) switch
         {
-            (ProblemKind.NoLeader, false) => $"{Partitions(problem)} of {problem.Subject ?? "several topics"} {(problem.Figure == 1 ? "has" : "have")} no leader: nobody can write or read there. Start the brokers that hold them.",
+            (ProblemKind.NoLeader, false) =>
+                $"{Partitions(problem)} of {problem.Subject ?? "several topics"} {(problem.Figure == 1 ? "has" : "have")} no leader: nobody can write or read there. Start the brokers that hold them.",
             (ProblemKind.NoLeader, true) => $"{problem.Subject ?? "여러 토픽"}의 파티션 {count}개에 리더가 없어 읽고 쓸 수 없습니다. 해당 브로커를 시작하세요.",
-            (ProblemKind.UnderReplicated, false) => $"{Partitions(problem)} of {problem.Subject ?? "several topics"} {(problem.Figure == 1 ? "lacks" : "lack")} a replica in sync: a broker is down or behind.",
+            (ProblemKind.UnderReplicated, false) =>
+                $"{Partitions(problem)} of {problem.Subject ?? "several topics"} {(problem.Figure == 1 ? "lacks" : "lack")} a replica in sync: a broker is down or behind.",
             (ProblemKind.UnderReplicated, true) => $"{problem.Subject ?? "여러 토픽"}의 파티션 {count}개에 동기화된 복제본이 부족합니다. 브로커가 중지되었거나 뒤처져 있습니다.",
-            (ProblemKind.DirectoryOffline, false) => $"{(problem.Figure == 1 ? "A log directory is" : $"{count} log directories are")} offline: look at the brokers' disks.",
+            (ProblemKind.DirectoryOffline, false) =>
+                $"{(problem.Figure == 1 ? "A log directory is" : $"{count} log directories are")} offline: look at the brokers' disks.",
             (ProblemKind.DirectoryOffline, true) => $"로그 디렉터리 {count}개가 오프라인입니다. 브로커의 디스크를 확인하세요.",
             (ProblemKind.NodeSilent, false) => $"Node {problem.Figure:0} does not answer.",
             (ProblemKind.NodeSilent, true) => $"노드 {problem.Figure:0}이(가) 응답하지 않습니다.",
-            (ProblemKind.DiskNearlyFull, false) => $"A disk of node {problem.Figure:0} is nearly full: delete records sooner (retention), or give it more room.",
+            (ProblemKind.DiskNearlyFull, false) =>
+                $"A disk of node {problem.Figure:0} is nearly full: delete records sooner (retention), or give it more room.",
             (ProblemKind.DiskNearlyFull, true) => $"노드 {problem.Figure:0}의 디스크가 거의 찼습니다. 보존 기간을 줄이거나 공간을 늘리세요.",
             (ProblemKind.ConnectorFailed, false) => $"Connector {problem.Subject} has failed.",
             (ProblemKind.ConnectorFailed, true) => $"커넥터 {problem.Subject}이(가) 실패했습니다.",

@@ -45,8 +45,10 @@ internal sealed class FirstView
             ("Sensors", "/sensors", _picture.Look.Topics.ContainsKey(ClusterRoutes.SensorTopic)),
         ];
         _html.Append($"<div id=\"first\"><header><b class=\"name\">Barnabas</b><nav class=\"places\" aria-label=\"{Of("Pages")}\">");
-        foreach (var place in places.Where(place => place.IsThere)) _html.Append($"<a href=\"{place.Path}\"{(place.Path == path ? " class=\"active\"" : "")}>{Of(place.Name)}</a>");
-        _html.Append($"</nav><button type=\"button\" data-language=\"{(_isKorean ? "en" : "ko")}\" lang=\"{(_isKorean ? "en" : "ko")}\">{(_isKorean ? "English" : "한국어")}</button>")
+        foreach (var place in places.Where(place => place.IsThere))
+            _html.Append($"<a href=\"{place.Path}\"{(place.Path == path ? " class=\"active\"" : "")}>{Of(place.Name)}</a>");
+        _html.Append(
+            $"</nav><button type=\"button\" data-language=\"{(_isKorean ? "en" : "ko")}\" lang=\"{(_isKorean ? "en" : "ko")}\">{(_isKorean ? "English" : "한국어")}</button>")
             .Append($"<button type=\"button\" data-shade aria-label=\"{Of("Dark or light")}\">◐</button></header><main><h1>{Of(places.First(place => place.Path == path).Name)}</h1>");
     }
 
@@ -68,7 +70,8 @@ internal sealed class FirstView
 
     private void WriteTopics() => WriteList(
         "topics", TopicRoutes.List(_picture, _query), topic => topic.Name,
-        ("Partitions", topic => Wording.Count(topic.Partitions)), ("Records", topic => Wording.Count(topic.Records)), ("Size", topic => Wording.Bytes(topic.Bytes)));
+        ("Partitions", topic => Wording.Count(topic.Partitions)), ("Records", topic => Wording.Count(topic.Records)),
+        ("Size", topic => Wording.Bytes(topic.Bytes)));
 
     private void WriteGroups() => WriteList(
         "groups", GroupRoutes.List(_picture, _query), group => group.Id,
@@ -76,7 +79,8 @@ internal sealed class FirstView
 
     private void WriteList<T>(string place, Listed<T> list, Func<T, string> name, params (string Name, Func<T, string> Cell)[] columns)
     {
-        _html.Append($"<form action=\"/{place}\" class=\"tools\"><input type=\"search\" name=\"text\" value=\"{Text(_query["text"])}\" placeholder=\"{Of("Search")}\" aria-label=\"{Of("Search")}\"></form>");
+        _html.Append(
+            $"<form action=\"/{place}\" class=\"tools\"><input type=\"search\" name=\"text\" value=\"{Text(_query["text"])}\" placeholder=\"{Of("Search")}\" aria-label=\"{Of("Search")}\"></form>");
         if (list.Rows.Count == 0)
         {
             _html.Append($"<p class=\"quiet\">{Of("Nothing found.")}</p>");

@@ -41,7 +41,8 @@ internal sealed partial class PageFiles
         if (!_files.TryGetValue(FirstPage, out var first)) throw new FileNotFoundException($"{folder} has no index.html");
         _first = File.ReadAllText(first);
         // The page names its own scripts in one that stands in it; no other one may.
-        var own = InlineScript().Matches(_first).Select(script => $" 'sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(script.Groups[1].Value)))}'");
+        var own = InlineScript().Matches(_first)
+            .Select(script => $" 'sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(script.Groups[1].Value)))}'");
         _policy = $"default-src 'self'; script-src 'self' 'wasm-unsafe-eval'{string.Concat(own)}; style-src 'self' 'unsafe-inline'; img-src 'self' data:; "
             + "base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
     }
@@ -67,9 +68,14 @@ internal sealed partial class PageFiles
             path = FirstPage;
         }
         // Packages hold large files packed only, and every browser unpacks gzip.
-        var (name, ending) = Encodings.First(encoding => _files.ContainsKey(path + encoding.Ending) && (encoding.Name.Length == 0 || accepted.Contains(encoding.Name, StringComparison.Ordinal)
+        var (name, ending) = Encodings.First(
+            encoding => _files.ContainsKey(path + encoding.Ending) && (encoding.Name.Length == 0 || accepted.Contains(encoding.Name, StringComparison.Ordinal)
             || (encoding.Name == "gzip" && !_files.ContainsKey(path))));
-        var answer = new HttpAnswer { ContentType = Types.GetValueOrDefault(Path.GetExtension(path), "application/octet-stream"), Body = File.ReadAllBytes(_files[path + ending]) };
+        var answer = new HttpAnswer
+        {
+            ContentType = Types.GetValueOrDefault(Path.GetExtension(path), "application/octet-stream"),
+            Body = File.ReadAllBytes(_files[path + ending]),
+        };
         if (name.Length > 0) answer.AddHeader("Content-Encoding", name);
         answer.AddHeader("Vary", "Accept-Encoding");
         // What has its content's fingerprint in its name never changes.

@@ -3,8 +3,8 @@ using Barnabas.Web;
 namespace Barnabas.WebConsole.Pages;
 
 /// <summary>
-/// The pages in their folder. In a checkout they are built when they are wanted for the first time, and again after changes: until they are there, a page says so,
-/// and new ones take the place of the old ones. Safe from any thread.
+/// The pages in their folder. In a checkout they are built when they are wanted for the first time, and again after changes: until they are there, a page says
+/// so, and new ones take the place of the old ones. Safe from any thread.
 /// </summary>
 internal sealed class PageFolder(string folder)
 {
@@ -14,7 +14,8 @@ internal sealed class PageFolder(string folder)
 
     private static ReadOnlyMemory<byte> Waiting { get; } = """
         <!DOCTYPE html><html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><meta http-equiv="refresh" content="2"><title>Barnabas</title></head>
-        <body style="font-family: system-ui, sans-serif; padding: 2rem"><h1>Barnabas</h1><p>The console's pages are being built. This happens once, and takes about a minute.</p><p lang="ko">콘솔 페이지를 빌드하고 있습니다. 처음 한 번만, 약 1분 걸립니다.</p></body></html>
+        <body style="font-family: system-ui, sans-serif; padding: 2rem"><h1>Barnabas</h1><p>The console's pages are being built. This happens once,
+        and takes about a minute.</p><p lang="ko">콘솔 페이지를 빌드하고 있습니다. 처음 한 번만, 약 1분 걸립니다.</p></body></html>
         """u8.ToArray();
 
     /// <summary>The first page, with something to read until it runs; null while there are no pages.</summary>

@@ -31,7 +31,8 @@ internal static class Contents
     public static Content Of(byte[]? bytes, int most)
     {
         if (bytes is null) return new Content(ContentKind.Null, "", 0, true);
-        if (TextOf(bytes) is { } text) return new Content(IsJson(bytes) ? ContentKind.Json : ContentKind.Text, Beginning(text, most), bytes.Length, text.Length <= most);
+        if (TextOf(bytes) is { } text)
+            return new Content(IsJson(bytes) ? ContentKind.Json : ContentKind.Text, Beginning(text, most), bytes.Length, text.Length <= most);
         if (Number(bytes) is { } number) return new Content(ContentKind.Number, number, bytes.Length, true);
         return new Content(ContentKind.Binary, Convert.ToHexString(bytes.AsSpan(0, Math.Min(bytes.Length, most / 2))), bytes.Length, bytes.Length <= most / 2);
     }
@@ -46,16 +47,22 @@ internal static class Contents
         if (bytes.Length == sizeof(long))
         {
             var count = BinaryPrimitives.ReadInt64BigEndian(bytes);
-            return count is > -LargestCount and < LargestCount ? count.ToString(CultureInfo.InvariantCulture) : Fraction(BinaryPrimitives.ReadDoubleBigEndian(bytes));
+            return count is > -LargestCount and < LargestCount
+                ? count.ToString(CultureInfo.InvariantCulture)
+                : Fraction(BinaryPrimitives.ReadDoubleBigEndian(bytes));
         }
         if (bytes.Length != sizeof(int)) return null;
         var small = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        return small is > -LargestShortCount and < LargestShortCount ? small.ToString(CultureInfo.InvariantCulture) : Fraction(BinaryPrimitives.ReadSingleBigEndian(bytes));
+        return small is > -LargestShortCount and < LargestShortCount
+            ? small.ToString(CultureInfo.InvariantCulture)
+            : Fraction(BinaryPrimitives.ReadSingleBigEndian(bytes));
     }
 
-    private static string? Fraction(double number) => Math.Abs(number) is > LeastFraction and < LargestFraction ? number.ToString(CultureInfo.InvariantCulture) : null;
+    private static string? Fraction(double number) =>
+        Math.Abs(number) is > LeastFraction and < LargestFraction ? number.ToString(CultureInfo.InvariantCulture) : null;
 
-    private static string? Fraction(float number) => Math.Abs(number) is > (float)LeastFraction and < (float)LargestFraction ? number.ToString(CultureInfo.InvariantCulture) : null;
+    private static string? Fraction(float number) =>
+        Math.Abs(number) is > (float)LeastFraction and < (float)LargestFraction ? number.ToString(CultureInfo.InvariantCulture) : null;
 
     // A bare number or word is text to people.
     private static bool IsJson(ReadOnlySpan<byte> bytes)

@@ -83,7 +83,9 @@ internal static class RecordFile
 
     private static void WriteCsv(PipeWriter output, ConsumeResult<byte[]?, byte[]?> record)
     {
-        var time = record.Timestamp < 0 ? "" : DateTimeOffset.FromUnixTimeMilliseconds(record.Timestamp).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
+        var time = record.Timestamp < 0
+            ? ""
+            : DateTimeOffset.FromUnixTimeMilliseconds(record.Timestamp).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
         var headers = string.Join("; ", record.Headers.Select(header => $"{header.Key}={Contents.Of(header.Value?.ToArray(), int.MaxValue).Text}"));
         string[] cells = [Contents.Of(record.Key, int.MaxValue).Text, Contents.Of(record.Value, int.MaxValue).Text, headers];
         Write(output, string.Create(CultureInfo.InvariantCulture, $"{record.Partition},{record.Offset},{time},{string.Join(',', cells.Select(Cell))}\r\n"));
@@ -92,7 +94,8 @@ internal static class RecordFile
     // A spreadsheet takes what begins so for a formula, and runs it.
     private static string Cell(string text)
     {
-        if (text.Length > 0 && text[0] is '=' or '+' or '-' or '@' or '\t' or '\r' or '\n' && !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)) text = "'" + text;
+        if (text.Length > 0 && text[0] is '=' or '+' or '-' or '@' or '\t' or '\r' or '\n'
+            && !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)) text = "'" + text;
         return text.AsSpan().IndexOfAny(",\"\r\n") >= 0 ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
     }
 

@@ -33,10 +33,12 @@ internal sealed class RecordFilter
 
     public bool Matches(ConsumeResult<byte[]?, byte[]?> record) =>
         (_key.Length == 0 || Has(record.Key, _key))
-        && (_text.Length == 0 || Has(record.Key, _text) || Has(record.Value, _text) || record.Headers.Any(header => header.Key.Contains(_text, StringComparison.OrdinalIgnoreCase) || Has(header.Value?.ToArray(), _text)))
+        && (_text.Length == 0 || Has(record.Key, _text) || Has(record.Value, _text)
+        || record.Headers.Any(header => header.Key.Contains(_text, StringComparison.OrdinalIgnoreCase) || Has(header.Value?.ToArray(), _text)))
         && (_path is null || HasPath(record.Value));
 
-    private static bool Has(byte[]? bytes, string text) => bytes is not null && (Contents.TextOf(bytes) ?? Contents.Of(bytes, Contents.InList).Text).Contains(text, StringComparison.OrdinalIgnoreCase);
+    private static bool Has(byte[]? bytes, string text) =>
+        bytes is not null && (Contents.TextOf(bytes) ?? Contents.Of(bytes, Contents.InList).Text).Contains(text, StringComparison.OrdinalIgnoreCase);
 
     private bool HasPath(byte[]? value)
     {

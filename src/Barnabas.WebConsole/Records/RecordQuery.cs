@@ -43,7 +43,9 @@ internal sealed record RecordQuery
             Topic = topic,
             Partition = query.Number("partition") is { } partition ? (int)partition : null,
             From = from,
-            At = from is SearchFrom.Offset or SearchFrom.Time ? query.Number("at") ?? throw new FormatException("at is missing: the offset, or the time in milliseconds since 1970") : 0,
+            At = from is SearchFrom.Offset or SearchFrom.Time
+                ? query.Number("at") ?? throw new FormatException("at is missing: the offset, or the time in milliseconds since 1970")
+                : 0,
             Positions = query["on"] is { Length: > 0 } on ? ParsePositions(on) : null,
             Filter = new RecordFilter(query["text"].Trim(), query["key"].Trim(), query["path"].Trim()),
             Most = (int)Math.Clamp(query.Number("most") ?? Math.Min(50, most), 1, most),

@@ -146,7 +146,8 @@ internal sealed class RecordSearch(ConsumerOptions options, ClientEnvironment en
     }
 
     private static async Task<List<TopicPartition>> PartitionsAsync(Consumer<byte[]?, byte[]?> consumer, RecordQuery query, CancellationToken stop) =>
-        [.. (await consumer.PartitionsForAsync(query.Topic, Patience, stop)).Select(one => new TopicPartition(query.Topic, one.Partition)).Where(one => query.Partition is null || one.Partition == query.Partition)];
+        [.. (await consumer.PartitionsForAsync(query.Topic, Patience, stop)).Select(one => new TopicPartition(query.Topic, one.Partition))
+            .Where(one => query.Partition is null || one.Partition == query.Partition)];
 
     /// <summary>What there is to search of each partition.</summary>
     private static async Task<Dictionary<TopicPartition, (long From, long To)>> StretchesAsync(
@@ -154,10 +155,14 @@ internal sealed class RecordSearch(ConsumerOptions options, ClientEnvironment en
     {
         var first = await consumer.BeginningOffsetsAsync(partitions, Patience, stop);
         var end = await consumer.EndOffsetsAsync(partitions, Patience, stop);
-        var times = query is { From: SearchFrom.Time, Positions: null } ? await consumer.OffsetsForTimesAsync(partitions.ToDictionary(one => one, _ => query.At), Patience, stop) : null;
+        var times = query is { From: SearchFrom.Time, Positions: null }
+            ? await consumer.OffsetsForTimesAsync(partitions.ToDictionary(one => one, _ => query.At), Patience, stop)
+            : null;
         return partitions.ToDictionary(one => one, one =>
         {
-            var position = query.Positions is null ? (long?)null : query.Positions.GetValueOrDefault(one.Partition, query.From == SearchFrom.Newest ? first[one] : end[one]);
+            var position = query.Positions is null
+                ? (long?)null
+                : query.Positions.GetValueOrDefault(one.Partition, query.From == SearchFrom.Newest ? first[one] : end[one]);
             if (query.From == SearchFrom.Newest) return (first[one], Math.Clamp(position ?? end[one], first[one], end[one]));
             var begin = position ?? (times is not null ? times[one]?.Offset ?? end[one] : query.From == SearchFrom.Offset ? query.At : first[one]);
             return (Math.Clamp(begin, first[one], end[one]), end[one]);

@@ -18,13 +18,21 @@ internal sealed class RecordWriter(ProducerOptions options, ClientEnvironment en
         new ProducerRecord<byte[]?, byte[]?>(topic, BytesOf(record.Key, record.Form, isValue: false), BytesOf(record.Value, record.Form, isValue: true))
         {
             Partition = record.Partition,
-            Headers = record.Headers is null ? null : [.. record.Headers.Select(header => new RecordHeader(header.Key, header.Value is null ? default(ReadOnlyMemory<byte>?) : Encoding.UTF8.GetBytes(header.Value)))],
+            Headers = record.Headers is null
+                ? null
+                : [.. record.Headers.Select(
+                    header => new RecordHeader(header.Key, header.Value is null ? default(ReadOnlyMemory<byte>?) : Encoding.UTF8.GetBytes(header.Value)))],
         }, stop);
 
-    /// <summary>Writes a record's key, value and headers once more. The copy has a time of its own; in another topic it finds its partition by its key.</summary>
+    /// <summary>
+    /// Writes a record's key, value and headers once more. The copy has a time of its own; in another topic it finds its partition by its key.
+    /// </summary>
     /// <exception cref="Protocol.KafkaException">The cluster does not answer, or refuses.</exception>
     public Task<DeliveryReport> WriteAgainAsync(string? topic, ConsumeResult<byte[]?, byte[]?> record, CancellationToken stop) => WriteAsync(
-        new ProducerRecord<byte[]?, byte[]?>(topic ?? record.Topic, record.Key, record.Value) { Partition = topic is null || topic == record.Topic ? record.Partition : null, Headers = record.Headers }, stop);
+        new ProducerRecord<byte[]?, byte[]?>(
+            topic ?? record.Topic, record.Key,
+            record.Value)
+        { Partition = topic is null || topic == record.Topic ? record.Partition : null, Headers = record.Headers }, stop);
 
     private async Task<DeliveryReport> WriteAsync(ProducerRecord<byte[]?, byte[]?> record, CancellationToken stop)
     {
@@ -39,7 +47,8 @@ internal sealed class RecordWriter(ProducerOptions options, ClientEnvironment en
         {
             try
             {
-                return Convert.FromHexString(string.Concat(text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).Replace("0x", "", StringComparison.OrdinalIgnoreCase));
+                return Convert.FromHexString(
+                    string.Concat(text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).Replace("0x", "", StringComparison.OrdinalIgnoreCase));
             }
             catch (FormatException)
             {

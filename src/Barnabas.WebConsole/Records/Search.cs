@@ -5,8 +5,8 @@ using Barnabas.WebConsole.Contracts;
 namespace Barnabas.WebConsole.Records;
 
 /// <summary>
-/// Which records a search keeps, and where it reads next. It goes on in a partition only while that may have records that come before those it keeps: a topic of
-/// many partitions costs no more than their newest ones. Without a clock or a network; for one thread.
+/// Which records a search keeps, and where it reads next. It goes on in a partition only while that may have records that come before those it keeps: a topic
+/// of many partitions costs no more than their newest ones. Without a clock or a network; for one thread.
 /// </summary>
 internal sealed class Search
 {
@@ -44,7 +44,10 @@ internal sealed class Search
     public IReadOnlyDictionary<TopicPartition, (long From, long To)> NextStep(int largest)
     {
         _step = _left.Where(one => one.Value.From < one.Value.To && MayHaveMore(one.Key)).ToDictionary(
-            one => one.Key, one => _isBackwards ? (Math.Max(one.Value.From, one.Value.To - _size), one.Value.To) : (one.Value.From, Math.Min(one.Value.To, one.Value.From + _size)));
+            one => one.Key,
+            one => _isBackwards
+                ? (Math.Max(one.Value.From, one.Value.To - _size), one.Value.To)
+                : (one.Value.From, Math.Min(one.Value.To, one.Value.From + _size)));
         _size = Math.Min(largest, _size * 2);
         _passed.Clear();
         return _step;
@@ -53,12 +56,15 @@ internal sealed class Search
     public void Take(ConsumeResult<byte[]?, byte[]?> record)
     {
         var partition = record.TopicPartition;
-        if (!_edges.TryGetValue(partition, out var edge) || (_isBackwards ? record.Timestamp < edge : record.Timestamp > edge)) _edges[partition] = record.Timestamp;
+        if (!_edges.TryGetValue(partition, out var edge) || (_isBackwards ? record.Timestamp < edge : record.Timestamp > edge))
+            _edges[partition] = record.Timestamp;
         if (!_query.Filter.Matches(record) || !_kept.Add(record) || _kept.Count <= _query.Most) return;
         var last = _kept.Max;
         _kept.Remove(last);
         var place = last.TopicPartition;
-        _dropped[place] = _dropped.TryGetValue(place, out var before) ? _isBackwards ? Math.Max(before, last.Offset) : Math.Min(before, last.Offset) : last.Offset;
+        _dropped[place] = _dropped.TryGetValue(place, out var before) ? _isBackwards
+            ? Math.Max(before, last.Offset)
+            : Math.Min(before, last.Offset) : last.Offset;
     }
 
     /// <summary>How far a partition of the step is read.</summary>

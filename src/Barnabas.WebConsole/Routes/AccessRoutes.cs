@@ -28,10 +28,13 @@ internal sealed class AccessRoutes
     private static async Task<Access> ListAsync(Asked asked)
     {
         var admin = asked.Visitor.Admin;
-        var (users, usersFailure) = await TryAsync<UserRow>(async () => (await admin.DescribeUserScramCredentialsAsync([], cancellationToken: asked.Stop)).Where(user => user.Value.IsSuccess)
-            .Select(user => new UserRow(user.Key, [.. user.Value.Value.Select(one => NameOf(one.Mechanism)).Order(StringComparer.Ordinal)])).OrderBy(user => user.Name, StringComparer.Ordinal));
+        var (users, usersFailure) = await TryAsync<UserRow>(
+            async () => (await admin.DescribeUserScramCredentialsAsync([], cancellationToken: asked.Stop)).Where(user => user.Value.IsSuccess)
+            .Select(user => new UserRow(user.Key, [.. user.Value.Value.Select(one => NameOf(one.Mechanism)).Order(StringComparer.Ordinal)]))
+            .OrderBy(user => user.Name, StringComparer.Ordinal));
         var (acls, aclsFailure) = await TryAsync<AclRow>(async () => (await admin.DescribeAclsAsync(AclBindingFilter.Any, cancellationToken: asked.Stop))
-            .Select(RowOf).OrderBy(row => row.Principal, StringComparer.Ordinal).ThenBy(row => row.ResourceType, StringComparer.Ordinal).ThenBy(row => row.ResourceName, StringComparer.Ordinal));
+            .Select(RowOf).OrderBy(row => row.Principal, StringComparer.Ordinal).ThenBy(row => row.ResourceType, StringComparer.Ordinal)
+            .ThenBy(row => row.ResourceName, StringComparer.Ordinal));
         var (quotas, quotasFailure) = await TryAsync<QuotaRow>(async () => (await admin.DescribeClientQuotasAsync([], cancellationToken: asked.Stop))
             .Select(quota => new QuotaRow(quota.Entity, quota.Values.ToDictionary(value => value.Key, value => (double?)value.Value))));
         return new Access(users, usersFailure, acls, aclsFailure, quotas, quotasFailure);
@@ -83,7 +86,8 @@ internal sealed class AccessRoutes
     private static async Task<HttpAnswer> DeleteAclAsync(Asked asked)
     {
         var binding = BindingOf(asked.Read(ConsoleJson.Default.AclRow));
-        var filter = new AclBindingFilter(binding.ResourceType, binding.ResourceName, binding.PatternType, binding.Principal, binding.Host, binding.Operation, binding.PermissionType);
+        var filter = new AclBindingFilter(
+            binding.ResourceType, binding.ResourceName, binding.PatternType, binding.Principal, binding.Host, binding.Operation, binding.PermissionType);
         _ = (await asked.Visitor.Admin.DeleteAclsAsync([filter], cancellationToken: asked.Stop))[filter].Value;
         return Answers.Done(binding.Principal);
     }
@@ -96,10 +100,12 @@ internal sealed class AccessRoutes
     }
 
     private static AclRow RowOf(AclBinding binding) => new(
-        binding.Principal, binding.Host, AclNames.Permission(binding.PermissionType), AclNames.Operation(binding.Operation), AclNames.Type(binding.ResourceType), binding.ResourceName, AclNames.Pattern(binding.PatternType));
+        binding.Principal, binding.Host, AclNames.Permission(binding.PermissionType), AclNames.Operation(binding.Operation),
+        AclNames.Type(binding.ResourceType), binding.ResourceName, AclNames.Pattern(binding.PatternType));
 
     private static AclBinding BindingOf(AclRow row) => new(
-        Known(AclNames.ParseType(row.ResourceType), ResourceType.Unknown, row.ResourceType), row.ResourceName, Known(AclNames.ParsePattern(row.PatternType), PatternType.Unknown, row.PatternType),
+        Known(AclNames.ParseType(row.ResourceType), ResourceType.Unknown, row.ResourceType), row.ResourceName,
+        Known(AclNames.ParsePattern(row.PatternType), PatternType.Unknown, row.PatternType),
         KafkaPrincipal.TryParse(row.Principal)?.ToString() ?? throw new FormatException($"{row.Principal} names nobody: write a user as User:alice"), row.Host,
         Known(AclNames.ParseOperation(row.Operation), AclOperation.Unknown, row.Operation),
         row.Permission.ToUpperInvariant() switch { "ALLOW" => AclPermissionType.Allow, "DENY" => AclPermissionType.Deny, _ => throw new FormatException($"A permission is ALLOW or DENY, not {row.Permission}") });
@@ -107,5 +113,6 @@ internal sealed class AccessRoutes
     private static T Known<T>(T value, T unknown, string text)
         where T : struct => value.Equals(unknown) ? throw new FormatException($"Kafka knows no {text}") : value;
 
-    private static string NameOf(ScramMechanismType mechanism) => mechanism switch { ScramMechanismType.ScramSha256 => "SCRAM-SHA-256", ScramMechanismType.ScramSha512 => "SCRAM-SHA-512", _ => "SCRAM" };
+    private static string NameOf(ScramMechanismType mechanism) =>
+        mechanism switch { ScramMechanismType.ScramSha256 => "SCRAM-SHA-256", ScramMechanismType.ScramSha512 => "SCRAM-SHA-512", _ => "SCRAM" };
 }

@@ -41,7 +41,8 @@ internal sealed record Asked(HttpRequest Request, string[] Names, Visitor Visito
 /// <summary>Answers to questions below <c>/api</c>.</summary>
 internal static class Answers
 {
-    public static HttpAnswer Json<T>(T data, JsonTypeInfo<T> type) => new() { ContentType = "application/json", Body = JsonSerializer.SerializeToUtf8Bytes(data, type) };
+    public static HttpAnswer Json<T>(T data, JsonTypeInfo<T> type) =>
+        new() { ContentType = "application/json", Body = JsonSerializer.SerializeToUtf8Bytes(data, type) };
 
     public static HttpAnswer Done(string message) => Json(new Success(message), ConsoleJson.Default.Success);
 

@@ -14,7 +14,8 @@ namespace Barnabas.WebConsole.Routes;
 /// <param name="options">What the console is for.</param>
 /// <param name="hosts">The names that browsers know this server by; null for any.</param>
 /// <param name="cookie">The name of the cookie that knows a visitor again.</param>
-internal sealed class ConsoleHandler(PageFolder pages, VisitorList visitors, ConnectWorker? worker, ConsoleOptions options, IReadOnlyCollection<string>? hosts, string cookie) : IHttpHandler
+internal sealed class ConsoleHandler(
+    PageFolder pages, VisitorList visitors, ConnectWorker? worker, ConsoleOptions options, IReadOnlyCollection<string>? hosts, string cookie) : IHttpHandler
 {
     // As many as a list's page has.
     private const int MostAtFirst = 100;
@@ -23,7 +24,8 @@ internal sealed class ConsoleHandler(PageFolder pages, VisitorList visitors, Con
 
     private readonly Func<Asked, Task<HttpAnswer?>>[] _routes =
     [
-        new ClusterRoutes(worker).AnswerAsync, new RecordRoutes().AnswerAsync, new TopicRoutes().AnswerAsync, new GroupRoutes(options.LockedRecords).AnswerAsync, new AccessRoutes().AnswerAsync, new ConnectRoutes(worker).AnswerAsync,
+        new ClusterRoutes(worker).AnswerAsync, new RecordRoutes().AnswerAsync, new TopicRoutes().AnswerAsync,
+        new GroupRoutes(options.LockedRecords).AnswerAsync, new AccessRoutes().AnswerAsync, new ConnectRoutes(worker).AnswerAsync,
     ];
 
     public async Task<HttpAnswer> AnswerAsync(HttpRequest request, CancellationToken stop)
@@ -81,7 +83,8 @@ internal sealed class ConsoleHandler(PageFolder pages, VisitorList visitors, Con
             var picture = await visitor.Watch.NowAsync(stop).WaitAsync(Patience, visitor.Time, stop);
             var language = CookieOf(request, "language") ?? request.Header("Accept-Language") ?? "";
             var query = new Query($"{request.Query}&most={MostAtFirst}");
-            return pages.First(FirstView.Write(request.Path, query, picture, worker?.IsThere ?? false, language.StartsWith("ko", StringComparison.OrdinalIgnoreCase)));
+            return pages.First(
+                FirstView.Write(request.Path, query, picture, worker?.IsThere ?? false, language.StartsWith("ko", StringComparison.OrdinalIgnoreCase)));
         }
         catch (Exception error) when (error is KafkaException or TimeoutException)
         {
@@ -95,9 +98,11 @@ internal sealed class ConsoleHandler(PageFolder pages, VisitorList visitors, Con
         var token = CookieOf(request, cookie);
         if (names is ["session"]) return await SessionAsync(request, token, stop);
         if (visitors.Find(token) is not { } visitor) return Answers.Failed(401, "Sign in first.");
-        if (options.IsReadOnly && !isReading && names is not ([.., "validate"] or ["groups", _, "offsets"])) return Answers.Failed(403, "This console was started with --read-only: it changes nothing.");
+        if (options.IsReadOnly && !isReading && names is not ([.., "validate"] or ["groups", _, "offsets"]))
+            return Answers.Failed(403, "This console was started with --read-only: it changes nothing.");
         var asked = new Asked(request, names, visitor, stop);
-        if (options.IsReadOnly && names is ["groups", _, "offsets"] && !asked.Read(ConsoleJson.Default.GroupReset).IsPreview) return Answers.Failed(403, "This console was started with --read-only: it changes nothing.");
+        if (options.IsReadOnly && names is ["groups", _, "offsets"] && !asked.Read(ConsoleJson.Default.GroupReset).IsPreview)
+            return Answers.Failed(403, "This console was started with --read-only: it changes nothing.");
         foreach (var route in _routes)
         {
             if (await route(asked) is { } answer) return answer;
@@ -129,22 +134,27 @@ internal sealed class ConsoleHandler(PageFolder pages, VisitorList visitors, Con
     }
 
     private static string? CookieOf(HttpRequest request, string name) =>
-        (request.Header("Cookie") ?? "").Split(';', ',').Select(part => part.Trim().Split('=', 2)).FirstOrDefault(part => part.Length == 2 && part[0] == name)?[1];
+        (request.Header("Cookie") ?? "").Split(';', ',').Select(part => part.Trim().Split('=', 2))
+            .FirstOrDefault(part => part.Length == 2 && part[0] == name)?[1];
 
     // Browsers say it themselves; older ones name at least the site that a change comes from.
     private static bool IsFromElsewhere(HttpRequest request) => request.Header("Sec-Fetch-Site") is { } site
         ? site is not ("same-origin" or "none")
-        : request.Header("Origin") is { } origin && !(Uri.TryCreate(origin, UriKind.Absolute, out var from) && from.Authority.Equals(request.Header("Host"), StringComparison.OrdinalIgnoreCase));
+        : request.Header("Origin") is { } origin
+        && !(Uri.TryCreate(origin, UriKind.Absolute, out var from) && from.Authority.Equals(request.Header("Host"), StringComparison.OrdinalIgnoreCase));
 
     private static int StatusOf(KafkaException error) => error.ErrorCode switch
     {
-        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed => 403,
+        ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed
+            or ErrorCode.TransactionalIdAuthorizationFailed => 403,
         ErrorCode.UnknownTopicOrPartition or ErrorCode.GroupIdNotFound => 404,
         ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup => 409,
-        ErrorCode.InvalidTopicException or ErrorCode.InvalidPartitions or ErrorCode.InvalidReplicationFactor or ErrorCode.InvalidConfig or ErrorCode.InvalidRequest or ErrorCode.PolicyViolation
+        ErrorCode.InvalidTopicException or ErrorCode.InvalidPartitions or ErrorCode.InvalidReplicationFactor or ErrorCode.InvalidConfig
+            or ErrorCode.InvalidRequest or ErrorCode.PolicyViolation
             or ErrorCode.SecurityDisabled or ErrorCode.MessageTooLarge or ErrorCode.InvalidRecord => 400,
         _ => 502,
     };
 
-    private static string HostOf(string header) => header.StartsWith('[') ? header[..(header.IndexOf(']', StringComparison.Ordinal) + 1)] : header.Split(':')[0];
+    private static string HostOf(string header) =>
+        header.StartsWith('[') ? header[..(header.IndexOf(']', StringComparison.Ordinal) + 1)] : header.Split(':')[0];
 }

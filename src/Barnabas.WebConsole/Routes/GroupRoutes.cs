@@ -21,7 +21,10 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         var group = picture.Group(asked.Names[1]);
         return asked.Call switch
         {
-            ["GET", _, _] => Answers.Json(group.Type == "streams" ? await StreamsAsync(asked, picture, group) : await DetailAsync(asked, picture, group), ConsoleJson.Default.GroupDetail),
+            ["GET", _, _] =>
+                Answers.Json(
+                    group.Type == "streams" ? await StreamsAsync(asked, picture, group) : await DetailAsync(asked, picture, group),
+                    ConsoleJson.Default.GroupDetail),
             ["POST", _, _, "offsets"] => await ResetAsync(asked, picture, group),
             ["DELETE", _, _] => await DeleteAsync(asked, group.Id),
             _ => null,
@@ -35,14 +38,19 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         return group.Type switch
         {
             "streams" => [],
-            "share" => (await asked.Visitor.Admin.DescribeShareGroupsAsync(ids, cancellationToken: asked.Stop))[group.Id] is { IsSuccess: true } shared ? shared.Value.Members : [],
-            _ => (await asked.Visitor.Admin.DescribeConsumerGroupsAsync(ids, cancellationToken: asked.Stop))[group.Id] is { IsSuccess: true } found ? found.Value.Members : [],
+            "share" => (await asked.Visitor.Admin.DescribeShareGroupsAsync(ids, cancellationToken: asked.Stop))[group.Id] is { IsSuccess: true } shared
+                ? shared.Value.Members
+                : [],
+            _ => (await asked.Visitor.Admin.DescribeConsumerGroupsAsync(ids, cancellationToken: asked.Stop))[group.Id] is { IsSuccess: true } found
+                ? found.Value.Members
+                : [],
         };
     }
 
     public static Listed<GroupRow> List(Picture picture, Query query)
     {
-        var rows = picture.Look.Groups.Keys.Where(id => id.Contains(query["text"].Trim(), StringComparison.OrdinalIgnoreCase)).Order(StringComparer.Ordinal).Select(picture.Group).ToList();
+        var rows = picture.Look.Groups.Keys.Where(id => id.Contains(query["text"].Trim(), StringComparison.OrdinalIgnoreCase)).Order(StringComparer.Ordinal)
+            .Select(picture.Group).ToList();
         return query["sort"] switch
         {
             "behind" => Page(group => group.Lag ?? -1),
@@ -52,30 +60,36 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
             _ => new Listed<GroupRow>([.. Paging.Of(query, query["down"] == "true" ? Enumerable.Reverse(rows) : rows)], rows.Count),
         };
 
-        Listed<GroupRow> Page<TKey>(Func<GroupRow, TKey> by) => new([.. Paging.Of(query, query["down"] == "true" ? rows.OrderByDescending(by) : rows.OrderBy(by))], rows.Count);
+        Listed<GroupRow> Page<TKey>(Func<GroupRow, TKey> by) =>
+            new([.. Paging.Of(query, query["down"] == "true" ? rows.OrderByDescending(by) : rows.OrderBy(by))], rows.Count);
     }
 
     private async Task<GroupDetail> DetailAsync(Asked asked, Picture picture, GroupRow group)
     {
         var members = await MembersAsync(asked, group);
-        var readers = members.SelectMany(member => member.Assignment.Select(partition => (partition, member.ClientId))).ToLookup(one => one.partition, one => one.ClientId);
+        var readers = members.SelectMany(member => member.Assignment.Select(partition => (partition, member.ClientId)))
+            .ToLookup(one => one.partition, one => one.ClientId);
         var offsets = picture.Look.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
         if (group.Type == "share")
         {
             // What its members have is there before anything of it is kept.
             var begun = readers.Select(reader => reader.Key).Where(partition => !offsets.ContainsKey(partition));
-            offsets = offsets.Concat(begun.Select(partition => KeyValuePair.Create(partition, picture.Look.FirstOffsets.GetValueOrDefault(partition)))).ToDictionary();
+            offsets = offsets.Concat(begun.Select(partition => KeyValuePair.Create(partition, picture.Look.FirstOffsets.GetValueOrDefault(partition))))
+                .ToDictionary();
         }
         var partitions = Partitions(asked, picture.Look, offsets, partition => readers[partition].FirstOrDefault());
         if (group.Type == "share") partitions = await WithSharesAsync(asked, group.Id, partitions);
         return new GroupDetail(
-            group, picture.LagOverTime(group.Id), [.. members.Select(member => new MemberRow(member.MemberId, member.ClientId, member.Host, member.Assignment.Count, null))], partitions, offsets.Count, []);
+            group, picture.LagOverTime(group.Id),
+            [.. members.Select(member => new MemberRow(member.MemberId, member.ClientId, member.Host, member.Assignment.Count, null))], partitions,
+            offsets.Count, []);
     }
 
     private async Task<IReadOnlyList<GroupPartition>> WithSharesAsync(Asked asked, string group, IReadOnlyList<GroupPartition> partitions)
     {
         var locked = lockedRecords?.Invoke(group);
-        var states = await asked.Visitor.Admin.DescribeSharePartitionsAsync(group, [.. partitions.Select(row => new TopicPartition(row.Topic, row.Partition))], cancellationToken: asked.Stop);
+        var states = await asked.Visitor.Admin.DescribeSharePartitionsAsync(
+            group, [.. partitions.Select(row => new TopicPartition(row.Topic, row.Partition))], cancellationToken: asked.Stop);
         return
         [
             .. partitions.Select(row =>
@@ -86,7 +100,8 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
                 return row with
                 {
                     Share = new SharePartition(
-                        locked?.GetValueOrDefault(partition), again.Sum(CountOf), again.Select(one => one.Deliveries).DefaultIfEmpty().Max(), records.Where(one => one.State == SharedRecordState.Archived).Sum(CountOf)),
+                        locked?.GetValueOrDefault(partition), again.Sum(CountOf), again.Select(one => one.Deliveries).DefaultIfEmpty().Max(),
+                        records.Where(one => one.State == SharedRecordState.Archived).Sum(CountOf)),
                 };
             }),
         ];
@@ -98,18 +113,28 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
     {
         string[] ids = [group.Id];
         var found = (await asked.Visitor.Admin.DescribeStreamsGroupsAsync(ids, cancellationToken: asked.Stop))[group.Id].Value;
-        var runners = found.Members.SelectMany(member => member.Assignment.Active.SelectMany(tasks => tasks.Partitions.Select(partition => (Task: (tasks.SubtopologyId, partition), ClientId: NameOf(group.Id, member)))))
+        var runners = found.Members.SelectMany(
+            member => member.Assignment.Active.SelectMany(
+                tasks => tasks.Partitions.Select(partition => (Task: (tasks.SubtopologyId, partition), ClientId: NameOf(group.Id, member)))))
             .ToLookup(one => one.Task, one => one.ClientId);
         var topology = found.Subtopologies.Select(part =>
         {
             IReadOnlyList<string> sources = [.. part.SourceTopics, .. part.RepartitionSourceTopics];
             var tasks = sources.Select(topic => picture.Look.Topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0).DefaultIfEmpty().Max();
-            return new SubtopologyRow(part.SubtopologyId, sources, part.StateChangelogTopics, [.. Enumerable.Range(0, tasks).Select(task => runners[(part.SubtopologyId, task)].FirstOrDefault())]);
+            return new SubtopologyRow(
+                part.SubtopologyId, sources, part.StateChangelogTopics,
+                [.. Enumerable.Range(0, tasks).Select(task => runners[(part.SubtopologyId, task)].FirstOrDefault())]);
         }).ToList();
         var offsets = picture.Look.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
         return new GroupDetail(
-            group, picture.LagOverTime(group.Id), [.. found.Members.Select(member => new MemberRow(member.MemberId, NameOf(group.Id, member), null, member.Assignment.Active.Sum(tasks => tasks.Partitions.Count), TasksOf(member.Assignment)))],
-            Partitions(asked, picture.Look, offsets, partition => topology.FirstOrDefault(part => part.Sources.Contains(partition.Topic))?.Tasks.ElementAtOrDefault(partition.Partition)), offsets.Count, topology);
+            group, picture.LagOverTime(group.Id),
+            [.. found.Members.Select(
+                member => new MemberRow(
+                    member.MemberId, NameOf(group.Id, member), null, member.Assignment.Active.Sum(tasks => tasks.Partitions.Count),
+                    TasksOf(member.Assignment)))],
+            Partitions(asked, picture.Look, offsets,
+                partition => topology.FirstOrDefault(part => part.Sources.Contains(partition.Topic))?.Tasks.ElementAtOrDefault(partition.Partition)),
+                offsets.Count, topology);
     }
 
     // Java's library puts the application before, and the consumer behind, what tells its threads apart.
@@ -120,15 +145,22 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         return name.EndsWith("-consumer", StringComparison.Ordinal) ? name[..^"-consumer".Length] : name;
     }
 
-    private static string TasksOf(StreamsTasks tasks) => string.Join("; ", new[] { ("active", tasks.Active), ("standby", tasks.Standby), ("warm-up", tasks.Warmup) }
-        .Where(kind => kind.Item2.Count > 0).Select(kind => $"{kind.Item1} {string.Join(" ", kind.Item2.SelectMany(part => part.Partitions.Select(partition => $"{part.SubtopologyId}_{partition}")))}"));
+    private static string TasksOf(StreamsTasks tasks) =>
+        string.Join("; ", new[] { ("active", tasks.Active), ("standby", tasks.Standby), ("warm-up", tasks.Warmup) }
+        .Where(kind => kind.Item2.Count > 0).Select(
+            kind => $"{kind.Item1} {string.Join(" ", kind.Item2.SelectMany(part => part.Partitions.Select(partition => $"{part.SubtopologyId}_{partition}")))}"));
 
-    private static IReadOnlyList<GroupPartition> Partitions(Asked asked, Look look, IReadOnlyDictionary<TopicPartition, long> offsets, Func<TopicPartition, string?> readerOf)
+    private static IReadOnlyList<GroupPartition> Partitions(
+        Asked asked, Look look, IReadOnlyDictionary<TopicPartition, long> offsets, Func<TopicPartition, string?> readerOf)
     {
         var sorted = offsets.Select(offset => (offset.Key, offset.Value, Next: look.NextOffsets.TryGetValue(offset.Key, out var next) ? next : (long?)null));
         // Of many, those that are furthest behind are looked for.
-        sorted = offsets.Count > Many ? sorted.OrderByDescending(one => one.Next - one.Value) : sorted.OrderBy(one => one.Key.Topic, StringComparer.Ordinal).ThenBy(one => one.Key.Partition);
-        return [.. Paging.Of(asked.Query, sorted).Select(one => new GroupPartition(one.Key.Topic, one.Key.Partition, one.Value, one.Next, readerOf(one.Key), null))];
+        sorted = offsets.Count > Many ? sorted.OrderByDescending(one => one.Next - one.Value)
+            : sorted.OrderBy(one => one.Key.Topic, StringComparer.Ordinal).ThenBy(one => one.Key.Partition);
+        return
+        [
+            .. Paging.Of(asked.Query, sorted).Select(one => new GroupPartition(one.Key.Topic, one.Key.Partition, one.Value, one.Next, readerOf(one.Key), null)),
+        ];
     }
 
     private static async Task<HttpAnswer> ResetAsync(Asked asked, Picture picture, GroupRow group)
@@ -136,22 +168,28 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         var reset = asked.Read(ConsoleJson.Default.GroupReset);
         var committed = picture.Look.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
         var wanted = reset.Topic is null ? committed.Keys
-            : picture.Look.Topics.TryGetValue(reset.Topic, out var topic) ? topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Partition))
+            : picture.Look.Topics.TryGetValue(reset.Topic, out var topic)
+                ? topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Partition))
             : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"There is no topic {reset.Topic}.");
         var planner = new OffsetPlanner(asked.Visitor.Admin, asked.Visitor.Time);
-        var plan = await planner.PlanAsync(reset, [.. wanted.Where(partition => reset.Partition is null || partition.Partition == reset.Partition)], committed, asked.Stop);
+        var plan = await planner.PlanAsync(
+            reset, [.. wanted.Where(partition => reset.Partition is null || partition.Partition == reset.Partition)], committed, asked.Stop);
         if (!reset.IsPreview)
         {
             if (group.State is not ("Empty" or "Dead"))
-                throw new KafkaException(ErrorCode.NonEmptyGroup, $"Stop the members of {group.Id} first: offsets are reset while a group is inactive, and it is {group.State}.");
+                throw new KafkaException(
+                    ErrorCode.NonEmptyGroup, $"Stop the members of {group.Id} first: offsets are reset while a group is inactive, and it is {group.State}.");
             var outcomes = group.Type == "share"
-                ? await asked.Visitor.Admin.AlterShareGroupOffsetsAsync(group.Id, plan.ToDictionary(one => one.Key, one => one.Value), cancellationToken: asked.Stop)
-                : await asked.Visitor.Admin.AlterGroupOffsetsAsync(group.Id, plan.ToDictionary(one => one.Key, one => new OffsetAndMetadata(one.Value)), cancellationToken: asked.Stop);
+                ? await asked.Visitor.Admin.AlterShareGroupOffsetsAsync(
+                    group.Id, plan.ToDictionary(one => one.Key, one => one.Value), cancellationToken: asked.Stop)
+                : await asked.Visitor.Admin.AlterGroupOffsetsAsync(
+                    group.Id, plan.ToDictionary(one => one.Key, one => new OffsetAndMetadata(one.Value)), cancellationToken: asked.Stop);
             foreach (var outcome in outcomes.Values) _ = outcome.Value;
             await asked.Visitor.Watch.RefreshAsync(asked.Stop);
         }
         return Answers.Json<IReadOnlyList<ResetRow>>(
-            [.. plan.OrderBy(one => one.Key.Topic, StringComparer.Ordinal).ThenBy(one => one.Key.Partition).Select(one => new ResetRow(one.Key.Topic, one.Key.Partition, committed.TryGetValue(one.Key, out var old) ? old : null, one.Value))],
+            [.. plan.OrderBy(one => one.Key.Topic, StringComparer.Ordinal).ThenBy(one => one.Key.Partition)
+                .Select(one => new ResetRow(one.Key.Topic, one.Key.Partition, committed.TryGetValue(one.Key, out var old) ? old : null, one.Value))],
             ConsoleJson.Default.ResetRows);
     }
 

@@ -19,7 +19,8 @@ internal sealed class RecordRoutes
         return asked.Call switch
         {
             ["GET", _, _, "records"] => await SearchAsync(asked, topic),
-            ["GET", _, _, "records", var partition, var offset] when int.TryParse(partition, out var number) && long.TryParse(offset, out var position) => await WayAsync(asked, new TopicPartition(topic, number), position),
+            ["GET", _, _, "records", var partition, var offset] when int.TryParse(partition, out var number) && long.TryParse(offset, out var position) =>
+                await WayAsync(asked, new TopicPartition(topic, number), position),
             ["GET", _, _, "file"] => File(asked, topic),
             ["POST", _, _, "records"] => Written(await asked.Visitor.Writer.WriteAsync(topic, asked.Read(ConsoleJson.Default.NewRecordForm), asked.Stop)),
             ["POST", _, _, "copies"] => await CopyAsync(asked, topic),
@@ -51,7 +52,8 @@ internal sealed class RecordRoutes
     {
         var picture = await asked.PictureAsync();
         var partitions = picture.Look.Topics[partition.Topic].Partitions;
-        if (partitions.FirstOrDefault(one => one.Partition == partition.Partition) is not { } place || await asked.Visitor.Search.FindAsync(partition, offset, asked.Stop) is not { } record) return null;
+        if (partitions.FirstOrDefault(one => one.Partition == partition.Partition) is not { } place
+            || await asked.Visitor.Search.FindAsync(partition, offset, asked.Stop) is not { } record) return null;
         var readers = new List<RecordReader>();
         foreach (var group in picture.ReadersOf(partition.Topic))
         {
@@ -60,7 +62,8 @@ internal sealed class RecordRoutes
             readers.Add(new RecordReader(group, next, members.FirstOrDefault(member => member.Assignment.Contains(partition))?.ClientId));
         }
         return Answers.Json(new RecordWay(
-            RecordSearch.Row(record, Contents.Whole), record.Key is null ? null : Murmur2.PartitionForKey(record.Key, partitions.Count), TopicRoutes.RowOf(picture.Look, partition.Topic, place), readers), ConsoleJson.Default.RecordWay);
+            RecordSearch.Row(record, Contents.Whole), record.Key is null ? null : Murmur2.PartitionForKey(record.Key, partitions.Count),
+            TopicRoutes.RowOf(picture.Look, partition.Topic, place), readers), ConsoleJson.Default.RecordWay);
     }
 
     private static HttpAnswer File(Asked asked, string topic)
@@ -86,8 +89,10 @@ internal sealed class RecordRoutes
 
     private static async Task<HttpAnswer> DeleteAsync(Asked asked, string topic)
     {
-        var partitions = (await asked.PictureAsync()).Look.Topics[topic].Partitions.ToDictionary(partition => new TopicPartition(topic, partition.Partition), _ => OffsetSpec.Latest);
-        var ends = (await asked.Visitor.Admin.ListOffsetsAsync(partitions, cancellationToken: asked.Stop)).ToDictionary(end => end.Key, end => end.Value.Value.Offset);
+        var partitions = (await asked.PictureAsync())
+            .Look.Topics[topic].Partitions.ToDictionary(partition => new TopicPartition(topic, partition.Partition), _ => OffsetSpec.Latest);
+        var ends = (await asked.Visitor.Admin.ListOffsetsAsync(partitions, cancellationToken: asked.Stop))
+            .ToDictionary(end => end.Key, end => end.Value.Value.Offset);
         foreach (var deleted in (await asked.Visitor.Admin.DeleteRecordsAsync(ends, cancellationToken: asked.Stop)).Values) _ = deleted.Value;
         await asked.Visitor.Watch.RefreshAsync(asked.Stop);
         return Answers.Done(topic);

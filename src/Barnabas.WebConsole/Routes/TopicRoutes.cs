@@ -13,7 +13,10 @@ internal sealed class TopicRoutes
     {
         ["GET", "topics"] => Answers.Json(List(await asked.PictureAsync(), asked.Query), ConsoleJson.Default.TopicList),
         ["POST", "topics"] => await CreateAsync(asked),
-        ["GET", "topics", var topic] => (await asked.PictureAsync()) is var picture && picture.Look.Topics.ContainsKey(topic) ? Answers.Json(Detail(picture, topic, asked.Query), ConsoleJson.Default.TopicDetail) : null,
+        ["GET", "topics", var topic] =>
+            (await asked.PictureAsync()) is var picture && picture.Look.Topics.ContainsKey(topic)
+                ? Answers.Json(Detail(picture, topic, asked.Query), ConsoleJson.Default.TopicDetail)
+                : null,
         ["PATCH", "topics", var topic] => await ChangeAsync(asked, topic),
         ["DELETE", "topics", var topic] => await DeleteAsync(asked, topic),
         ["GET", "topics", var topic, "configs"] => Answers.Json(await ConfigsAsync(asked, topic), ConsoleJson.Default.Configs),
@@ -36,7 +39,8 @@ internal sealed class TopicRoutes
             _ => new Listed<TopicRow>([.. Paging.Of(query, query["down"] == "true" ? Enumerable.Reverse(found) : found).Select(picture.Topic)], found.Count),
         };
 
-        Listed<TopicRow> Page<TKey>(IEnumerable<TopicRow> rows, Func<TopicRow, TKey> by) => new([.. Paging.Of(query, query["down"] == "true" ? rows.OrderByDescending(by) : rows.OrderBy(by))], found.Count);
+        Listed<TopicRow> Page<TKey>(IEnumerable<TopicRow> rows, Func<TopicRow, TKey> by) =>
+            new([.. Paging.Of(query, query["down"] == "true" ? rows.OrderByDescending(by) : rows.OrderBy(by))], found.Count);
     }
 
     private static TopicDetail Detail(Picture picture, string name, Query query)
@@ -84,12 +88,18 @@ internal sealed class TopicRoutes
     {
         var change = asked.Read(ConsoleJson.Default.TopicChange);
         if (change.Partitions is { } partitions)
-            _ = (await asked.Visitor.Admin.CreatePartitionsAsync(new Dictionary<string, NewPartitions> { [topic] = new(partitions) }, cancellationToken: asked.Stop))[topic].Value;
+            _ = (await asked.Visitor.Admin.CreatePartitionsAsync(
+                new Dictionary<string, NewPartitions> { [topic] = new(partitions) }, cancellationToken: asked.Stop))[topic].Value;
         if (change.Configs is { Count: > 0 } configs)
         {
             var resource = new ConfigResource(ConfigResourceType.Topic, topic);
-            IReadOnlyList<AlterConfig> changes = [.. configs.Select(config => new AlterConfig(config.Key, config.Value is null ? AlterConfigOperation.Delete : AlterConfigOperation.Set, config.Value))];
-            _ = (await asked.Visitor.Admin.IncrementalAlterConfigsAsync(new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [resource] = changes }, cancellationToken: asked.Stop))[resource].Value;
+            IReadOnlyList<AlterConfig> changes =
+            [
+                .. configs.Select(
+                    config => new AlterConfig(config.Key, config.Value is null ? AlterConfigOperation.Delete : AlterConfigOperation.Set, config.Value)),
+            ];
+            _ = (await asked.Visitor.Admin.IncrementalAlterConfigsAsync(
+                new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [resource] = changes }, cancellationToken: asked.Stop))[resource].Value;
         }
         await asked.Visitor.Watch.RefreshAsync(asked.Stop);
         return Answers.Done(topic);
@@ -109,5 +119,6 @@ internal static class Paging
 {
     private const int Most = 1_000;
 
-    public static IEnumerable<T> Of<T>(Query query, IEnumerable<T> rows) => rows.Skip((int)(query.Number("skip") ?? 0)).Take((int)Math.Clamp(query.Number("most") ?? Most, 1, Most));
+    public static IEnumerable<T> Of<T>(Query query, IEnumerable<T> rows) =>
+        rows.Skip((int)(query.Number("skip") ?? 0)).Take((int)Math.Clamp(query.Number("most") ?? Most, 1, Most));
 }

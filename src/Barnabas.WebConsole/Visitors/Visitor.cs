@@ -31,7 +31,9 @@ internal sealed class Visitor : IAsyncDisposable
         Flow = new FlowWatch(_admin, environment.Time);
         // A topic that nobody has made must not come to be because a page asks for it.
         Search = new RecordSearch(ConsumerOptions.Parse(new Dictionary<string, string>(quick) { ["allow.auto.create.topics"] = "false" }), environment);
-        Writer = new RecordWriter(ProducerOptions.Parse(new Dictionary<string, string>(quick) { ["linger.ms"] = "0", ["delivery.timeout.ms"] = Patience, ["max.block.ms"] = Patience }), environment);
+        Writer = new RecordWriter(
+            ProducerOptions.Parse(
+                new Dictionary<string, string>(quick) { ["linger.ms"] = "0", ["delivery.timeout.ms"] = Patience, ["max.block.ms"] = Patience }), environment);
     }
 
     public string? User { get; }
@@ -51,7 +53,8 @@ internal sealed class Visitor : IAsyncDisposable
     /// <summary>Whether this user may do something with the cluster as a whole.</summary>
     /// <exception cref="KafkaException">The cluster does not answer.</exception>
     public async Task<bool> MayAsync(AclOperation operation, CancellationToken stop) =>
-        (await _admin.DescribeClusterAsync(includeAuthorizedOperations: true, cancellationToken: stop)).AuthorizedOperations is var may && (may == int.MinValue || (may & AclOperations.Bit(operation)) != 0);
+        (await _admin.DescribeClusterAsync(includeAuthorizedOperations: true, cancellationToken: stop)).AuthorizedOperations is var may
+            && (may == int.MinValue || (may & AclOperations.Bit(operation)) != 0);
 
     public async ValueTask DisposeAsync()
     {

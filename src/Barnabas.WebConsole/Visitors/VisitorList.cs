@@ -58,8 +58,14 @@ internal sealed class VisitorList : IAsyncDisposable
         await ForgetIdleAsync();
         foreach (var mechanism in _properties.TryGetValue("sasl.mechanism", out var only) ? [only] : Mechanisms)
         {
-            var entry = new JaasEntry(LoginModules.ModuleOf(mechanism), new Dictionary<string, string> { ["username"] = login.User, ["password"] = login.Password });
-            var visitor = new Visitor(login.User, new Dictionary<string, string>(_properties) { ["sasl.mechanism"] = mechanism, ["sasl.jaas.config"] = LoginModules.ToText(entry) }, _environment);
+            var entry = new JaasEntry(LoginModules.ModuleOf(mechanism), new Dictionary<string, string>
+            {
+                ["username"] = login.User,
+                ["password"] = login.Password,
+            });
+            var visitor = new Visitor(
+                login.User, new Dictionary<string, string>(_properties) { ["sasl.mechanism"] = mechanism, ["sasl.jaas.config"] = LoginModules.ToText(entry) },
+                _environment);
             try
             {
                 await visitor.Admin.DescribeClusterAsync(cancellationToken: stop);

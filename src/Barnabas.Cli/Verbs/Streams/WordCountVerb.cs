@@ -7,11 +7,13 @@ namespace Barnabas.Cli.Verbs.Streams;
 /// <summary>WordCountDemo: what every quickstart of Kafka Streams runs. It counts the words of streams-plaintext-input into streams-wordcount-output.</summary>
 internal sealed partial class WordCountVerb : Verb
 {
-    private const string Usage = "USAGE: kafka-run-class.sh org.apache.kafka.streams.examples.wordcount.WordCountDemo [FILE]    FILE has properties such as bootstrap.servers.\n";
+    private const string Usage =
+        "USAGE: kafka-run-class.sh org.apache.kafka.streams.examples.wordcount.WordCountDemo [FILE]    FILE has properties such as bootstrap.servers.\n";
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        if (arguments.Count > 1 || arguments.Any(argument => argument.StartsWith('-'))) throw new UsageException(Usage, arguments is ["--help"] ? 0 : 1, toStandardError: arguments is not ["--help"]);
+        if (arguments.Count > 1 || arguments.Any(argument => argument.StartsWith('-')))
+            throw new UsageException(Usage, arguments is ["--help"] ? 0 : 1, toStandardError: arguments is not ["--help"]);
         var properties = Clients.LoadProperties(arguments.FirstOrDefault());
         var builder = new StreamsBuilder();
         builder.Stream<string?, string?>("streams-plaintext-input")

@@ -35,7 +35,9 @@ internal sealed class NodeConsole : IAsyncDisposable
 
     /// <summary>Listens. Where the port is taken, it takes another one.</summary>
     /// <param name="url">Where, as http://HOST:PORT.</param>
-    /// <param name="isInContainer">Whether visitors come by a port that the container publishes: to all its addresses, though they know the console as the URL says.</param>
+    /// <param name="isInContainer">
+    /// Whether visitors come by a port that the container publishes: to all its addresses, though they know the console as the URL says.
+    /// </param>
     /// <param name="options">What it shows; asked for when the first visitor comes.</param>
     /// <param name="environment">How the node is reached; the clock and the log.</param>
     /// <param name="visited">Called when the first visitor comes.</param>
@@ -70,22 +72,31 @@ internal sealed class NodeConsole : IAsyncDisposable
     /// <param name="connect">Where Kafka Connect is, if it runs.</param>
     public static ConsoleOptions OptionsOf(VerbContext context, BrokerNode node, IReadOnlyDictionary<string, string> configured, string connect)
     {
-        var endpoint = node.Endpoints.FirstOrDefault(one => (SecurityProtocol)one.SecurityProtocol is SecurityProtocol.SaslPlaintext or SecurityProtocol.SaslSsl) ?? node.Endpoints[0];
+        var endpoint = node.Endpoints.FirstOrDefault(
+            one => (SecurityProtocol)one.SecurityProtocol is SecurityProtocol.SaslPlaintext or SecurityProtocol.SaslSsl) ?? node.Endpoints[0];
         var protocol = (SecurityProtocol)endpoint.SecurityProtocol;
         var properties = new Dictionary<string, string>
         {
             ["bootstrap.servers"] = string.Create(CultureInfo.InvariantCulture, $"{endpoint.Host}:{endpoint.Port}"),
-            ["security.protocol"] = protocol switch { SecurityProtocol.Ssl => "SSL", SecurityProtocol.SaslPlaintext => "SASL_PLAINTEXT", SecurityProtocol.SaslSsl => "SASL_SSL", _ => "PLAINTEXT" },
+            ["security.protocol"] =
+                protocol switch { SecurityProtocol.Ssl => "SSL", SecurityProtocol.SaslPlaintext => "SASL_PLAINTEXT", SecurityProtocol.SaslSsl => "SASL_SSL", _ => "PLAINTEXT" },
         };
         // The node shows its own certificate, whatever name is in it.
         if (protocol is SecurityProtocol.Ssl or SecurityProtocol.SaslSsl) properties["ssl.endpoint.identification.algorithm"] = "";
         var own = $"listener.name.{endpoint.Name.ToLowerInvariant()}.";
         foreach (var (key, value) in configured.Where(pair => pair.Key.StartsWith("ssl.", StringComparison.Ordinal)).Concat(
-            configured.Where(pair => pair.Key.StartsWith(own + "ssl.", StringComparison.Ordinal)).Select(pair => KeyValuePair.Create(pair.Key[own.Length..], pair.Value))))
+            configured.Where(pair => pair.Key.StartsWith(own + "ssl.", StringComparison.Ordinal))
+                .Select(pair => KeyValuePair.Create(pair.Key[own.Length..], pair.Value))))
         {
             if (key.StartsWith("ssl.truststore.", StringComparison.Ordinal) || key.StartsWith("ssl.key", StringComparison.Ordinal)) properties[key] = value;
         }
-        return new ConsoleOptions { Pages = ConsolePages.FolderOf(context), Properties = properties, Connect = new Uri(connect.TrimEnd('/') + "/"), LockedRecords = node.CountLockedRecords };
+        return new ConsoleOptions
+        {
+            Pages = ConsolePages.FolderOf(context),
+            Properties = properties,
+            Connect = new Uri(connect.TrimEnd('/') + "/"),
+            LockedRecords = node.CountLockedRecords,
+        };
     }
 
     public async ValueTask DisposeAsync()

@@ -8,7 +8,8 @@ internal sealed class RecordList(bool isNewestFirst)
 {
     public const int Most = 500;
 
-    private readonly SortedSet<RecordRow> _records = new(Comparer<RecordRow>.Create((one, other) => isNewestFirst ? RecordRow.Compare(other, one) : RecordRow.Compare(one, other)));
+    private readonly SortedSet<RecordRow> _records =
+        new(Comparer<RecordRow>.Create((one, other) => isNewestFirst ? RecordRow.Compare(other, one) : RecordRow.Compare(one, other)));
 
     public IEnumerable<RecordRow> Records => _records;
 

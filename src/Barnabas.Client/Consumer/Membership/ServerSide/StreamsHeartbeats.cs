@@ -45,7 +45,13 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
 
     public Heartbeat Build(ConsumerMembershipManager manager, SubscriptionToTell subscription)
     {
-        var request = new StreamsGroupHeartbeatRequest { GroupId = context.Options.GroupId!, MemberId = manager.MemberId, MemberEpoch = manager.MemberEpoch, EndpointInformationEpoch = _endpointEpoch };
+        var request = new StreamsGroupHeartbeatRequest
+        {
+            GroupId = context.Options.GroupId!,
+            MemberId = manager.MemberId,
+            MemberEpoch = manager.MemberEpoch,
+            EndpointInformationEpoch = _endpointEpoch,
+        };
         if (manager.State is MemberState.Leaving) return new Heartbeat(false, (connection, stop) => SendAsync(connection, request, stop));
         if (manager.MemberEpoch == ConsumerMembershipManager.JoinEpoch)
         {
@@ -61,7 +67,9 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
         var tells = !manager.Current.Equals(_active) || !standbys.Equals(_standbys) || request.Topology is not null;
         if (tells)
         {
-            request.ActiveTasks = TasksOf(request.Topology is not null ? [] : manager.Current.Partitions.SelectMany(topic => topic.Value.Select(partition => (_subtopologies[topic.Key], partition))));
+            request.ActiveTasks = TasksOf(request.Topology is not null
+                ? []
+                : manager.Current.Partitions.SelectMany(topic => topic.Value.Select(partition => (_subtopologies[topic.Key], partition))));
             request.StandbyTasks = TasksOf(request.Topology is not null ? [] : standbys);
             request.WarmupTasks = [];
             (_active, _standbys) = (manager.Current, standbys);
@@ -70,13 +78,15 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
     }
 
     public static List<StreamsGroupHeartbeatRequest.TaskIds> TasksOf(IEnumerable<(string Subtopology, int Partition)> tasks) =>
-        [.. tasks.Distinct().GroupBy(task => task.Subtopology).OrderBy(group => group.Key, StringComparer.Ordinal).Select(group => new StreamsGroupHeartbeatRequest.TaskIds { SubtopologyId = group.Key, Partitions = [.. group.Select(task => task.Partition).Order()] })];
+        [.. tasks.Distinct().GroupBy(task => task.Subtopology).OrderBy(group => group.Key, StringComparer.Ordinal).Select(
+            group => new StreamsGroupHeartbeatRequest.TaskIds { SubtopologyId = group.Key, Partitions = [.. group.Select(task => task.Partition).Order()] })];
 
     private async Task<HeartbeatAnswer> SendAsync(NodeConnection connection, StreamsGroupHeartbeatRequest request, CancellationToken stop)
     {
         if (!connection.Versions.Supports(ApiKey.StreamsGroupHeartbeat)) throw new UnsupportedVersionException(ProtocolNotSupported);
         var response = await connection.SendAsync(request, connection.Versions.Choose(ApiKey.StreamsGroupHeartbeat), stop);
-        if (response.ErrorCode != ErrorCode.None) return new HeartbeatAnswer(response.ErrorCode, response.ErrorMessage, response.MemberEpoch, response.HeartbeatIntervalMs, null);
+        if (response.ErrorCode != ErrorCode.None)
+            return new HeartbeatAnswer(response.ErrorCode, response.ErrorMessage, response.MemberEpoch, response.HeartbeatIntervalMs, null);
         if (_mayHaveMissedTasks && response is { ActiveTasks: null, MemberEpoch: > 0 }) await AddTasksAsync(connection, request, response, stop);
         (_endpointEpoch, _mayHaveMissedTasks) = (response.EndpointInformationEpoch, false);
         member.Told(response);
