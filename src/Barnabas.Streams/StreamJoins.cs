@@ -66,7 +66,10 @@ internal static class StreamJoins
             NodeKind.Processor, merge, [joinThis, joinOther], _ => new StepNode<TKey, TResult, TKey, TResult>(merge, (in record, self) => self.Forward(record)))
         {
             Origins = [parent, otherParent],
-            SelfJoin = selfJoin is null ? null : new([otherKept, joinThis, joinOther], [.. new[] { otherStore.Name, lonely?.Name }.OfType<string>()], selfJoin with { TakesNullKeys = isLeftOuter }, store.Name),
+            SelfJoin = selfJoin is null
+                ? null
+                : new([otherKept, joinThis, joinOther], [.. new[] { otherStore.Name, lonely?.Name }.OfType<string>()],
+                    selfJoin with { TakesNullKeys = isLeftOuter }, store.Name),
         });
         (string, StoreDefinition?)[] uses =
             [(kept, store), (joinOther, store), (otherKept, otherStore), (joinThis, otherStore), (joinThis, lonely), (joinOther, lonely)];

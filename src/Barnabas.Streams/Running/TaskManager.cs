@@ -62,6 +62,7 @@ internal sealed class TaskManager(
         if (_isClosed) return;
         await SuspendAsync([.. partitions.Select(instance.Layout.TaskOf).Distinct().Where(_active.ContainsKey)], cancellationToken);
         if (!group.IsClassic) CloseClean(_suspended, _suspended.Keys);
+        Show();
     }
 
     // What was processed since the last commit is somebody else's to do again, and must not be committed with later work.
@@ -167,7 +168,6 @@ internal sealed class TaskManager(
         }
         // One of them may be wanted as a standby.
         _followed = GroupAssignment.None;
-        Show();
     }
 
     private void CloseUnwantedStandbys(GroupAssignment assignment) =>
