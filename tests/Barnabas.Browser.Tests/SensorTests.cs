@@ -23,6 +23,8 @@ public sealed class SensorTests
         await visit.Page.GetByRole(AriaRole.Region, new() { Name = "Machine 1" }).GetByText("has failed").WaitForAsync();
         await visit.Page.GetByRole(AriaRole.Heading, new() { Name = "Alerts" }).WaitForAsync();
         Assert.Empty(await visit.LookAsync("sensors-1400-en"));
+        // An open page would go on asking a console that is gone.
+        await visit.Page.GotoAsync("about:blank");
         Assert.Equal(0, await process.EndAsync());
     }
 }

@@ -9,20 +9,25 @@ public sealed class TwinTests
     // The same programs every time; BARNABAS_SEED begins elsewhere.
     private static readonly int FirstSeed = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_SEED"), out var given) ? given : 1;
 
-    [Fact]
-    public async Task Random_programs_write_what_Java_writes() =>
-        ThrowFirst(await FindDifferencesAsync([.. Enumerable.Range(FirstSeed, 200).Select(seed => Random(seed, isOnDisk: true))]));
+    // In halves, each well within the time that one test may take.
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Random_programs_write_what_Java_writes(int half) =>
+        ThrowFirst(await FindDifferencesAsync([.. Enumerable.Range(FirstSeed + 100 * half, 100).Select(seed => Random(seed, isOnDisk: true))]));
 
     /// <summary>
     /// Thousands, since Java's stores in memory take a tenth of the time. They forget windows sooner than those on disk, which decide where there is a
     /// difference; results at the close of windows are left to them altogether.
     /// </summary>
-    [Fact]
-    public async Task Thousands_of_random_programs_write_what_Java_writes()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Thousands_of_random_programs_write_what_Java_writes(int half)
     {
         var programs = Enumerable.Range(FirstSeed, int.MaxValue - FirstSeed).Select(seed => Random(seed, isOnDisk: false));
         var different = await FindDifferencesAsync(
-            [.. programs.Where(program => !program.Steps.Any(step => step.StartsWith("closed", StringComparison.Ordinal))).Take(2_000)]);
+            [.. programs.Where(program => !program.Steps.Any(step => step.StartsWith("closed", StringComparison.Ordinal))).Skip(1_000 * half).Take(1_000)]);
         // More than a few are a fault, and take long.
         ThrowFirst(different.Count > 20 ? different : await FindDifferencesAsync([.. different.Select(one => Random(one.Seed, isOnDisk: true))]));
     }
