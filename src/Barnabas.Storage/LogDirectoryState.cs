@@ -9,16 +9,22 @@ namespace Barnabas.Storage;
 /// </summary>
 public sealed class LogDirectoryState
 {
+    private static readonly TimeSpan LockCheckInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly CancellationTokenSource _offline = new();
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
     private volatile KafkaStorageException? _failure;
     private volatile bool _isFull;
+    private volatile bool _hasTimedOut;
 
     /// <summary>A directory that works.</summary>
     public LogDirectoryState(string path, ILogger logger)
     {
         Path = path;
         _logger = logger;
+        AppendGate = new IoGate(IoGate.ThreadsPerDirectory, this);
+        ReadGate = new IoGate(IoGate.ThreadsPerDirectory, this);
     }
 
     /// <summary>Raised once, on the thread that met the failure, when the directory goes offline.</summary>
@@ -35,6 +41,16 @@ public sealed class LogDirectoryState
 
     /// <summary>Whether there is no room for records.</summary>
     public bool IsFull => _isFull;
+
+    /// <summary>Whether an operation has exceeded the I/O timeout. Its thread may hold locks indefinitely.</summary>
+    internal bool HasTimedOut => _hasTimedOut;
+
+    /// <summary>Cancelled when the directory goes offline.</summary>
+    internal CancellationToken OfflineToken => _offline.Token;
+
+    internal IoGate AppendGate { get; }
+
+    internal IoGate ReadGate { get; }
 
     /// <summary>Takes the directory offline, once, or notes that it is full where that is the cause.</summary>
     /// <returns>What to throw.</returns>
@@ -64,6 +80,28 @@ public sealed class LogDirectoryState
 
         StorageLog.DirectoryOffline(_logger, Path, what, cause);
         WentOffline?.Invoke(this);
+        // Not on this thread, which may hold the locks of a log.
+        _ = _offline.CancelAsync();
+    }
+
+    /// <summary>Takes the directory offline because an operation has not completed in time.</summary>
+    internal void TimeOut(TimeSpan timeout)
+    {
+        Fail($"Error while accessing log dir {Path}", new IOException(
+            $"A disk operation did not complete within barnabas.log.dir.io.timeout.ms={(long)timeout.TotalMilliseconds}"));
+        _hasTimedOut = true;
+    }
+
+    /// <summary>Waits for a lock that may be held across I/O in this directory.</summary>
+    /// <returns>False, without the lock, if the directory has timed out.</returns>
+    internal bool TryEnter(Lock heldAcrossIo)
+    {
+        while (!heldAcrossIo.TryEnter(_hasTimedOut ? TimeSpan.Zero : LockCheckInterval))
+        {
+            if (_hasTimedOut)
+                return false;
+        }
+        return true;
     }
 
     /// <summary>Refuses work on a directory that is offline.</summary>

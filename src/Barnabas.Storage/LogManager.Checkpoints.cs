@@ -18,7 +18,7 @@ public sealed partial class LogManager
         foreach (var directory in logs.Select(DirectoryOf).Distinct())
         {
             var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            var isQueued = _services.Workers.Run(() =>
+            var isQueued = _services.Workers.For(directory.State).Run(() =>
             {
                 _services.Isolate(CheckpointJob, directory.State, directory.LogStartOffsets.Write);
                 written.SetResult();

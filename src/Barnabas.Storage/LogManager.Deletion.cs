@@ -113,7 +113,7 @@ public sealed partial class LogManager
     }
 
     private void ScheduleFolderDeletion(LogDirectory directory, string path, TimeSpan delay) =>
-        _services.Workers.Schedule(delay, () =>
+        _services.Workers.For(directory.State).Schedule(delay, () =>
         {
             try
             {

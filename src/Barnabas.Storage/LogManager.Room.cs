@@ -7,15 +7,18 @@ namespace Barnabas.Storage;
 public sealed partial class LogManager
 {
     private const long MaxReserveBytes = 64 * 1024 * 1024;
+    private const string RoomCheckJob = "The disk space check";
     private const int ProbeBytes = 1024 * 1024;
     private const string ProbeFile = ".room.tmp";
-    private static readonly TimeSpan RoomCheckInterval = TimeSpan.FromSeconds(1);
+    private const long RoomCheckIntervalMs = 1000;
 
     /// <summary>Raised, once a second for each directory that works, on a storage thread, after it was looked whether there is room.</summary>
     public event Action<LogDirectory>? RoomChecked;
 
     /// <summary>Looks in all directories whether there is room, and makes some by retention where there is none.</summary>
-    internal void CheckRoom() => ForEachLive("The disk space check", directory =>
+    internal void CheckRoom() => ForEachLive(RoomCheckJob, CheckRoomAndNotify);
+
+    private void CheckRoomAndNotify(LogDirectory directory)
     {
         try
         {
@@ -27,7 +30,7 @@ public sealed partial class LogManager
         }
 
         RoomChecked?.Invoke(directory);
-    });
+    }
 
     private void CheckRoom(LogDirectory directory)
     {

@@ -4,24 +4,16 @@ namespace Barnabas.Storage;
 public sealed partial class LogManager
 {
     private const string CheckpointJob = "Checkpointing";
+    private const string ExpirationJob = "Producer expiration";
+    private const string FlushJob = "Flushing";
     private const string RetentionJob = "Retention";
     private static readonly TimeSpan TailCheckInterval = TimeSpan.FromSeconds(2);
-
-    private bool _isRetentionRunning;
 
     /// <summary>Starts compaction and the periodic jobs: retention, flushes, checkpoints, producer expiration and the disk space check.</summary>
     public void StartSchedules()
     {
-        Schedule(_options.RetentionCheckIntervalMs, StartRetention);
-        Schedule(_options.FlushSchedulerIntervalMs, () => ForEachLog("Flushing", static log => log.FlushIfDue()));
-        Schedule(_options.FlushOffsetCheckpointIntervalMs, () => ForEachLive(CheckpointJob, static directory => directory.RecoveryPoints.Write()));
-        Schedule(_options.FlushStartOffsetCheckpointIntervalMs, () => ForEachLive(CheckpointJob, static directory => directory.LogStartOffsets.Write()));
-        Schedule(_options.HighWatermarkCheckpointIntervalMs, () => ForEachLive(CheckpointJob, static directory => directory.HighWatermarks.Write()));
-        Schedule(
-            _options.ProducerIdExpirationCheckIntervalMs,
-            () => ForEachLog("Producer expiration", static log => log.RemoveExpiredProducers()),
-            _options.ProducerIdExpirationCheckIntervalMs);
-        _services.Workers.ScheduleRepeatedly(RoomCheckInterval, RoomCheckInterval, CheckRoom);
+        foreach (var directory in LiveDirectories)
+            StartSchedules(directory);
         _services.Workers.ScheduleRepeatedly(TailCheckInterval, TailCheckInterval, _services.TailCache.GiveUpUnused);
         _cleaner.Start();
     }
@@ -37,21 +29,51 @@ public sealed partial class LogManager
         }
     }
 
-    private void StartRetention()
+    // Each directory has its own timers and threads, so that a hung disk does not stop the jobs of the others.
+    private void StartSchedules(LogDirectory directory)
     {
-        if (!Interlocked.Exchange(ref _isRetentionRunning, true))
-            _services.Workers.RunSteps(Steps());
+        var workers = _services.Workers.For(directory.State);
+        var isRetentionRunning = false;
+        Schedule(RetentionJob, _options.RetentionCheckIntervalMs, StartRetention);
+        Schedule(FlushJob, _options.FlushSchedulerIntervalMs, () => ForEachLog(FlushJob, directory, static log => log.FlushIfDue()));
+        Schedule(CheckpointJob, _options.FlushOffsetCheckpointIntervalMs, directory.RecoveryPoints.Write);
+        Schedule(CheckpointJob, _options.FlushStartOffsetCheckpointIntervalMs, directory.LogStartOffsets.Write);
+        Schedule(CheckpointJob, _options.HighWatermarkCheckpointIntervalMs, directory.HighWatermarks.Write);
+        var expirationMs = _options.ProducerIdExpirationCheckIntervalMs;
+        Schedule(ExpirationJob, expirationMs, () => ForEachLog(ExpirationJob, directory, static log => log.RemoveExpiredProducers()), expirationMs);
+        Schedule(RoomCheckJob, RoomCheckIntervalMs, () => CheckRoomAndNotify(directory), RoomCheckIntervalMs);
+
+        void Schedule(string job, long intervalMs, Action work, long? initialDelayMs = null)
+        {
+            // Kafka's value for "never".
+            if (intervalMs == long.MaxValue)
+                return;
+            workers.ScheduleRepeatedly(
+                TimeSpan.FromMilliseconds(Math.Min(initialDelayMs ?? _options.InitialTaskDelayMs, int.MaxValue)),
+                TimeSpan.FromMilliseconds(Math.Clamp(intervalMs, 1, int.MaxValue)),
+                () =>
+                {
+                    if (!directory.State.IsOffline)
+                        _services.Isolate(job, directory.State, work);
+                });
+        }
+
+        void StartRetention()
+        {
+            if (!Interlocked.Exchange(ref isRetentionRunning, true))
+                workers.RunSteps(Steps());
+        }
 
         IEnumerable<TimeSpan> Steps()
         {
             try
             {
-                foreach (var pause in RetentionSteps(AllLogs()))
+                foreach (var pause in RetentionSteps(LogsIn(directory)))
                     yield return pause;
             }
             finally
             {
-                Volatile.Write(ref _isRetentionRunning, false);
+                Volatile.Write(ref isRetentionRunning, false);
             }
         }
     }
@@ -77,26 +99,15 @@ public sealed partial class LogManager
         return hasMore;
     }
 
-    private void Schedule(long intervalMs, Action work, long? initialDelayMs = null)
-    {
-        // Kafka's value for "never".
-        if (intervalMs == long.MaxValue)
-            return;
-        _services.Workers.ScheduleRepeatedly(
-            TimeSpan.FromMilliseconds(Math.Min(initialDelayMs ?? _options.InitialTaskDelayMs, int.MaxValue)),
-            TimeSpan.FromMilliseconds(Math.Clamp(intervalMs, 1, int.MaxValue)),
-            work);
-    }
-
     private void ForEachLive(string job, Action<LogDirectory> work)
     {
         foreach (var directory in LiveDirectories)
             _services.Isolate(job, directory.State, () => work(directory));
     }
 
-    private void ForEachLog(string job, Action<UnifiedLog> work)
+    private void ForEachLog(string job, LogDirectory directory, Action<UnifiedLog> work)
     {
-        foreach (var log in AllLogs())
+        foreach (var log in LogsIn(directory))
             _services.Isolate(job, log, () => work(log));
     }
 }

@@ -14,24 +14,31 @@ public sealed class StorageWorkers : IDisposable
     private readonly ILogger _logger;
     private readonly Queue<Action>? _queue;
     private readonly OneThread? _process = OneThread.Here;
-    private readonly Thread[] _threads;
+    private readonly List<Thread> _threads = [];
+    private readonly int _maxThreads;
+    private readonly ConcurrentDictionary<LogDirectoryState, StorageWorkers> _byDirectory = new();
     private readonly ConcurrentDictionary<ITimer, byte> _timers = new();
     private volatile bool _stopped;
+    private int _idleThreads;
 
-    /// <summary>Starts the threads.</summary>
+    /// <summary>Creates workers whose threads start on demand, up to the given number.</summary>
     public StorageWorkers(TimeProvider time, ILogger logger, int threads)
     {
         _time = time;
         _logger = logger;
-        _threads = new Thread[_process is null ? threads : 0];
-        if (_threads.Length == 0)
-            return;
-        _queue = [];
-        for (var i = 0; i < threads; i++)
-        {
-            _threads[i] = new Thread(Loop) { IsBackground = true, Name = $"storage-{i}" };
-            _threads[i].Start();
-        }
+        _maxThreads = _process is null ? threads : 0;
+        _queue = _maxThreads > 0 ? [] : null;
+    }
+
+    /// <summary>The workers of one log directory, so that a slow disk cannot take the threads of another. They stop with these workers.</summary>
+    internal StorageWorkers For(LogDirectoryState directory)
+    {
+        if (_queue is null)
+            return this;
+        if (_byDirectory.TryGetValue(directory, out var workers))
+            return workers;
+        lock (_queue)
+            return _stopped ? this : _byDirectory.GetOrAdd(directory, _ => new(_time, _logger, _maxThreads));
     }
 
     /// <summary>Runs work soon on one of the threads; what it throws is logged.</summary>
@@ -56,6 +63,8 @@ public sealed class StorageWorkers : IDisposable
         {
             if (_stopped)
                 return false;
+            if (_queue.Count >= _idleThreads && _threads.Count < _maxThreads)
+                StartThread();
             _queue.Enqueue(work);
             Monitor.Pulse(_queue);
             return true;
@@ -158,11 +167,24 @@ public sealed class StorageWorkers : IDisposable
         foreach (var timer in _timers.Keys)
             timer.Dispose();
         _timers.Clear();
+        // A thread in a directory that has timed out may never return.
+        foreach (var (directory, workers) in _byDirectory)
+        {
+            if (!directory.HasTimedOut)
+                workers.Dispose();
+        }
         foreach (var thread in _threads)
         {
             if (thread != Thread.CurrentThread)
                 thread.Join();
         }
+    }
+
+    private void StartThread()
+    {
+        var thread = new Thread(Loop) { IsBackground = true, Name = $"storage-{_threads.Count}" };
+        thread.UnsafeStart();
+        _threads.Add(thread);
     }
 
     private void Loop()
@@ -180,7 +202,9 @@ public sealed class StorageWorkers : IDisposable
             {
                 if (_stopped)
                     return null;
+                _idleThreads++;
                 Monitor.Wait(_queue);
+                _idleThreads--;
             }
 
             return _queue.Dequeue();

@@ -18,7 +18,10 @@ public sealed partial class UnifiedLog
     /// <summary>Another leader epoch has begun: who still appends in an earlier one, as its leader or for it, is refused from now on.</summary>
     public void FenceBefore(int leaderEpoch)
     {
-        lock (_lock)
+        // An offline log accepts no appends anyway.
+        if (!LogDirectory.TryEnter(_lock))
+            return;
+        using (new HeldLock(_lock))
             _fencedBefore = leaderEpoch;
     }
 
@@ -44,7 +47,7 @@ public sealed partial class UnifiedLog
         var nowMs = _services.NowMs;
         var validated = LogValidator.Validate(records, TopicPartition, config, origin, nowMs, _services.Decompression);
         var bytes = validated.Records.Span;
-        lock (_lock)
+        using (EnterLock())
         {
             EnsureUsable();
             EnsureNotFenced(leaderEpoch);
@@ -69,7 +72,7 @@ public sealed partial class UnifiedLog
         if (origin == AppendOrigin.Replication && valid > 0 && new BatchHeader(records.Span).BaseOffset < LogStartOffset
             && TryRestartAtFirstBatch(records[..valid], leaderEpoch, nowMs) is { } restarted)
             return restarted;
-        lock (_lock)
+        using (EnterLock())
         {
             EnsureUsable();
             if (origin == AppendOrigin.Replication && leaderEpoch >= 0)

@@ -86,7 +86,7 @@ public sealed partial class UnifiedLog
             _roundQueued = true;
         }
 
-        if (here || !_services.Workers.Run(RunRound))
+        if (here || !Workers.Run(RunRound))
             RunRound();
         return round;
     }
@@ -138,7 +138,7 @@ public sealed partial class UnifiedLog
         try
         {
             // The next fdatasync begins before this one's waiters are served.
-            if (again && !_services.Workers.Run(RunRound))
+            if (again && !Workers.Run(RunRound))
                 RunRound();
         }
         finally
@@ -219,8 +219,11 @@ public sealed partial class UnifiedLog
         {
             if (!WriteIfThereIsRoom(segment.FlushAll))
                 return false;
+            IDiskFile? snapshot;
             lock (_lock)
-                _producers.Snapshots.FlushFile(nextBaseOffset);
+                snapshot = _producers.Snapshots.TryOpen(nextBaseOffset);
+            using (snapshot)
+                snapshot?.Flush();
             segment.IsFullyFlushed = true;
         }
         catch (Exception e) when (e is ObjectDisposedException or FileNotFoundException && !Segments.Contains(segment))

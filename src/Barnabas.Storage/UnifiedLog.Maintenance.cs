@@ -22,7 +22,7 @@ public sealed partial class UnifiedLog
         var version = Volatile.Read(ref _filesVersion);
         if (int.IsEvenInteger(version))
             return version;
-        lock (_lock)
+        using (EnterLock())
             return _filesVersion;
     }
 
@@ -94,7 +94,7 @@ public sealed partial class UnifiedLog
     }
 
     // Once this log is closed its path may belong to another log. Its files then go with its directory, or at the next start.
-    private void DeleteLater(Action delete) => _services.Workers.Schedule(Config.FileDeleteDelay, () => _services.Isolate("File deletion", this, () =>
+    private void DeleteLater(Action delete) => Workers.Schedule(Config.FileDeleteDelay, () => _services.Isolate("File deletion", this, () =>
     {
         using (Maintenance.Enter())
         {

@@ -73,7 +73,7 @@ public sealed partial class UnifiedLog
     /// <summary>The producers known to the log.</summary>
     public IReadOnlyList<ActiveProducer> ActiveProducers()
     {
-        lock (_lock)
+        using (EnterLock())
         {
             return _producers.Producers.Select(static p => new ActiveProducer(
                 p.ProducerId, p.ProducerEpoch, p.LastSequence, p.LastTimestamp, p.CoordinatorEpoch, p.CurrentTransactionFirstOffset)).ToArray();
@@ -83,7 +83,7 @@ public sealed partial class UnifiedLog
     /// <summary>Forgets producers that were idle longer than <c>producer.id.expiration.ms</c>.</summary>
     public void RemoveExpiredProducers()
     {
-        lock (_lock)
+        using (EnterLock())
             _producers.RemoveExpired(_services.NowMs);
     }
 

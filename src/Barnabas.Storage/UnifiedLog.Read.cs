@@ -22,7 +22,27 @@ public sealed partial class UnifiedLog
     /// </param>
     /// <returns>What was found; empty at the end. The caller disposes it.</returns>
     /// <exception cref="KafkaException">OFFSET_OUT_OF_RANGE; CORRUPT_MESSAGE; KAFKA_STORAGE_ERROR.</exception>
-    public FetchDataInfo Read(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, bool mayBeInFile = false)
+    public FetchDataInfo Read(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, bool mayBeInFile = false) =>
+        TryRead(offset, maxBytes, isolation, minOneMessage, mayBeInFile, mayBlock: true)!;
+
+    /// <summary>
+    /// Reads for a fetch response, as <see cref="Read"/>. Completes synchronously if the records are in memory or few threads are reading from the disk;
+    /// otherwise it waits without a thread.
+    /// </summary>
+    internal ValueTask<FetchDataInfo> ReadAsync(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, CancellationToken cancellationToken) =>
+        TryRead(offset, maxBytes, isolation, minOneMessage, mayBeInFile: true, mayBlock: false) is { } data
+            ? new(data)
+            : ReadFromDiskAsync(offset, maxBytes, isolation, minOneMessage, cancellationToken);
+
+    private async ValueTask<FetchDataInfo> ReadFromDiskAsync(
+        long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, CancellationToken cancellationToken)
+    {
+        using var permit = await _readGate.EnterAsync(cancellationToken);
+        return Read(offset, maxBytes, isolation, minOneMessage, mayBeInFile: true);
+    }
+
+    /// <returns>Null if the read needs a segment file and must not block.</returns>
+    private FetchDataInfo? TryRead(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, bool mayBeInFile, bool mayBlock)
     {
         LogDirectory.EnsureOnline();
         ArgumentOutOfRangeException.ThrowIfNegative(maxBytes);
@@ -49,9 +69,12 @@ public sealed partial class UnifiedLog
 
             try
             {
-                var data = mayBeInFile && _services.FetchMemory.IsExhausted(_services.TailCache)
-                    ? ReadSegments(offset, upper, Math.Min(maxBytes, MaxReadBytesWithoutMemory), minOneMessage, mayBeInFile, avoidsCopy: true)
-                    : _tail.Read(offset, upper, maxBytes, minOneMessage) ?? ReadSegments(offset, upper, maxBytes, minOneMessage, mayBeInFile);
+                var avoidsCopy = mayBeInFile && _services.FetchMemory.IsExhausted(_services.TailCache);
+                var data = avoidsCopy ? null : _tail.Read(offset, upper, maxBytes, minOneMessage);
+                if (data is null && !mayBlock)
+                    return null;
+                var limit = avoidsCopy ? Math.Min(maxBytes, MaxReadBytesWithoutMemory) : maxBytes;
+                data ??= ReadSegments(offset, upper, limit, minOneMessage, mayBeInFile, avoidsCopy);
                 if (data is not null && isolation == FetchIsolation.TransactionCommitted)
                     data.AbortedTransactions = AbortedTransactionsIn(offset, data.NextOffset);
                 // The records and their aborted transactions must come from the same segments.
@@ -128,7 +151,7 @@ public sealed partial class UnifiedLog
         return high;
     }
 
-    private FetchDataInfo? ReadSegments(long offset, long upper, int maxBytes, bool minOneMessage, bool mayBeInFile, bool avoidsCopy = false)
+    private FetchDataInfo? ReadSegments(long offset, long upper, int maxBytes, bool minOneMessage, bool mayBeInFile, bool avoidsCopy)
     {
         var segments = Segments;
         for (var i = Math.Max(0, IndexOfFloor(segments, offset)); i < segments.Length; i++)

@@ -30,7 +30,7 @@ public sealed partial class UnifiedLog
     internal void BeginRepair(LogSegment segment)
     {
         if (segment.TryBeginRepair())
-            _services.Workers.Run(() => OnDisk("repairing", () => Repair(segment)));
+            Workers.Run(() => OnDisk("repairing", () => Repair(segment)));
     }
 
     private SegmentRead? ReadSegment(LogSegment segment, long offset, long upperOffset, int maxBytes, bool minOneMessage, bool mayBeInFile)

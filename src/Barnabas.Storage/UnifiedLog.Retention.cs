@@ -18,7 +18,7 @@ public sealed partial class UnifiedLog
     /// <exception cref="KafkaException">OFFSET_OUT_OF_RANGE: the offset is above the high watermark.</exception>
     public bool MaybeIncrementLogStartOffset(long newLogStartOffset, string reason = "client delete records request")
     {
-        lock (_lock)
+        using (EnterLock())
         {
             EnsureUsable();
             if (newLogStartOffset > _highWatermark)

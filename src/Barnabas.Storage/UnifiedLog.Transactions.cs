@@ -5,7 +5,7 @@ public sealed partial class UnifiedLog
     /// <summary>Whether the producer has a transaction open here.</summary>
     public bool HasOngoingTransaction(long producerId, short producerEpoch)
     {
-        lock (_lock)
+        using (EnterLock())
             return _producers.HasOngoingTransaction(producerId, producerEpoch);
     }
 
@@ -17,7 +17,7 @@ public sealed partial class UnifiedLog
     /// <returns>What the append has to bring along once the coordinator agreed; null when nothing has to be asked.</returns>
     public VerificationGuard? MaybeStartTransactionVerification(long producerId, int sequence, short producerEpoch, bool supportsEpochBump)
     {
-        lock (_lock)
+        using (EnterLock())
             return _producers.MaybeStartVerification(producerId, sequence, producerEpoch, supportsEpochBump);
     }
 }

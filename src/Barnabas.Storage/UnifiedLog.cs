@@ -10,7 +10,7 @@ namespace Barnabas.Storage;
 
 /// <summary>
 /// One partition's log: segments, indexes, leader epochs, producer state. Appends, truncation, retention and
-/// configuration changes are serialized by one lock that is never held over an fsync; reads take no lock. Once its
+/// producer state are serialized by the append lock (docs/threading.md); reads take no lock. Once its
 /// log directory fails, every call throws <see cref="KafkaStorageException"/>.
 /// </summary>
 public sealed partial class UnifiedLog : IDisposable
@@ -20,6 +20,7 @@ public sealed partial class UnifiedLog : IDisposable
     private readonly LeaderEpochFileCache _epochs;
     private readonly ProducerStateManager _producers;
     private readonly TailCache _tail;
+    private readonly IoGate _readGate;
     private LogSegment[] _segments;
     private LogConfig _config;
     private long _logStartOffset;
@@ -50,6 +51,8 @@ public sealed partial class UnifiedLog : IDisposable
         _directoryVersion = 1;
         _hasOffsetGaps = loaded.HasOffsetGaps;
         _tail = new TailCache(services.TailCache);
+        _readGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.ReadGate);
+        AppendGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.AppendGate);
         UpdateFirstUnstableOffset();
     }
 
@@ -122,6 +125,9 @@ public sealed partial class UnifiedLog : IDisposable
     /// <summary>The first offset of the oldest segment; not above <see cref="LogStartOffset"/>.</summary>
     public long FirstSegmentBaseOffset => Segments[0].BaseOffset;
 
+    /// <summary>Entered around the appends of produce requests.</summary>
+    internal IoGate AppendGate { get; }
+
     internal long ActiveSegmentBaseOffset => Segments[^1].BaseOffset;
 
     /// <summary>The high watermark in the checkpoint file when the log was loaded; 0 for a new log.</summary>
@@ -133,6 +139,8 @@ public sealed partial class UnifiedLog : IDisposable
     internal LogSegment[] Segments => Volatile.Read(ref _segments);
 
     internal ProducerStateManager ProducerState => _producers;
+
+    private StorageWorkers Workers => _services.Workers.For(LogDirectory);
 
     private LogSegment Active => _segments[^1];
 
@@ -206,10 +214,26 @@ public sealed partial class UnifiedLog : IDisposable
     /// <summary>Raises the high watermark to the offset; false when it is not below it.</summary>
     public bool MaybeIncrementHighWatermark(long offset)
     {
-        if (offset <= HighWatermark)
+        if (offset <= HighWatermark || !LogDirectory.TryEnter(_lock))
             return false;
-        lock (_lock)
+        using (new HeldLock(_lock))
             return offset > _highWatermark && SetHighWatermark(offset) > 0;
+    }
+
+    /// <summary>Like <see cref="MaybeIncrementHighWatermark"/>, but returns null if the append lock is not free within the timeout.</summary>
+    internal bool? TryIncrementHighWatermark(long offset, TimeSpan timeout)
+    {
+        if (!_lock.TryEnter(timeout))
+            return null;
+        using (new HeldLock(_lock))
+            return MaybeIncrementHighWatermark(offset);
+    }
+
+    /// <summary>Blocks until the append lock is free, or the directory has timed out.</summary>
+    internal void WaitForAppend()
+    {
+        if (LogDirectory.TryEnter(_lock))
+            _lock.Exit();
     }
 
     /// <summary>Closes the files as they are, without flushing (after a failure or for a simulated crash).</summary>
@@ -242,6 +266,10 @@ public sealed partial class UnifiedLog : IDisposable
         Volatile.Write(ref _firstUnstableOffset, first < 0 ? -1 : Math.Max(first, _logStartOffset));
     }
 
+    /// <summary>Takes the append lock on behalf of a request.</summary>
+    /// <exception cref="KafkaStorageException">The directory has timed out, and the lock may never be released.</exception>
+    private HeldLock EnterLock() => LogDirectory.TryEnter(_lock) ? new(_lock) : throw new KafkaStorageException(LogDirectory.Failure!.Message);
+
     private void EnsureUsable()
     {
         LogDirectory.EnsureOnline();
@@ -269,4 +297,9 @@ public sealed partial class UnifiedLog : IDisposable
 
     private KafkaStorageException Failed(string what, IOException cause) =>
         LogDirectory.Fail($"Error while {what} {TopicPartition} in dir {LogDirectory.Path}", cause);
+
+    private readonly ref struct HeldLock(Lock held)
+    {
+        public void Dispose() => held.Exit();
+    }
 }

@@ -65,7 +65,7 @@ public sealed class TestBroker : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(options);
         var time = options.Time ?? TimeProvider.System;
-        ITransport transport = options.InMemory ? new MemoryTransport(time) : new SocketTransport();
+        ITransport transport = options.InMemory ? new MemoryTransport(time) : new SocketTransport(new SocketOptions().WithRequestThreads());
         IDisk disk = options.Disk ?? (options.LogDirectory is null ? new MemoryDisk(time) : new PhysicalDisk());
         var config = BrokerConfig.Create(Properties(options));
         var node = await BrokerNode.StartAsync(config, transport, disk, time, new Random(options.Seed), options.Loggers);

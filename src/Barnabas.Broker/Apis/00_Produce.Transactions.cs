@@ -18,7 +18,8 @@ internal sealed partial class ProduceApi
 
     private async ValueTask<ProduceResponse?> HandleTransactionalAsync(RequestContext context, ProduceRequest request, string transactionalId)
     {
-        ValueTask<ProduceResponse?> appended;
+        var response = new ProduceResponse();
+        List<PendingAppend>? pending;
         using (var turn = _turns.Enter(context.Connection))
         {
             await turn.Previous;
@@ -30,10 +31,10 @@ internal sealed partial class ProduceApi
                     targets, transactionalId, producer, TransactionVerifier.OfProduce(context.ApiVersion), verified, context.Cancellation);
             }
 
-            appended = AppendAsync(context, request, verified);
+            pending = await AppendAsync(context, request, response, verified);
         }
 
-        return await appended;
+        return await RespondAsync(context, request, response, pending);
     }
 
     /// <summary>The partitions whose batches belong to a transaction, and their producer.</summary>

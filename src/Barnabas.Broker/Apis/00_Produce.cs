@@ -36,13 +36,31 @@ internal sealed partial class ProduceApi(
         context.IsExemptFromRequestQuota = request.Acks == 0;
         if (context.HasAuthorizer)
             RequireTransactionalId(context, request);
-        return request.TransactionalId is { } transactionalId ? HandleTransactionalAsync(context, request, transactionalId) : AppendAsync(context, request, null);
+        if (request.TransactionalId is { } transactionalId)
+            return HandleTransactionalAsync(context, request, transactionalId);
+        var response = new ProduceResponse();
+        var appending = AppendAsync(context, request, response, null);
+        return appending.IsCompletedSuccessfully
+            ? RespondAsync(context, request, response, appending.Result)
+            : RespondLaterAsync(context, request, response, appending.AsTask());
     }
 
-    private ValueTask<ProduceResponse?> AppendAsync(RequestContext context, ProduceRequest request, Dictionary<TopicPartition, VerificationResult>? verified)
+    // The request waits for a busy log, and the next request on its connection must not overtake it.
+    private async ValueTask<ProduceResponse?> RespondLaterAsync(
+        RequestContext context, ProduceRequest request, ProduceResponse response, Task<List<PendingAppend>?> appending)
+    {
+        context.Connection.PauseUntil(appending);
+        return await RespondAsync(context, request, response, await appending);
+    }
+
+    private ValueTask<ProduceResponse?> RespondAsync(RequestContext context, ProduceRequest request, ProduceResponse response, List<PendingAppend>? pending) =>
+        pending is null ? new(Answer(context, request, response)) : FinishAsync(context, request, response, pending);
+
+    /// <returns>The appends that still wait for a flush or for followers; null if there are none.</returns>
+    private async ValueTask<List<PendingAppend>?> AppendAsync(
+        RequestContext context, ProduceRequest request, ProduceResponse response, Dictionary<TopicPartition, VerificationResult>? verified)
     {
         var image = metadata.Image;
-        var response = new ProduceResponse();
         List<PendingAppend>? pending = null;
         foreach (var topic in request.TopicData)
         {
@@ -59,8 +77,8 @@ internal sealed partial class ProduceApi(
                     partition.ErrorCode = ErrorCode.UnknownTopicId;
                 else if (!context.IsAuthorized(AclOperation.Write, ResourceType.Topic, name))
                     partition.ErrorCode = ErrorCode.TopicAuthorizationFailed;
-                else
-                    Append(context, request, image, name, topic.TopicId, data, partition, verified, ref pending);
+                else if (await AppendAsync(context, request, image, name, topic.TopicId, data, partition, verified) is { } append)
+                    (pending ??= []).Add(append);
                 if (partition.ErrorCode != ErrorCode.None)
                     metrics.ProduceFailed();
                 if (partition.ErrorCode == ErrorCode.NotLeaderOrFollower && context.ApiVersion >= FirstVersionWithLeaderHints)
@@ -69,9 +87,7 @@ internal sealed partial class ProduceApi(
         }
         if (quota.IsEnabled)
             context.Throttle(quota.RecordAndGetThrottleMs(context.User, context.ClientId ?? "", context.RequestBytes));
-        if (pending is not null)
-            return FinishAsync(context, request, response, pending);
-        return new(Answer(context, request, response));
+        return pending;
     }
 
     protected override ProduceResponse? ErrorResponse(RequestContext context, ProduceRequest request, KafkaException error)
@@ -97,10 +113,10 @@ internal sealed partial class ProduceApi(
             throw new KafkaException(ErrorCode.TransactionalIdAuthorizationFailed);
     }
 
-    private void Append(
+    private async ValueTask<PendingAppend?> AppendAsync(
         RequestContext context, ProduceRequest request, MetadataImage image, string topic, Uuid topicId,
         ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse result,
-        Dictionary<TopicPartition, VerificationResult>? verified, ref List<PendingAppend>? pending)
+        Dictionary<TopicPartition, VerificationResult>? verified)
     {
         Partition? partition = null;
         try
@@ -114,15 +130,16 @@ internal sealed partial class ProduceApi(
                 result.ErrorCode = ProducedRecords.Check(data.Records, context.ApiVersion);
             var transaction = verified is null ? default : TransactionOf(verified, new TopicPartition(topic, data.Index), result, context.ApiVersion);
             if (result.ErrorCode != ErrorCode.None)
-                return;
+                return null;
+            using var permit = await partition!.Log.AppendGate.EnterAsync(context.Cancellation);
             var minInSync = request.Acks == -1 ? MinInSyncReplicas.Of(image, topic, config.Current) : 0;
             // The frame is ours until the response is written: offset and epoch are set where the bytes arrived.
-            var info = partition!.Append(MemoryMarshal.AsMemory(data.Records!.Value), -1, AppendOrigin.Client, minInSync, transaction);
+            var info = partition.Append(MemoryMarshal.AsMemory(data.Records!.Value), -1, AppendOrigin.Client, minInSync, transaction);
             result.BaseOffset = info.FirstOffset;
             result.LogAppendTimeMs = info.LogAppendTimeMs;
             result.LogStartOffset = info.LogStartOffset;
             if (info.RequiresFlush || (request.Acks == -1 && partition.Log.HighWatermark < info.LogEndOffset))
-                (pending ??= []).Add(new PendingAppend(partition, info, minInSync, result));
+                return new PendingAppend(partition, info, minInSync, result);
         }
         catch (RecordValidationException e)
         {
@@ -136,10 +153,11 @@ internal sealed partial class ProduceApi(
         {
             result.ErrorCode = e.ErrorCode;
         }
-        catch (Exception e) when (partition is not null)
+        catch (Exception e) when (partition is not null && e is not OperationCanceledException)
         {
             result.ErrorCode = replicas.ReportRequestFailure(partition, ApiKey.Produce, e);
         }
+        return null;
     }
 
     private async ValueTask<ProduceResponse?> FinishAsync(RequestContext context, ProduceRequest request, ProduceResponse response, List<PendingAppend> pending)

@@ -28,17 +28,17 @@ internal sealed class FetchApi(MetadataCache metadata, FetchReader reader, Fetch
 
     public override short LowestVersion => 4;
 
-    protected override ValueTask<FetchResponse?> HandleAsync(RequestContext context, FetchRequest request)
+    protected override async ValueTask<FetchResponse?> HandleAsync(RequestContext context, FetchRequest request)
     {
         var client = FetchingClient.Of(request, context.ApiVersion);
         var isFollower = client.IsReplica && context.Probe(AclOperation.ClusterAction, ResourceType.Cluster, AclBinding.ClusterName);
         context.IsExemptFromRequestQuota = isFollower;
         var fetch = FetchContext.Create(request, context.ApiVersion, sessions, isFollower);
         var image = metadata.Image;
-        var pass = ReadAll(context, image, fetch, request, client, isReread: false);
+        var pass = await ReadAllAsync(context, image, fetch, request, client, isReread: false);
         return pass.IsEnough || request.MaxWaitMs <= 0 || fetch.Targets.Count == 0
-            ? new(Respond(context, image, fetch, pass, client))
-            : WaitAndReadAsync(context, request, fetch, client, pass);
+            ? Respond(context, image, fetch, pass, client)
+            : await WaitAndReadAsync(context, request, fetch, client, pass);
     }
 
     protected override FetchResponse ErrorResponse(RequestContext context, FetchRequest request, KafkaException error)
@@ -84,7 +84,7 @@ internal sealed class FetchApi(MetadataCache metadata, FetchReader reader, Fetch
                 mustRespond = delayed.MustRespond;
             }
             var image = metadata.Image;
-            pass = ReadAll(context, image, fetch, request, client, isReread: true);
+            pass = await ReadAllAsync(context, image, fetch, request, client, isReread: true);
             remaining = maxWait - time.GetElapsedTime(began);
             if (pass.IsEnough || mustRespond || remaining <= TimeSpan.Zero || (rereads >= MaxRereads && pass.Bytes > 0))
                 return Respond(context, image, fetch, pass, client);
@@ -106,7 +106,8 @@ internal sealed class FetchApi(MetadataCache metadata, FetchReader reader, Fetch
         pass.Dispose();
     }
 
-    private ReadPass ReadAll(RequestContext context, MetadataImage image, FetchContext fetch, FetchRequest request, FetchingClient client, bool isReread)
+    private async ValueTask<ReadPass> ReadAllAsync(
+        RequestContext context, MetadataImage image, FetchContext fetch, FetchRequest request, FetchingClient client, bool isReread)
     {
         var left = Math.Min(request.MaxBytes, limits.MaxBytes);
         if (quota.IsEnabled && !client.IsReplica)
@@ -121,7 +122,8 @@ internal sealed class FetchApi(MetadataCache metadata, FetchReader reader, Fetch
                     pass.Add(new PartitionRead(ErrorCode.TopicAuthorizationFailed), null);
                     continue;
                 }
-                var read = reader.Read(image, target, client, Math.Min(target.MaxBytes, left), minOneMessage: pass.Bytes == 0, isReread, out var partition);
+                var (read, partition) = await reader.ReadAsync(
+                    image, target, client, Math.Min(target.MaxBytes, left), minOneMessage: pass.Bytes == 0, isReread, context.Cancellation);
                 pass.Add(read, partition);
                 left = Math.Max(0, left - read.Records.Length);
             }

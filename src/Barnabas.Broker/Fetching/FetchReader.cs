@@ -32,9 +32,40 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
     /// <param name="maxBytes">The most bytes to read.</param>
     /// <param name="minOneMessage">Return the first batch whole even when it is larger.</param>
     /// <param name="isReread">Whether the fetch has waited. A follower's position counts only when its request arrives.</param>
-    /// <param name="partition">The partition, null on an error that has none.</param>
-    public PartitionRead Read(
-        MetadataImage image, FetchTarget target, in FetchingClient reader, int maxBytes, bool minOneMessage, bool isReread, out Partition? partition)
+    /// <param name="cancellation">Ends a wait for the disk.</param>
+    /// <returns>The result, and the partition if this broker has it.</returns>
+    public async ValueTask<(PartitionRead Read, Partition? Partition)> ReadAsync(
+        MetadataImage image, FetchTarget target, FetchingClient reader, int maxBytes, bool minOneMessage, bool isReread, CancellationToken cancellation)
+    {
+        if (Resolve(image, target, reader, out var partition) is { } result)
+            return (result, partition);
+        while (true)
+        {
+            var log = partition!.Log;
+            try
+            {
+                return (await (reader.IsReplica
+                    ? ReadForFollowerAsync(partition, log, target, reader, maxBytes, minOneMessage, isReread, cancellation)
+                    : ReadLogAsync(log, target, reader.Isolation, maxBytes, minOneMessage, cancellation)), partition);
+            }
+            catch (KafkaStorageException) when (!ReferenceEquals(log, partition.Log))
+            {
+                // The replica moved to another log directory meanwhile.
+            }
+            catch (KafkaException e)
+            {
+                return (new PartitionRead(e.ErrorCode), partition);
+            }
+            catch (Exception e) when (e is not OperationCanceledException)
+            {
+                return (new PartitionRead(replicas.ReportRequestFailure(partition, ApiKey.Fetch, e)), partition);
+            }
+        }
+    }
+
+    /// <summary>Finds the partition.</summary>
+    /// <returns>An error or a preferred read replica; null if the log is to be read.</returns>
+    private PartitionRead? Resolve(MetadataImage image, FetchTarget target, in FetchingClient reader, out Partition? partition)
     {
         partition = null;
         if (MetadataCache.ResolveName(image, target.Topic, target.TopicId) is not { } topic)
@@ -46,28 +77,7 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
             return new PartitionRead(error) { CurrentLeader = LeaderOf(image, topic, target.Partition, error) };
         if (prefersRack && reader.Rack is { Length: > 0 } rack && partition!.NearestReplica(image, rack, target.FetchOffset) is { } nearest)
             return new PartitionRead { PreferredReplica = nearest, HighWatermark = partition.Log.HighWatermark, LastStableOffset = partition.Log.LastStableOffset, LogStartOffset = partition.Log.LogStartOffset };
-        while (true)
-        {
-            var log = partition!.Log;
-            try
-            {
-                return reader.IsReplica
-                    ? ReadForFollower(partition, log, target, reader, maxBytes, minOneMessage, isReread)
-                    : ReadLog(log, target, reader.Isolation, maxBytes, minOneMessage);
-            }
-            catch (KafkaStorageException) when (!ReferenceEquals(log, partition.Log))
-            {
-                // The replica moved to another log directory meanwhile.
-            }
-            catch (KafkaException e)
-            {
-                return new PartitionRead(e.ErrorCode);
-            }
-            catch (Exception e) when (e is not OperationCanceledException)
-            {
-                return new PartitionRead(replicas.ReportRequestFailure(partition, ApiKey.Fetch, e));
-            }
-        }
+        return null;
     }
 
     /// <summary>Takes records that were read but will not be sent out of the replication quota.</summary>
@@ -90,15 +100,16 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
         _ => log.HighWatermark,
     };
 
-    private PartitionRead ReadForFollower(
-        Partition partition, UnifiedLog log, FetchTarget target, in FetchingClient follower, int maxBytes, bool minOneMessage, bool isReread)
+    private async ValueTask<PartitionRead> ReadForFollowerAsync(
+        Partition partition, UnifiedLog log, FetchTarget target, FetchingClient follower, int maxBytes, bool minOneMessage, bool isReread,
+        CancellationToken cancellation)
     {
         var leaderEpoch = target.CurrentLeaderEpoch >= 0 ? target.CurrentLeaderEpoch : partition.LeaderEpoch;
         // The follower may have seen the reassignment that adds it before this broker has.
         if (Array.IndexOf(partition.Registration.Replicas, follower.ReplicaId) < 0)
             return new PartitionRead(target.CurrentLeaderEpoch >= 0 ? ErrorCode.UnknownLeaderEpoch : ErrorCode.NotLeaderOrFollower);
         var isThrottled = quota.ShouldThrottle(partition, follower.ReplicaId);
-        var read = ReadLog(log, target, follower.Isolation, isThrottled ? 0 : maxBytes, minOneMessage && !isThrottled);
+        var read = await ReadLogAsync(log, target, follower.Isolation, isThrottled ? 0 : maxBytes, minOneMessage && !isThrottled, cancellation);
         // The fetch offset proves that the follower has all records before it, unless its log diverges from this one.
         if (!isReread && read.DivergingEpoch is null && !partition.UpdateFollowerFetchState(
             leaderEpoch, follower.ReplicaId, follower.BrokerEpoch, target.FetchOffset, target.LogStartOffset, read.ReadableEndOffset))
@@ -110,7 +121,8 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
         return read;
     }
 
-    private static PartitionRead ReadLog(UnifiedLog log, FetchTarget target, FetchIsolation isolation, int maxBytes, bool minOneMessage)
+    private static async ValueTask<PartitionRead> ReadLogAsync(
+        UnifiedLog log, FetchTarget target, FetchIsolation isolation, int maxBytes, bool minOneMessage, CancellationToken cancellation)
     {
         // A waiter compares with the end from before the read, so that what comes meanwhile wakes it; the first offset that can still be read
         // is from before it too, since what was read cannot lie before it.
@@ -118,7 +130,7 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
         var logStartOffset = log.LogStartOffset;
         if (target.LastFetchedEpoch >= 0 && target.FetchOffset >= logStartOffset && DivergesAt(log, target) is { } diverging)
             return State(log, readableEndOffset, logStartOffset) with { DivergingEpoch = diverging };
-        var data = log.Read(target.FetchOffset, Math.Max(0, maxBytes), isolation, minOneMessage, mayBeInFile: true);
+        var data = await log.ReadAsync(target.FetchOffset, Math.Max(0, maxBytes), isolation, minOneMessage, cancellation);
         var state = State(log, readableEndOffset, logStartOffset);
         if (data.Records.Length == 0 && data.AbortedTransactions is null or { Count: 0 })
         {

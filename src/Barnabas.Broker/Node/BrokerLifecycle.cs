@@ -16,7 +16,7 @@ namespace Barnabas.Broker.Node;
 /// </summary>
 internal sealed partial class BrokerLifecycle(
     BrokerRegistrationRequest registration, BrokerConfig config, ControllerChannel controller, MetadataLoader loader, MetadataCache metadata,
-    LogManager logs, TimeProvider time, ILogger logger)
+    LogManager logs, Func<long?> publishingOffset, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan RegistrationBackoff = TimeSpan.FromMilliseconds(50);
@@ -204,7 +204,9 @@ internal sealed partial class BrokerLifecycle(
 
     private void FailIfDirectoriesRequireIt()
     {
-        if (_failed.Task.IsCompleted || _directoryFailures.FindReasonToStop(logs.Directories.Count(d => d.State.IsOffline)) is not { } reason) return;
+        var reason = _directoryFailures.FindReasonToStop(logs.Directories.Count(d => d.State.IsOffline))
+            ?? (logs.Directories.Any(d => d.State.HasTimedOut) ? _directoryFailures.FindBlockedPublisher(publishingOffset()) : null);
+        if (_failed.Task.IsCompleted || reason is null) return;
         var paths = string.Join(", ", logs.Directories.Where(directory => directory.State.IsOffline).Select(directory => directory.Path));
         StoppingForFailedDirectories(logger, registration.BrokerId, reason, paths);
         _failed.TrySetResult(new KafkaStorageException($"Shutdown broker because {reason}: {paths}"));

@@ -25,12 +25,17 @@ internal sealed class BrokerMetadataPublisher(
 {
     private readonly TaskCompletionSource _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _logsLoaded;
+    private volatile MetadataImage? _publishing;
 
     /// <summary>Completes when the first image is applied: logs are loaded and served.</summary>
     public Task FirstPublished => _first.Task.Joined();
 
+    /// <summary>The offset of the image that is being applied; null between images. Thread-safe.</summary>
+    public long? PublishingOffset => _publishing?.Provenance.LastContainedOffset;
+
     public void OnMetadataUpdate(MetadataDelta delta, MetadataImage image)
     {
+        _publishing = image;
         try
         {
             // First: a failure below must not leave a revoked ACL in force, and consumer groups resolve their patterns against the new ACLs.
@@ -65,6 +70,10 @@ internal sealed class BrokerMetadataPublisher(
             BrokerLog.PublishFailed(logger, image.Provenance.LastContainedOffset, e);
             _first.TrySetException(e);
             throw;
+        }
+        finally
+        {
+            _publishing = null;
         }
     }
 

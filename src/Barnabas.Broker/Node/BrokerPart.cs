@@ -155,7 +155,7 @@ internal sealed class BrokerPart
         var hasAllLogs = ReplicaDirectories.HasAllEligibleReplicas(core.Quorum.Loader.Image, config.NodeId, logs, environment.Disk);
         var request = NodeLogs.Registration(config, core.Identity, listeners.BrokerEndpoints, logs, environment.Random);
         if (!hasAllLogs) request.PreviousBrokerEpoch = -1;
-        lifecycle = new BrokerLifecycle(request, config, core.Controller, core.Quorum.Loader, metadata, logs, time, logger);
+        lifecycle = new BrokerLifecycle(request, config, core.Controller, core.Quorum.Loader, metadata, logs, () => publisher.PublishingOffset, time, logger);
         parts.Add(async () => await lifecycle.StopAsync());
         health.MarkStarting("registering with the controller");
         await core.UnlessFailedAsync(lifecycle.RegisterAsync(), cancellation);

@@ -8,6 +8,7 @@ internal sealed class LogDirFailureTracker(int directoryCount, long timeoutMs, T
 {
     private int _reportedCount;
     private long? _unreportedSince;
+    private (long? Offset, long Since) _publishing;
 
     /// <summary>Records that the controller has acknowledged this number of offline directories.</summary>
     public void OnReported(int offlineCount)
@@ -26,5 +27,16 @@ internal sealed class LogDirFailureTracker(int directoryCount, long timeoutMs, T
             ? null
             : $"a failed log directory was not reported to the controller within log.dir.failure.timeout.ms={timeoutMs} "
                 + "(the controller is unreachable, or metadata.version is below 3.7-IV2)";
+    }
+
+    /// <summary>After a directory has timed out, detects that the metadata publisher is blocked in it. The broker could not change leadership again.</summary>
+    /// <param name="offset">The offset of the image that is being applied, or null.</param>
+    /// <returns>The reason why the broker must stop; null if it may continue.</returns>
+    public string? FindBlockedPublisher(long? offset)
+    {
+        if (offset != _publishing.Offset) _publishing = (offset, time.GetTimestamp());
+        return offset is null || time.GetElapsedTime(_publishing.Since).TotalMilliseconds < timeoutMs
+            ? null
+            : $"a hung log directory has blocked a metadata update for log.dir.failure.timeout.ms={timeoutMs}";
     }
 }

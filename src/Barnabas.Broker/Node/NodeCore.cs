@@ -12,6 +12,7 @@ using Barnabas.Metadata.Authorizer;
 using Barnabas.Metadata.Formatting;
 using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
+using Barnabas.Storage.Disks;
 using Barnabas.Transport;
 using Barnabas.Transport.Server;
 using Microsoft.Extensions.Logging;
@@ -34,6 +35,7 @@ internal sealed record NodeEnvironment(ITransport Transport, IDisk Disk, TimePro
 /// <summary>What a node has whatever its roles: its directories, the metadata log with the quorum around it, and the way to the controller.</summary>
 internal sealed class NodeCore
 {
+    // For each log directory.
     private const int StorageThreads = 4;
 
     private NodeCore(
@@ -132,6 +134,7 @@ internal sealed class NodeCore
         };
         // It holds the locks of the directories.
         var logs = await NodeLogs.OpenAsync(config, services, cancellation);
+        (environment.Disk as MonitoredDisk)?.Watch(logs.Directories.Select(directory => directory.State));
         NodeCore? core = null;
         parts.Add(() =>
         {

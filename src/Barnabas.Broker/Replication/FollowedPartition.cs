@@ -29,10 +29,10 @@ internal sealed class FollowedPartition(Partition partition)
     /// <summary>Waits for a change of the log that is in progress, and prevents further ones.</summary>
     public void Revoke()
     {
-        lock (Gate)
-        {
-            IsRevoked = true;
-            partition.HasFetchFailed = false;
-        }
+        // Nothing can change a log whose directory has timed out.
+        var hasGate = partition.Log.LogDirectory.TryEnter(Gate);
+        IsRevoked = true;
+        partition.HasFetchFailed = false;
+        if (hasGate) Gate.Exit();
     }
 }

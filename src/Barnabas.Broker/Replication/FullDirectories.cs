@@ -8,20 +8,21 @@ namespace Barnabas.Broker.Replication;
 /// <summary>
 /// Gives up the replicas in a log directory that is full, for others to lead and be in sync without this one: it tells the controller that they
 /// are in no directory that is online (KIP-858), upon which every controller, Apache Kafka's too, takes them out of the in-sync replicas. With
-/// the first room it tells where they are, and they catch up. A replica that alone is in sync stays, so that it can be read. Lives on the
-/// thread that looks for room.
+/// the first room it tells where they are, and they catch up. A replica that alone is in sync stays, so that it can be read. Thread-safe.
 /// </summary>
 internal sealed class FullDirectories(int localId, ReplicaManager replicas, ReplicationRules rules, AssignmentsManager assignments, MetadataCache metadata)
 {
     /// <summary>Disks of equal size fill up together: followers wait whether their leader goes, lest all go at the same time.</summary>
     private const int LooksOfFollowers = 3;
 
+    private readonly Lock _lock = new();
     private readonly HashSet<LogDirectory> _concerned = [];
     private readonly Dictionary<TopicIdPartition, (int PartitionEpoch, int Looks)> _unchanged = [];
 
     /// <summary>Brings what the controller knows in line with the room in a directory; called once a second for each.</summary>
     public void Look(LogDirectory directory)
     {
+        using var scope = _lock.EnterScope();
         var isFull = directory.State.IsFull;
         if (isFull) _concerned.Add(directory);
         if (!_concerned.Contains(directory) || directory.Id == Uuid.Zero || !metadata.Image.Features.SupportsDirectoryAssignment) return;

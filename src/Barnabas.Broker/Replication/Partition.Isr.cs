@@ -22,7 +22,7 @@ internal sealed partial class Partition
             if (!followers.Fetched(brokerId, brokerEpoch, offset, logStartOffset, leaderEndOffset, _rules.NowMs)) return false;
             hasChange = followers.TryExpand(brokerId, _log.HighWatermark, _rules.MayJoin);
         }
-        AdvanceHighWatermark();
+        AdvanceHighWatermarkWithoutBlocking();
         if (hasChange) _rules.IsrWanted?.Invoke(this);
         return true;
     }
@@ -95,7 +95,7 @@ internal sealed partial class Partition
             if (partitionEpoch > _registration.PartitionEpoch) ApplyRegistration(_registration.With(isr, partitionEpoch), isNew: false);
             else if (ReferenceEquals(_followers?.Pending, change)) _followers.Refused();
         }
-        AdvanceHighWatermark();
+        AdvanceHighWatermarkWithoutBlocking();
     }
 
     /// <summary>Drops a pending ISR change that the controller has certainly not committed.</summary>
@@ -105,6 +105,6 @@ internal sealed partial class Partition
         {
             if (ReferenceEquals(_followers?.Pending, change)) _followers.Refused();
         }
-        AdvanceHighWatermark();
+        AdvanceHighWatermarkWithoutBlocking();
     }
 }

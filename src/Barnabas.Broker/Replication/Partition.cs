@@ -111,7 +111,7 @@ internal sealed partial class Partition
     public void Update(PartitionRegistration registration)
     {
         ApplyRegistration(registration, isNew: false);
-        if (IsLeader) AdvanceHighWatermark();
+        if (IsLeader) AdvanceHighWatermarkWithoutBlocking();
         else _commits.GiveUp();
         CompleteWaiting();
     }
@@ -121,7 +121,7 @@ internal sealed partial class Partition
     {
         var isLower = value < MinInSyncReplicas;
         MinInSyncReplicas = value;
-        if (isLower && _followers is not null) AdvanceHighWatermark();
+        if (isLower && _followers is not null) AdvanceHighWatermarkWithoutBlocking();
     }
 
     /// <summary>Appends what a client or coordinator of this node sent. Where the result requires it the caller has it flushed with <see cref="FlushAsync"/>; until then no consumer sees it.</summary>
@@ -300,31 +300,5 @@ internal sealed partial class Partition
         var known = Volatile.Read(ref _ownEndOffset);
         while (info.LogEndOffset > known && Interlocked.CompareExchange(ref _ownEndOffset, info.LogEndOffset, known) is var found && found != known) known = found;
         AdvanceHighWatermark();
-    }
-
-    private void AdvanceHighWatermark()
-    {
-        long? committed;
-        lock (_roleLock)
-        {
-            if (_followers is { } followers) committed = followers.CommittedOffset(Volatile.Read(ref _ownEndOffset), MinInSyncReplicas, _rules.MaxLagMs, _rules.NowMs, _rules.MayJoin);
-            else committed = IsLeader ? _log.LogEndOffset : null;
-        }
-        if (committed is { } offset && offset > _log.HighWatermark)
-            AdvanceHighWatermark(offset, TakeUncommittedBytes());
-    }
-
-    // A part of what was appended may be committed later: each advance counts for something.
-    private int TakeUncommittedBytes() => (int)Math.Clamp(Interlocked.Exchange(ref _uncommittedBytes, 0), 1, DelayedFetch.Interrupt - 1);
-
-    private void AdvanceHighWatermark(long offset, int bytes)
-    {
-        if (Log.MaybeIncrementHighWatermark(offset))
-        {
-            foreach (var listener in Volatile.Read(ref _highWatermarkListeners))
-                listener(offset);
-            _commits.CompleteUpTo(offset);
-        }
-        _consumers.Wake(bytes);
     }
 }

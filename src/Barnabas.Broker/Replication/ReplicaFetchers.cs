@@ -2,6 +2,7 @@ using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Configuration;
 using Barnabas.Broker.Quotas;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Replication;
@@ -19,11 +20,14 @@ internal sealed record ReplicaFetcherContext(
     int LocalId, Func<long> BrokerEpoch, BrokerNetwork Network, ReplicationQuota Quota, Action<Partition> OnTiered,
     DynamicBrokerConfig Config, TimeProvider Time, ILogger Logger);
 
-/// <summary>Assigns the followers on this broker to num.replica.fetchers fetchers per leader, which are created on demand. Thread-safe.</summary>
+/// <summary>
+/// Assigns the followers on this broker to num.replica.fetchers fetchers per leader and log directory, so that a slow disk delays only its own replicas.
+/// Fetchers are created on demand. Thread-safe.
+/// </summary>
 internal sealed class ReplicaFetchers(ReplicaFetcherContext context) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<(int Leader, int Id), ReplicaFetcher> _fetchers = [];
+    private readonly Dictionary<(int Leader, LogDirectoryState Directory, int Slot), ReplicaFetcher> _fetchers = [];
     private readonly Dictionary<Partition, (ReplicaFetcher Fetcher, FollowedPartition Followed)> _assignments = [];
     private int _fetchersPerLeader = context.Config.Current.GetInt("num.replica.fetchers");
     private bool _isDisposed;
@@ -68,13 +72,18 @@ internal sealed class ReplicaFetchers(ReplicaFetcherContext context) : IAsyncDis
     public async ValueTask DisposeAsync()
     {
         lock (_lock) _isDisposed = true;
-        foreach (var fetcher in _fetchers.Values) await fetcher.DisposeAsync();
+        foreach (var (key, fetcher) in _fetchers)
+        {
+            var stopping = fetcher.DisposeAsync().AsTask();
+            if (!key.Directory.HasTimedOut) await stopping;
+        }
     }
 
     private ReplicaFetcher FetcherOf(Partition partition, int leader)
     {
-        var id = (int)((uint)partition.TopicPartition.GetHashCode() % (uint)_fetchersPerLeader);
-        if (!_fetchers.TryGetValue((leader, id), out var fetcher)) _fetchers[(leader, id)] = fetcher = new ReplicaFetcher(leader, id, context);
+        var key = (leader, partition.Log.LogDirectory, (int)((uint)partition.TopicPartition.GetHashCode() % (uint)_fetchersPerLeader));
+        if (!_fetchers.TryGetValue(key, out var fetcher))
+            _fetchers[key] = fetcher = new ReplicaFetcher(leader, _fetchers.Keys.Count(other => other.Leader == leader), context);
         return fetcher;
     }
 }

@@ -74,6 +74,8 @@ internal static class NodeRunner
     {
         // Not the cryptographic generator: OpenSSL would be loaded at each start for one number.
         var random = new Random(Random.Shared.Next());
+        ProcessThreading.DisableInlineCompletions();
+        ProcessThreading.ReservePoolThreads();
         if (config is { IsController: true, IsBroker: false })
         {
             await using var controller = await ControllerNode.StartAsync(config, new SocketTransport(NodeSockets.Of(config)), new PhysicalDisk(), context.Time, random, loggers, context.Stop);
@@ -83,14 +85,24 @@ internal static class NodeRunner
             return;
         }
 
-        await using var node = await BrokerNode.StartAsync(config, new SocketTransport(NodeSockets.Of(config)), new PhysicalDisk(), context.Time, random, loggers, context.Stop, status);
-        status?.Clear();
-        await using var export = OtlpOptions.Of(config) is { } options ? StartExport(options, node.ReadMetrics, context.Time, loggers) : null;
-        using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, recordsAppended: node.CountRecordsAppended);
-        ServerLog.Started(logger, config.NodeId);
-        await using var other = beside is null ? null : await beside(node, loggers);
-        started?.Invoke(node);
-        await WaitAsync(context, node.Failed);
+        using var disk = new NodeDisk(config, context.Time);
+        var node = await BrokerNode.StartAsync(
+            config, new SocketTransport(NodeSockets.Of(config)), disk.Disk, context.Time, random, loggers, context.Stop, status);
+        try
+        {
+            status?.Clear();
+            await using var export = OtlpOptions.Of(config) is { } options ? StartExport(options, node.ReadMetrics, context.Time, loggers) : null;
+            using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, recordsAppended: node.CountRecordsAppended);
+            ServerLog.Started(logger, config.NodeId);
+            await using var other = beside is null ? null : await beside(node, loggers);
+            started?.Invoke(node);
+            await WaitAsync(context, node.Failed);
+        }
+        finally
+        {
+            if (!await disk.StopAsync(node))
+                ServerLog.ShutdownAbandoned(logger, config.NodeId);
+        }
     }
 
     private static async Task WaitAsync(VerbContext context, Task<Exception> failed)

@@ -15,7 +15,7 @@ internal static class NodeSockets
         {
             ReceiveBufferBytes = Given(config, "socket.receive.buffer.bytes"),
             SendBufferBytes = Given(config, "socket.send.buffer.bytes"),
-        };
+        }.WithRequestThreads();
         return Given(config, "socket.listen.backlog.size") is { } backlog ? options with { Backlog = backlog } : options;
     }
 

@@ -26,6 +26,9 @@ internal static partial class ServerLog
     [LoggerMessage(Level = LogLevel.Error, Message = "The web console does not run; the node goes on without it: {Reason}")]
     public static partial void ConsoleNotStarted(ILogger logger, string reason);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} exits without a clean shutdown, because a log directory does not respond.")]
+    public static partial void ShutdownAbandoned(ILogger logger, int nodeId);
+
     [LoggerMessage(Level = LogLevel.Critical, Message = "Node {NodeId} ends: {Reason}")]
     public static partial void Failed(ILogger logger, int nodeId, string reason);
 }

@@ -39,7 +39,7 @@ internal sealed class StartVerb : Verb
         var overrides = parser.Value("override", "String: property=value", "A key of the node's configuration; may be given again.");
         if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
             return 0;
-        if (options.Has(connect)) WorkerThreading.DisableInlineCompletions();
+        ProcessThreading.DisableInlineCompletions();
         var set = options.ValuesOf(overrides).SelectMany(text => (string[])["--override", text]).ToList();
         var folder = Path.GetFullPath(options.Required(data));
         var consoleUrl = NodeConsole.Parse(options.Required(consoleListener));

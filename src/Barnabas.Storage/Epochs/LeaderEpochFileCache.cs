@@ -12,6 +12,8 @@ internal sealed class LeaderEpochFileCache
     public const int UndefinedEpoch = -1;
     public const long UndefinedEpochOffset = -1;
 
+    // Only the file lock is held during a write, so that fetches and appends do not wait for its fsync.
+    private readonly Lock _fileLock = new();
     private readonly Lock _lock = new();
     private readonly List<EpochEntry> _entries = [];
     private LeaderEpochCheckpointFile _checkpoint;
@@ -104,8 +106,8 @@ internal sealed class LeaderEpochFileCache
             if (removed == 0)
                 return;
             _dirty = true;
-            FlushIfThereIsRoom();
         }
+        FlushIfThereIsRoom();
     }
 
     /// <summary>Makes the first entry start at the offset, dropping those that end before it. Written with the next flush.</summary>
@@ -131,15 +133,33 @@ internal sealed class LeaderEpochFileCache
         {
             _entries.Clear();
             _dirty = true;
-            FlushIfThereIsRoom();
         }
+        FlushIfThereIsRoom();
     }
 
     /// <summary>Writes the file when something changed since it was written.</summary>
     public void Flush()
     {
-        lock (_lock)
-            FlushUnderLock();
+        lock (_fileLock)
+        {
+            EpochEntry[] entries;
+            lock (_lock)
+            {
+                if (!_dirty)
+                    return;
+                (entries, _dirty) = ([.. _entries], false);
+            }
+            try
+            {
+                _checkpoint.Write(entries);
+            }
+            catch
+            {
+                lock (_lock)
+                    _dirty = true;
+                throw;
+            }
+        }
     }
 
     /// <summary>On a full disk the file is written with the next flush; the recovery point waits for that.</summary>
@@ -147,7 +167,7 @@ internal sealed class LeaderEpochFileCache
     {
         try
         {
-            FlushUnderLock();
+            Flush();
         }
         catch (IOException e) when (e.IsDiskFull())
         {
@@ -157,16 +177,8 @@ internal sealed class LeaderEpochFileCache
     /// <summary>Follows a rename of the partition's directory.</summary>
     public void MovedTo(string directory)
     {
-        lock (_lock)
+        lock (_fileLock)
             _checkpoint = _checkpoint.In(directory);
-    }
-
-    private void FlushUnderLock()
-    {
-        if (!_dirty)
-            return;
-        _checkpoint.Write(_entries);
-        _dirty = false;
     }
 
     private void AssignUnderLock(int epoch, long startOffset)

@@ -50,14 +50,8 @@ internal sealed class ProducerSnapshots
             _disk.FlushDirectory(_directory);
     }
 
-    /// <summary>Makes a snapshot durable when there is one at the offset.</summary>
-    public void FlushFile(long offset)
-    {
-        if (!_offsets.Contains(offset))
-            return;
-        using var file = _disk.Open(PathOf(offset), DiskFileMode.OpenExisting);
-        file.Flush();
-    }
+    /// <summary>Opens the snapshot at the offset, so that it can be flushed without the log's lock; null if there is none.</summary>
+    public IDiskFile? TryOpen(long offset) => _offsets.Contains(offset) ? _disk.Open(PathOf(offset), DiskFileMode.OpenExisting) : null;
 
     public void Delete(long offset)
     {

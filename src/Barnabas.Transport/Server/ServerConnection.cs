@@ -25,6 +25,7 @@ public sealed class ServerConnection
     private long _lastActivity;
     private long _mutedUntil = long.MinValue;
     private bool _lastIsPipelined;
+    private Task? _pause;
     private string? _closeReason;
 
     internal ServerConnection(long id, string listenerName, ITransportConnection connection, IFrameHandler handler, ServerOptions options, TimeProvider time, ILogger logger)
@@ -115,6 +116,9 @@ public sealed class ServerConnection
             current = seen;
     }
 
+    /// <summary>Reads no further request until the task has ended. A pipelined handler calls it before it returns, if it must wait to keep its order.</summary>
+    internal void PauseUntil(Task task) => _pause = task;
+
     internal bool IsIdleFor(TimeSpan maxIdle) =>
         _time.GetElapsedTime(Interlocked.Read(ref _lastActivity)) >= maxIdle && MutedFor() <= TimeSpan.Zero && (InFlight == 0 || _responses.HasUnsent);
 
@@ -196,6 +200,12 @@ public sealed class ServerConnection
                     return;
                 }
                 EnterRequest(frame);
+                if (_pause is { } pause)
+                {
+                    _pause = null;
+                    Respond();
+                    await pause.Ended();
+                }
             }
             Respond();
             if (CloseReason is not null)

@@ -1,28 +1,39 @@
 using System.Net;
 using System.Net.Sockets;
 using Barnabas.Protocol.Buffers;
+using Barnabas.Transport.Sockets.Polling;
 
 namespace Barnabas.Transport.Sockets;
 
-/// <summary>One TCP connection. Receives and sends complete inline whenever the kernel has room, so the fast path stays on the caller's thread.</summary>
+/// <summary>
+/// One TCP connection. An operation completes synchronously if the socket is ready. Otherwise, it continues on the request threads if the connection has
+/// them, or else on the thread pool.
+/// </summary>
 internal sealed class SocketConnection : ITransportConnection
 {
     private const int PartBytes = 64 * 1024;
 
     private readonly Socket _socket;
-    private readonly GatheredSender _sender;
+    private readonly PolledSocket? _polled;
+    private readonly GatheredSender? _sender;
     private List<ReadOnlyMemory<byte>>? _betweenFiles;
     private string? _abortReason;
 
-    public SocketConnection(Socket socket)
+    // The connection itself until it is closed, and a sendfile call in progress. Socket.Dispose would wait for that call, and so for the disk.
+    private int _socketUsers = 1;
+
+    public SocketConnection(Socket socket, RequestThreads? threads = null)
     {
         _socket = socket;
-        // What is sent from a file must come back where there is no room, and not wait in the system.
+        // sendfile must return if the socket buffer is full.
         if (FileSender.IsSupported)
             socket.Blocking = false;
-        _sender = new GatheredSender(socket);
         RemoteEndPoint = Unmapped((IPEndPoint)socket.RemoteEndPoint!);
         LocalEndPoint = Unmapped((IPEndPoint)socket.LocalEndPoint!);
+        if (threads is null)
+            _sender = new GatheredSender(socket);
+        else
+            _polled = new PolledSocket(socket.SafeHandle, threads);
     }
 
     public IPEndPoint RemoteEndPoint { get; }
@@ -33,9 +44,9 @@ internal sealed class SocketConnection : ITransportConnection
     {
         try
         {
-            return await _socket.ReceiveAsync(buffer, SocketFlags.None, cancellationToken);
+            return await (_polled?.ReceiveAsync(buffer, cancellationToken) ?? _socket.ReceiveAsync(buffer, SocketFlags.None, cancellationToken));
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception e) when (IsSocketFailure(e))
         {
             throw Broken(e);
         }
@@ -55,12 +66,14 @@ internal sealed class SocketConnection : ITransportConnection
             Abort("a send was cancelled");
             throw;
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception e) when (IsSocketFailure(e))
         {
             cancellationToken.ThrowIfCancellationRequested();
             throw Broken(e);
         }
     }
+
+    private static bool IsSocketFailure(Exception e) => e is SocketException or ObjectDisposedException or (IOException and not TransportException);
 
     private static bool HasFile(IReadOnlyList<ReadOnlyMemory<byte>> gathered)
     {
@@ -74,7 +87,11 @@ internal sealed class SocketConnection : ITransportConnection
 
     private async ValueTask SendMemoryAsync(IReadOnlyList<ReadOnlyMemory<byte>> gathered, CancellationToken cancellationToken)
     {
-        if (gathered.Count == 1)
+        if (_polled is not null)
+        {
+            await _polled.SendAsync(gathered, cancellationToken);
+        }
+        else if (gathered.Count == 1)
         {
             // The socket sends all of it or fails: on every system .NET loops over partial writes.
             await _socket.SendAsync(gathered[0], SocketFlags.None, cancellationToken);
@@ -85,7 +102,7 @@ internal sealed class SocketConnection : ITransportConnection
             await using var registration = cancellationToken.CanBeCanceled
                 ? cancellationToken.UnsafeRegister(static c => ((SocketConnection)c!).Abort("a send was cancelled"), this)
                 : default;
-            await _sender.SendAsync(gathered);
+            await _sender!.SendAsync(gathered);
         }
     }
 
@@ -112,7 +129,12 @@ internal sealed class SocketConnection : ITransportConnection
         while (length > 0)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var sent = FileSender.Send(_socket.SafeHandle, file.Handle, file.Position + start, length);
+            var sent = SendFile(file, start, length);
+            if (sent == 0 && _polled is not null)
+            {
+                await _polled.WaitUntilWritableAsync(cancellationToken);
+                sent = SendFile(file, start, length);
+            }
             if (sent == 0)
                 sent = await SendPartAsync(file, start, Math.Min(length, PartBytes), cancellationToken);
             start += sent;
@@ -120,18 +142,28 @@ internal sealed class SocketConnection : ITransportConnection
         }
     }
 
-    // Where the socket is full, the next part goes by way of memory: its sending waits for room.
+    private int SendFile(FileMemory file, int start, int length)
+    {
+        Interlocked.Increment(ref _socketUsers);
+        try
+        {
+            return FileSender.Send(_socket.SafeHandle, file.Handle, file.Position + start, length);
+        }
+        finally
+        {
+            ReleaseSocket();
+        }
+    }
+
+    // A send from memory can wait for the socket, and works with file systems that do not support sendfile.
     private async ValueTask<int> SendPartAsync(FileMemory file, int start, int length, CancellationToken cancellationToken)
     {
         var part = ByteArrayPool.Instance.Rent(length);
         try
         {
             file.Read(start, part.AsSpan(0, length));
-            return await _socket.SendAsync(part.AsMemory(0, length), SocketFlags.None, cancellationToken);
-        }
-        catch (IOException error)
-        {
-            throw new TransportException($"Connection to {RemoteEndPoint} cannot be sent what was announced: {error.Message}", error);
+            await SendMemoryAsync([part.AsMemory(0, length)], cancellationToken);
+            return length;
         }
         finally
         {
@@ -142,7 +174,7 @@ internal sealed class SocketConnection : ITransportConnection
     public void Abort(string reason)
     {
         if (Interlocked.CompareExchange(ref _abortReason, reason, null) is null)
-            _socket.Dispose();
+            Close();
     }
 
     public ValueTask DisposeAsync()
@@ -157,10 +189,22 @@ internal sealed class SocketConnection : ITransportConnection
             {
                 // The peer closed first: nothing is left to shut down.
             }
-            _socket.Dispose();
+            Close();
         }
-        _sender.Dispose();
+        _sender?.Dispose();
         return ValueTask.CompletedTask;
+    }
+
+    private void Close()
+    {
+        _polled?.Close();
+        ReleaseSocket();
+    }
+
+    private void ReleaseSocket()
+    {
+        if (Interlocked.Decrement(ref _socketUsers) == 0)
+            _socket.Dispose();
     }
 
     private TransportException Broken(Exception e) =>

@@ -1,10 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
+using Barnabas.Transport.Sockets.Polling;
 
 namespace Barnabas.Transport.Sockets;
 
 /// <summary>A bound socket. Owned by the acceptor loop of one listener.</summary>
-internal sealed class SocketListener(Socket socket, int backlog, bool isListening) : ITransportListener
+internal sealed class SocketListener(Socket socket, int backlog, bool isListening, RequestThreads? threads) : ITransportListener
 {
     private bool _isListening = isListening;
 
@@ -46,7 +47,7 @@ internal sealed class SocketListener(Socket socket, int backlog, bool isListenin
             try
             {
                 accepted.NoDelay = true;
-                return new SocketConnection(accepted);
+                return new SocketConnection(accepted, threads);
             }
             catch (SocketException)
             {

@@ -1,3 +1,5 @@
+using Barnabas.Transport.Sockets.Polling;
+
 namespace Barnabas.Transport.Sockets;
 
 /// <summary>What sockets are set to. Immutable.</summary>
@@ -11,4 +13,10 @@ public sealed record SocketOptions
 
     /// <summary>How many connections may wait to be accepted; the system may allow fewer.</summary>
     public int Backlog { get; init; } = 1024;
+
+    /// <summary>The threads that serve accepted connections; null for the thread pool.</summary>
+    internal RequestThreads? RequestThreads { get; init; }
+
+    /// <summary>The same options with the request threads of this process, on the operating systems that support them.</summary>
+    internal SocketOptions WithRequestThreads() => RequestThreads.IsSupported ? this with { RequestThreads = RequestThreads.Shared } : this;
 }

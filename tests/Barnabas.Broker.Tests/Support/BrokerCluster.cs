@@ -27,13 +27,14 @@ internal sealed class BrokerCluster : IAsyncDisposable
     private readonly Dictionary<int, BrokerNode> _nodes = [];
 
     private readonly IReadOnlyDictionary<string, string> _properties;
+    private readonly Func<int, IDisk, IDisk>? _wrapDisk;
 
     // Each start is of another process, with chances of its own: controllers know it by that.
     private int _starts;
 
-    private BrokerCluster(IReadOnlyDictionary<string, string> properties)
+    private BrokerCluster(IReadOnlyDictionary<string, string> properties, Func<int, IDisk, IDisk>? wrapDisk)
     {
-        _properties = properties;
+        (_properties, _wrapDisk) = (properties, wrapDisk);
         Environment = new ClientEnvironment { Transport = _transport, Time = TimeProvider.System, Random = new Random(1), LoggerFactory = NullLoggerFactory.Instance };
     }
 
@@ -45,9 +46,11 @@ internal sealed class BrokerCluster : IAsyncDisposable
 
     /// <param name="properties">What all nodes have beside, or instead of, what nodes here have.</param>
     /// <param name="users">SCRAM users, as kafka-storage.sh format --add-scram takes them.</param>
-    public static async Task<BrokerCluster> StartAsync(IReadOnlyDictionary<string, string> properties, IReadOnlyList<string> users)
+    /// <param name="wrapDisk">Returns the disk that a node uses, given its ID and its memory disk.</param>
+    public static async Task<BrokerCluster> StartAsync(
+        IReadOnlyDictionary<string, string> properties, IReadOnlyList<string> users, Func<int, IDisk, IDisk>? wrapDisk = null)
     {
-        var cluster = new BrokerCluster(properties);
+        var cluster = new BrokerCluster(properties, wrapDisk);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(async id =>
         {
             var disk = new MemoryDisk(TimeProvider.System);
@@ -64,7 +67,9 @@ internal sealed class BrokerCluster : IAsyncDisposable
     /// <summary>Starts a node with properties of its own.</summary>
     public async Task StartAsync(int id, IReadOnlyDictionary<string, string> own, ILoggerFactory loggers, CancellationToken cancellation = default)
     {
-        var node = await BrokerNode.StartAsync(Config(id, own), _transport, _disks[id], TimeProvider.System, new Random(Interlocked.Increment(ref _starts)), loggers, cancellation);
+        var disk = _wrapDisk?.Invoke(id, _disks[id]) ?? _disks[id];
+        var node = await BrokerNode.StartAsync(
+            Config(id, own), _transport, disk, TimeProvider.System, new Random(Interlocked.Increment(ref _starts)), loggers, cancellation);
         lock (_nodes) _nodes[id] = node;
     }
 

@@ -2,6 +2,7 @@ using Barnabas.Protocol;
 using Barnabas.Storage.Compaction;
 using Barnabas.Storage.Tests.Compaction;
 using Barnabas.Storage.Tests.Support;
+using Barnabas.Tests.Support;
 
 namespace Barnabas.Storage.Tests.Maintenance;
 

@@ -32,7 +32,7 @@ internal sealed class ServerFixture : IAsyncDisposable
     public static async Task<ServerFixture> StartAsync(bool sockets, ServerOptions? options = null, ConnectionLimits? limits = null, TimeProvider? time = null)
     {
         time ??= TimeProvider.System;
-        ITransport transport = sockets ? new SocketTransport() : new MemoryTransport(time);
+        ITransport transport = sockets ? new SocketTransport(new SocketOptions().WithRequestThreads()) : new MemoryTransport(time);
         var handler = new EchoHandler();
         var log = new RecordingLogger();
         var quotas = new ConnectionQuotas(limits ?? new ConnectionLimits());

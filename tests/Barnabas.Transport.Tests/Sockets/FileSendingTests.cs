@@ -18,33 +18,39 @@ public sealed class FileSendingTests : IDisposable
 
     public void Dispose() => File.Delete(_path);
 
-    [Fact]
-    public async Task Memory_and_ranges_of_files_arrive_in_order_though_the_peer_reads_slowly()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Memory_and_ranges_of_files_arrive_in_order_though_the_peer_reads_slowly(bool requestThreads)
     {
         using var first = new FileRange(_path, 1000, 9_000_000);
         using var second = new FileRange(_path, 10_000_000, 10_000_000);
         ReadOnlyMemory<byte>[] gathered = [new byte[] { 1, 2, 3 }, first.Memory, new byte[] { 4 }, new byte[] { 5 }, second.Memory[500_000..9_500_000], new byte[] { 6 }];
         byte[] expected = [1, 2, 3, .. _content.AsSpan(1000, 9_000_000), 4, 5, .. _content.AsSpan(10_500_000, 9_000_000), 6];
-        Assert.Equal(expected, await SendAndReceiveAsync(gathered, expected.Length));
+        Assert.Equal(expected, await SendAndReceiveAsync(gathered, expected.Length, requestThreads));
         Assert.InRange(first.BytesRead, 0, first.Length / 2);
     }
 
-    [Fact]
-    public async Task A_file_that_ends_early_ends_the_connection()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_file_that_ends_early_ends_the_connection(bool requestThreads)
     {
         using var range = new FileRange(_path, FileBytes - 1000, 2000);
-        var (sender, receiver) = await ConnectAsync();
+        var (sender, receiver) = await ConnectAsync(requestThreads);
         await using var one = sender;
         await using var other = receiver;
         var error = await Assert.ThrowsAsync<TransportException>(() => sender.SendAsync([range.Memory], CancellationToken.None).AsTask());
         Assert.Contains("The file ended 1000 bytes before", error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_peer_that_goes_away_in_the_middle_ends_the_sending()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_peer_that_goes_away_in_the_middle_ends_the_sending(bool requestThreads)
     {
         using var range = new FileRange(_path, 0, FileBytes);
-        var (sender, receiver) = await ConnectAsync();
+        var (sender, receiver) = await ConnectAsync(requestThreads);
         await using var one = sender;
         var sending = sender.SendAsync([range.Memory], CancellationToken.None).AsTask();
         await receiver.ReceiveAsync(new byte[100], TestContext.Current.CancellationToken);
@@ -52,9 +58,9 @@ public sealed class FileSendingTests : IDisposable
         await Assert.ThrowsAsync<TransportException>(() => sending);
     }
 
-    private static async Task<byte[]> SendAndReceiveAsync(ReadOnlyMemory<byte>[] gathered, int expected)
+    private static async Task<byte[]> SendAndReceiveAsync(ReadOnlyMemory<byte>[] gathered, int expected, bool requestThreads)
     {
-        var (sender, receiver) = await ConnectAsync();
+        var (sender, receiver) = await ConnectAsync(requestThreads);
         await using var one = sender;
         await using var other = receiver;
         var sending = sender.SendAsync(gathered, CancellationToken.None).AsTask();
@@ -69,9 +75,9 @@ public sealed class FileSendingTests : IDisposable
         return received;
     }
 
-    private static async Task<(ITransportConnection Sender, ITransportConnection Receiver)> ConnectAsync()
+    private static async Task<(ITransportConnection Sender, ITransportConnection Receiver)> ConnectAsync(bool requestThreads)
     {
-        var transport = new SocketTransport();
+        var transport = new SocketTransport(requestThreads ? new SocketOptions().WithRequestThreads() : null);
         await using var listener = await transport.ListenAsync("127.0.0.1", 0);
         var receiver = await transport.ConnectAsync("127.0.0.1", listener.LocalEndPoint.Port, TestContext.Current.CancellationToken);
         return (await listener.AcceptAsync(TestContext.Current.CancellationToken), receiver);

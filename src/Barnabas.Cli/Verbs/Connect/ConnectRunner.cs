@@ -43,7 +43,7 @@ internal static class ConnectRunner
                 "The node has no PLAINTEXT listener, and the worker of --connect has no credentials. Run connect-distributed.sh with its own credentials.");
         }
 
-        WorkerThreading.ReservePoolThreads();
+        ProcessThreading.ReservePoolThreads();
         if (pluginPath is not null) PluginFailures.Contain(loggers.CreateLogger("Barnabas.Connect"));
         var bootstrapServers = string.Join(',', open.Select(endpoint => $"{endpoint.Host}:{endpoint.Port}"));
         var properties = new Dictionary<string, string>
@@ -75,7 +75,7 @@ internal static class ConnectRunner
 
     public static async Task<int> RunAsync(VerbContext context, WorkerConfig config, string file, IReadOnlyList<ConnectorFile> connectors)
     {
-        WorkerThreading.DisableInlineCompletions();
+        ProcessThreading.DisableInlineCompletions();
         ManagedRuntime.TakeOverFor(config.Values.GetList("plugin.path"));
         var levels = LogLevels.Load(Path.Combine(context.Home, "config"), "connect-log4j");
         using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, WorthwhileBytes);

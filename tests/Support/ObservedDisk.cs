@@ -1,4 +1,6 @@
-namespace Barnabas.Storage.Tests.Maintenance;
+using Barnabas.Storage;
+
+namespace Barnabas.Tests.Support;
 
 /// <summary>Reports each operation, with its name and path, before the inner disk performs it and outside that disk's lock.</summary>
 internal sealed class ObservedDisk(IDisk inner) : IDisk

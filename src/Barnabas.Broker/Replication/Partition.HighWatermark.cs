@@ -1,0 +1,61 @@
+using Barnabas.Broker.Purgatory;
+
+namespace Barnabas.Broker.Replication;
+
+/// <content>Advances the high watermark, and completes the requests that wait for it.</content>
+internal sealed partial class Partition
+{
+    private static readonly TimeSpan MaxAppendLockWait = TimeSpan.FromMilliseconds(5);
+
+    private bool _isAdvanceQueued;
+
+    private void AdvanceHighWatermark()
+    {
+        if (NextHighWatermark() is { } offset) AdvanceHighWatermark(offset, TakeUncommittedBytes());
+    }
+
+    private void AdvanceHighWatermark(long offset, int bytes) => OnCommitted(offset, bytes, Log.MaybeIncrementHighWatermark(offset));
+
+    /// <summary>For threads that serve other partitions too. If a slow write holds the append lock, one thread pool thread waits for it instead.</summary>
+    private void AdvanceHighWatermarkWithoutBlocking()
+    {
+        if (Volatile.Read(ref _isAdvanceQueued) || NextHighWatermark() is not { } offset) return;
+        if (_log.TryIncrementHighWatermark(offset, MaxAppendLockWait) is { } hasAdvanced) OnCommitted(offset, TakeUncommittedBytes(), hasAdvanced);
+        else if (!_log.LogDirectory.IsOffline && !Interlocked.Exchange(ref _isAdvanceQueued, true))
+            ThreadPool.UnsafeQueueUserWorkItem(static partition => partition.AdvanceAfterAppend(), this, preferLocal: false);
+    }
+
+    private void AdvanceAfterAppend()
+    {
+        _log.WaitForAppend();
+        Interlocked.Exchange(ref _isAdvanceQueued, false);
+        AdvanceHighWatermarkWithoutBlocking();
+    }
+
+    /// <summary>The committed offset, if this broker is the leader and the offset is above the high watermark.</summary>
+    private long? NextHighWatermark()
+    {
+        long? committed;
+        lock (_roleLock)
+        {
+            committed = _followers is { } followers
+                ? followers.CommittedOffset(Volatile.Read(ref _ownEndOffset), MinInSyncReplicas, _rules.MaxLagMs, _rules.NowMs, _rules.MayJoin)
+                : IsLeader ? _log.LogEndOffset : null;
+        }
+        return committed > _log.HighWatermark ? committed : null;
+    }
+
+    // At least one byte, because part of an append may be committed later.
+    private int TakeUncommittedBytes() => (int)Math.Clamp(Interlocked.Exchange(ref _uncommittedBytes, 0), 1, DelayedFetch.Interrupt - 1);
+
+    private void OnCommitted(long offset, int bytes, bool hasAdvanced)
+    {
+        if (hasAdvanced)
+        {
+            foreach (var listener in Volatile.Read(ref _highWatermarkListeners))
+                listener(offset);
+            _commits.CompleteUpTo(offset);
+        }
+        _consumers.Wake(bytes);
+    }
+}

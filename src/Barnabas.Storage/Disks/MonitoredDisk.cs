@@ -1,0 +1,188 @@
+using System.Runtime.InteropServices;
+
+namespace Barnabas.Storage.Disks;
+
+/// <summary>
+/// Takes a log directory offline when one operation in it exceeds a timeout. The system call cannot be interrupted: its thread stays blocked, and gets an
+/// <see cref="IOException"/> if the call ever returns. Thread-safe.
+/// </summary>
+internal sealed class MonitoredDisk : IDisk, IDisposable
+{
+    // Age is counted in timer ticks, so that a pause of the whole process counts as one tick at most.
+    private const int TicksPerTimeout = 8;
+
+    private readonly IDisk _disk;
+    private readonly TimeSpan _timeout;
+    private readonly ITimer _timer;
+    private readonly TaskCompletionSource _timedOut = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile DirectoryOperations[] _directories = [];
+
+    public MonitoredDisk(IDisk disk, TimeSpan timeout, TimeProvider time)
+    {
+        (_disk, _timeout) = (disk, timeout);
+        _timer = time.CreateTimer(_ => Tick(), null, timeout / TicksPerTimeout, timeout / TicksPerTimeout);
+    }
+
+    /// <summary>Completes when the first directory has timed out.</summary>
+    public Task TimedOut => _timedOut.Task;
+
+    /// <summary>Monitors these directories, except for the files that are already open.</summary>
+    public void Watch(IEnumerable<LogDirectoryState> directories) =>
+        _directories = [.. directories.OrderByDescending(directory => directory.Path.Length).Select(directory => new DirectoryOperations(directory))];
+
+    public IDiskFile Open(string path, DiskFileMode mode)
+    {
+        var file = Run(path, () => _disk.Open(path, mode));
+        return DirectoryOf(path) is { } directory ? new MonitoredFile(file, directory) : file;
+    }
+
+    public bool FileExists(string path) => Run(path, () => _disk.FileExists(path));
+
+    public bool DirectoryExists(string path) => Run(path, () => _disk.DirectoryExists(path));
+
+    public void CreateDirectory(string path) => Run(path, () => _disk.CreateDirectory(path));
+
+    public IReadOnlyList<DiskEntry> List(string directory) => Run(directory, () => _disk.List(directory));
+
+    public void Rename(string from, string to) => Run(from, () => _disk.Rename(from, to));
+
+    public void SetLastModified(string path, long lastModifiedMs) => Run(path, () => _disk.SetLastModified(path, lastModifiedMs));
+
+    public bool DeleteFile(string path) => Run(path, () => _disk.DeleteFile(path));
+
+    // Not monitored: it deletes any number of files.
+    public void DeleteDirectory(string path) => _disk.DeleteDirectory(path);
+
+    public void FlushDirectory(string path) => Run(path, () => _disk.FlushDirectory(path));
+
+    public IDisposable? TryLock(string path) => _disk.TryLock(path);
+
+    public DiskSpace Space(string path) => Run(path, () => _disk.Space(path));
+
+    public void Dispose() => _timer.Dispose();
+
+    private DirectoryOperations? DirectoryOf(string path) => Array.Find(_directories, directory => directory.Contains(path));
+
+    private T Run<T>(string path, Func<T> action)
+    {
+        using var operation = DirectoryOf(path)?.Begin();
+        return action();
+    }
+
+    private void Run(string path, Action action)
+    {
+        using var operation = DirectoryOf(path)?.Begin();
+        action();
+    }
+
+    private void Tick()
+    {
+        foreach (var directory in _directories)
+        {
+            if (directory.Tick() <= TicksPerTimeout || directory.State.HasTimedOut)
+                continue;
+            directory.State.TimeOut(_timeout);
+            _timedOut.TrySetResult();
+        }
+    }
+
+    /// <summary>Counts the operations in progress by the tick in which they began.</summary>
+    private sealed class DirectoryOperations(LogDirectoryState state)
+    {
+        private const int Slots = 2 * TicksPerTimeout;
+
+        private readonly int[] _inProgress = new int[Slots];
+        private readonly string _root = Path.TrimEndingDirectorySeparator(state.Path);
+        private uint _tick;
+
+        public LogDirectoryState State => state;
+
+        public bool Contains(string path) =>
+            path.StartsWith(_root, StringComparison.Ordinal) && (path.Length == _root.Length || path[_root.Length] == Path.DirectorySeparatorChar);
+
+        public Operation Begin()
+        {
+            ThrowIfTimedOut();
+            var slot = Volatile.Read(ref _tick) % Slots;
+            Interlocked.Increment(ref _inProgress[slot]);
+            return new(this, slot);
+        }
+
+        public void End(uint slot)
+        {
+            Interlocked.Decrement(ref _inProgress[slot]);
+            ThrowIfTimedOut();
+        }
+
+        /// <returns>The age of the oldest operation in ticks; 0 if there is none.</returns>
+        public uint Tick()
+        {
+            var (tick, age) = (Interlocked.Increment(ref _tick), (uint)TicksPerTimeout + 1);
+            while (age > 0 && Volatile.Read(ref _inProgress[(tick - age) % Slots]) == 0)
+                age--;
+            return age;
+        }
+
+        // A write that completes after leadership has moved must not be acknowledged.
+        private void ThrowIfTimedOut()
+        {
+            if (state.HasTimedOut)
+                throw new IOException($"An operation in {state.Path} has timed out");
+        }
+    }
+
+    private readonly struct Operation(DirectoryOperations directory, uint slot) : IDisposable
+    {
+        public void Dispose() => directory.End(slot);
+    }
+
+    private sealed class MonitoredFile(IDiskFile file, DirectoryOperations directory) : IDiskFile
+    {
+        public string Path => file.Path;
+
+        public SafeHandle? Handle => file.Handle;
+
+        public long Length
+        {
+            get
+            {
+                using var operation = directory.Begin();
+                return file.Length;
+            }
+        }
+
+        public int Read(Span<byte> buffer, long position)
+        {
+            using var operation = directory.Begin();
+            return file.Read(buffer, position);
+        }
+
+        public void WillNeed(long position, long length) => file.WillNeed(position, length);
+
+        public void Write(ReadOnlySpan<byte> buffer, long position)
+        {
+            using var operation = directory.Begin();
+            file.Write(buffer, position);
+        }
+
+        public void Write(IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position)
+        {
+            using var operation = directory.Begin();
+            file.Write(buffers, position);
+        }
+
+        public void SetLength(long length)
+        {
+            using var operation = directory.Begin();
+            file.SetLength(length);
+        }
+
+        public void Flush()
+        {
+            using var operation = directory.Begin();
+            file.Flush();
+        }
+
+        public void Dispose() => file.Dispose();
+    }
+}

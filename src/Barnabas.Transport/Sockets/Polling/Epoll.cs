@@ -1,0 +1,62 @@
+using System.ComponentModel;
+using System.Runtime.InteropServices;
+
+namespace Barnabas.Transport.Sockets.Polling;
+
+[Flags]
+internal enum SocketEvents
+{
+    None = 0,
+    Readable = 0x1,
+    Writable = 0x4,
+}
+
+/// <summary>A Linux epoll instance that lives as long as the process. Each registration reports one event, to one thread. Thread-safe.</summary>
+internal sealed unsafe partial class Epoll
+{
+    private const int CloseOnExec = 0x80000;
+    private const int Add = 1;
+    private const int Modify = 3;
+    private const int ErrorOrHangUp = 0x8 | 0x10;
+    private const int OneShot = 1 << 30;
+    private const int Interrupted = 4;
+    private const int EventBytes = 16;
+
+    // struct epoll_event is packed on x86 only.
+    private static readonly int DataOffset = RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.X86 ? 4 : 8;
+
+    private readonly int _descriptor = Create(CloseOnExec) is >= 0 and var descriptor ? descriptor : throw new Win32Exception();
+
+    /// <summary>Asks for the next of these events. It is reported immediately if the socket is ready.</summary>
+    /// <exception cref="IOException">The kernel is out of memory, or fs.epoll.max_user_watches is reached.</exception>
+    public void Arm(SafeHandle socket, long id, SocketEvents events, bool isFirst)
+    {
+        var entry = stackalloc byte[EventBytes];
+        *(int*)entry = (int)events | OneShot;
+        MemoryMarshal.Write(new Span<byte>(entry + DataOffset, sizeof(long)), id);
+        if (Control(_descriptor, isFirst ? Add : Modify, socket, entry) != 0)
+            throw new IOException($"epoll_ctl failed: {Marshal.GetLastPInvokeErrorMessage()}");
+    }
+
+    /// <summary>Blocks until a socket is ready. An error counts as both events, so that the next read or write reports it.</summary>
+    public (long Id, SocketEvents Events) Wait()
+    {
+        var entry = stackalloc byte[EventBytes];
+        while (Wait(_descriptor, entry, 1, Timeout.Infinite) != 1)
+        {
+            if (Marshal.GetLastPInvokeError() != Interrupted)
+                throw new Win32Exception();
+        }
+        var events = (*(int*)entry & ErrorOrHangUp) != 0 ? SocketEvents.Readable | SocketEvents.Writable : (SocketEvents)(*(int*)entry);
+        return (MemoryMarshal.Read<long>(new ReadOnlySpan<byte>(entry + DataOffset, sizeof(long))), events);
+    }
+
+    [LibraryImport("libc", EntryPoint = "epoll_create1", SetLastError = true)]
+    private static partial int Create(int flags);
+
+    [LibraryImport("libc", EntryPoint = "epoll_ctl", SetLastError = true)]
+    private static partial int Control(int epoll, int operation, SafeHandle socket, byte* entry);
+
+    [LibraryImport("libc", EntryPoint = "epoll_wait", SetLastError = true)]
+    private static partial int Wait(int epoll, byte* entries, int count, int timeoutMs);
+}

@@ -1,0 +1,170 @@
+using Barnabas.Broker.Tests.Support;
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
+using Barnabas.Storage;
+using Barnabas.Storage.Disks;
+using Barnabas.Testing;
+
+namespace Barnabas.Broker.Tests.Data;
+
+/// <summary>Topic "healthy" is in /data, and topic "hung" in /slow.</summary>
+public sealed class HungDirectoryTests
+{
+    private const string Segment = "/slow/hung-0/00000000000000000000.log";
+    private const int Clients = 100;
+
+    private static readonly Dictionary<string, string> TwoDirectories = new() { ["log.dirs"] = "/data,/slow" };
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Producers_of_a_hung_directory_do_not_delay_others_and_fail_after_the_timeout()
+    {
+        await using var node = await SingleNode.StartAsync();
+        node.Disk.Hang((_, path) => path.StartsWith("/slow/", StringComparison.Ordinal));
+        var waiting = (await node.ConnectAsync(Clients)).Select(client => client.ProduceAsync(Records.Batch("lost"))).ToList();
+        await node.Disk.WaitUntilBlockedAsync();
+        await node.AssertHealthyAsync();
+        Assert.DoesNotContain(waiting, response => response.IsCompleted);
+
+        await node.Disk.TimeOutAsync();
+        // Only the request that is inside the write has to wait for the disk.
+        while (waiting.Count(response => !response.IsCompleted) > 1) await Task.WhenAny(waiting.Where(response => !response.IsCompleted));
+        await node.AssertHealthyAsync();
+        node.Disk.Resume();
+        ErrorCode[] retriable = [ErrorCode.KafkaStorageError, ErrorCode.NotLeaderOrFollower];
+        Assert.All(await Task.WhenAll(waiting), response => Assert.Contains(response.ErrorCode, retriable));
+    }
+
+    [Fact]
+    public async Task Consumers_of_a_slow_log_block_few_threads_and_do_not_delay_its_producers()
+    {
+        await using var node = await SingleNode.StartAsync();
+        await node.Hung.ProduceAsync(Records.Batch("old"));
+        // The restart empties the tail cache.
+        await node.Broker.RestartAsync();
+        var clients = await node.ConnectAsync(Clients + 1);
+        // The first append reads the segment's first timestamp.
+        await clients[Clients].ProduceAsync(Records.Batch("first"));
+        node.Disk.Hang((operation, path) => (operation, path) == (nameof(IDiskFile.Read), Segment));
+        var waiting = clients[..Clients].Select(client => client.FetchAsync(0)).ToList();
+        await node.Disk.WaitUntilBlockedAsync(IoGate.ThreadsPerLog);
+
+        Assert.Equal(2, (await clients[Clients].ProduceAsync(Records.Batch("new"))).BaseOffset);
+        Assert.Equal(IoGate.ThreadsPerLog, node.Disk.BlockedThreads);
+        node.Disk.Resume();
+        Assert.All(await Task.WhenAll(waiting), response => Assert.Equal("0:old", Records.Values(response.Records)[0]));
+    }
+
+    [Fact]
+    public async Task Pipelined_requests_keep_their_order_while_they_wait_for_a_slow_log()
+    {
+        await using var node = await SingleNode.StartAsync();
+        var clients = await node.ConnectAsync(2 * IoGate.ThreadsPerLog + 10);
+        node.Disk.Hang((_, path) => path == Segment);
+        foreach (var (producerId, client) in clients.Index())
+        {
+            var batches = Enumerable.Range(0, 5).Select(sequence => Records.Idempotent(producerId, 0, sequence, "v"));
+            await client.Raw.SendTogetherAsync([.. batches.Select(batch => ((IRequest)TopicClient.ProduceRequest("hung", batch), (short)9))]);
+        }
+        await node.Disk.WaitUntilBlockedAsync();
+        await node.AssertHealthyAsync();
+        node.Disk.Resume();
+        foreach (var client in clients.SelectMany(client => Enumerable.Repeat(client, 5)))
+            Assert.Equal(ErrorCode.None, (await client.Raw.ReceiveAsync<ProduceResponse>(9))!.Responses[0].PartitionResponses[0].ErrorCode);
+    }
+
+    [Theory]
+    [InlineData(".log")]
+    [InlineData(".snapshot")]
+    [InlineData("leader-epoch-checkpoint")]
+    public async Task The_fsync_after_a_segment_roll_does_not_delay_requests(string file)
+    {
+        await using var node = await SingleNode.StartAsync(("segment.bytes", "1048576"));
+        node.Disk.Hang((operation, path) =>
+            operation == nameof(IDiskFile.Flush) && path.Contains("/hung-0/", StringComparison.Ordinal) && path.Contains(file, StringComparison.Ordinal));
+        for (var i = 0; i < 2; i++) await node.Hung.ProduceAsync(Records.Idempotent(1, 0, i, new string('x', 600_000)));
+        await node.Disk.WaitUntilBlockedAsync();
+
+        Assert.Equal(2, (await node.Hung.ProduceAsync(Records.Batch("next"))).BaseOffset);
+        Assert.Equal(["2:next"], Records.Values((await node.Hung.FetchAsync(2)).Records));
+        Assert.Equal(3, (await node.Hung.ListOffsetAsync(UnifiedLog.LatestTimestamp)).Offset);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Replication_of_other_directories_continues_and_the_hung_replica_leaves_the_ISR(int hungBroker)
+    {
+        HangingDisk? disk = null;
+        await using var cluster = await BrokerCluster.StartAsync(TwoDirectories, [], (id, inner) => id == hungBroker ? (disk = new(inner)).Disk : inner);
+        using var resume = disk!;
+        await using var admin = cluster.Admin();
+        await using var first = cluster.Producer();
+        await using var second = cluster.Producer();
+        foreach (var name in (string[])["healthy", "hung"])
+        {
+            var topic = new NewTopic { Name = name, Assignments = new Dictionary<int, IReadOnlyList<int>> { [0] = [1, 2, 3] } };
+            Assert.True((await admin.CreateTopicsAsync([topic], cancellationToken: Token))[name].IsSuccess);
+            await first.ProduceAsync(new(name, null, "first"), Token);
+        }
+        disk!.Hang((_, path) => path.StartsWith("/slow", StringComparison.Ordinal) && path.EndsWith(".log", StringComparison.Ordinal));
+        var waiting = second.ProduceAsync(new("hung", null, "second"), Token);
+        await disk.WaitUntilBlockedAsync();
+
+        for (var i = 0; i < 10; i++) await first.ProduceAsync(new("healthy", null, "next"), Token);
+        Assert.Equal(3, (await IsrAsync("healthy")).Length);
+        await disk.TimeOutAsync();
+        while ((await IsrAsync("hung")).Contains(hungBroker)) await Task.Delay(TimeSpan.FromMilliseconds(20), Token);
+        await first.ProduceAsync(new("hung", null, "third"), Token);
+
+        // The broker still applies metadata.
+        Assert.True((await admin.CreateTopicsAsync([new NewTopic { Name = "later", PartitionCount = 3 }], cancellationToken: Token))["later"].IsSuccess);
+        while (!cluster.DiskOf(hungBroker).DirectoryExists("/data/later-0")) await Task.Delay(TimeSpan.FromMilliseconds(20), Token);
+        disk.Resume();
+        await waiting;
+
+        async Task<int[]> IsrAsync(string topic) =>
+            [.. (await admin.DescribeTopicsAsync([topic], cancellationToken: Token))[topic].Value.Partitions[0].InSyncReplicas.Select(node => node.Id)];
+    }
+
+    private sealed record SingleNode(HangingDisk Disk, TestBroker Broker, TopicClient Healthy, TopicClient Hung) : IAsyncDisposable
+    {
+        private readonly List<TopicClient> _clients = [Healthy, Hung];
+
+        public static async Task<SingleNode> StartAsync(params (string Name, string Value)[] configs)
+        {
+            var disk = new HangingDisk(new MemoryDisk(TimeProvider.System));
+            var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { Disk = disk.Disk, Properties = TwoDirectories });
+            var healthy = await TopicClient.CreateAsync(broker, "healthy");
+            var node = new SingleNode(disk, broker, healthy, await TopicClient.CreateAsync(broker, "hung", 1, configs));
+            Assert.True(disk.Disk.DirectoryExists("/slow/hung-0"));
+            return node;
+        }
+
+        public async Task<List<TopicClient>> ConnectAsync(int count)
+        {
+            for (var i = 0; i < count; i++)
+            {
+                _clients.Add(await TopicClient.ConnectAsync(Broker, "hung"));
+                // A connection is on the thread pool until it first waits.
+                await _clients[^1].ListOffsetAsync(UnifiedLog.LatestTimestamp);
+            }
+            return _clients[^count..];
+        }
+
+        public async Task AssertHealthyAsync()
+        {
+            var offset = (await Healthy.ProduceAsync(Records.Batch("fine"))).BaseOffset;
+            Assert.Equal([$"{offset}:fine"], Records.Values((await Healthy.FetchAsync(offset)).Records));
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            Disk.Dispose();
+            foreach (var client in _clients) await client.DisposeAsync();
+            await Broker.DisposeAsync();
+        }
+    }
+}
