@@ -29,7 +29,7 @@ public sealed partial class Consumer<TKey, TValue>
     public Task CommitAsync(CancellationToken cancellationToken = default)
     {
         RequireGroup();
-        return CommitAsync(_membership!.AutoCommitter.Consumed(), cancellationToken: cancellationToken);
+        return CommitAsync(PositionsToCommit(), cancellationToken: cancellationToken);
     }
 
     /// <summary>Commits offsets, each that of the next record to read; waits for the coordinator.</summary>
@@ -71,7 +71,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ThrowIfDisposed();
         RequireGroup();
-        _ = CommitAndTellAsync(offsets ?? _membership!.AutoCommitter.Consumed(), completed);
+        _ = CommitAndTellAsync(offsets ?? PositionsToCommit(), completed);
     }
 
     /// <summary>What the group committed for partitions; null where there is nothing.</summary>
@@ -95,6 +95,8 @@ public sealed partial class Consumer<TKey, TValue>
         var found = await retrier.RunAsync("partitionsFor", timeout ?? _options.ApiTimeout, async token => await _context.Cluster.Metadata.GetTopicAsync(topic, token), cancellationToken);
         return found.Partitions;
     }
+
+    private Dictionary<TopicPartition, OffsetAndMetadata> PositionsToCommit() => _revokedPositions.Value?.Value ?? _membership!.AutoCommitter.Consumed();
 
     // Returns what remains of the timeout.
     private async Task<TimeSpan> AwaitEarlierCommitAsync(Task earlier, TimeSpan timeout, CancellationToken cancellationToken)

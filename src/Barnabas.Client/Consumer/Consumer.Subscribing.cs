@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer.Membership;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
@@ -7,6 +9,9 @@ namespace Barnabas.Client.Consumer;
 
 public sealed partial class Consumer<TKey, TValue>
 {
+    // What a listener sees that is still running after a synchronous unsubscribe has returned. The application may already have other positions.
+    private readonly AsyncLocal<StrongBox<Dictionary<TopicPartition, OffsetAndMetadata>>?> _revokedPositions = new();
+
     /// <summary>The topics subscribed to.</summary>
     public IReadOnlyCollection<string> Subscription
     {
@@ -128,12 +133,22 @@ public sealed partial class Consumer<TKey, TValue>
         }
     }
 
-    // Runs synchronously up to the first wait, so the listener is called before this returns.
+    // Runs synchronously up to the first wait, so the listener is called before this returns. Only a poll ends a leave and joins the group again.
     private void LeaveInBackground()
     {
-        if (_context.Subscription.IsSubscribed)
-            _leaving = _membership!.LeaveAsync("the consumer unsubscribed from all topics", _context.Stopping.Token).AsTask();
+        if (_context.Subscription.IsSubscribed && _leaving.IsCompletedSuccessfully)
+        {
+            var positions = new StrongBox<Dictionary<TopicPartition, OffsetAndMetadata>>();
+            _leaving = LeaveAsync(positions);
+            positions.Value = _membership!.AutoCommitter.Consumed();
+        }
         Forget();
+
+        async Task LeaveAsync(StrongBox<Dictionary<TopicPartition, OffsetAndMetadata>> positions)
+        {
+            _revokedPositions.Value = positions;
+            await _membership!.LeaveAsync("the consumer unsubscribed from all topics", _context.Stopping.Token);
+        }
     }
 
     private void Forget()

@@ -18,7 +18,7 @@ internal sealed class RecordAccumulator(ProducerOptions options, Random random)
     public BufferMemory Memory { get; } = new(options.BufferMemoryBytes);
 
     /// <summary>About how large a batch gets. A batch size of 0 makes batches of one record.</summary>
-    public int BatchBytes { get; } = Math.Max(1, options.BatchSizeBytes);
+    public int BatchBytes { get; } = (int)Math.Max(1, Math.Min(options.BatchSizeBytes, options.BufferMemoryBytes));
 
     public RecordBatchOptions BatchOptions { get; } = new()
     {

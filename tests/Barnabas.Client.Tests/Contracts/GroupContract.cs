@@ -326,6 +326,39 @@ public abstract class GroupContract(IClusterUnderTest cluster)
         Assert.Empty(first.Subscription);
     }
 
+    [Theory]
+    [InlineData(GroupProtocol.Classic)]
+    [InlineData(GroupProtocol.Consumer)]
+    public async Task A_listener_that_outlives_an_unsubscribe_commits_the_revoked_positions(GroupProtocol protocol)
+    {
+        var address = await cluster.AddressAsync();
+        var partition = new TopicPartition(await address.NewTopicAsync(1), 0);
+        await ProduceAsync(address, partition.Topic, 0, 10);
+        await using var consumer = address.NewConsumer(
+            ClusterAddress.NewName("group"), options => options with { GroupProtocol = protocol, EnableAutoCommit = false, MaxPollRecords = 2 });
+        var reassigned = new TaskCompletionSource();
+        consumer.Subscribe(partition.Topic, new CommitsWhenRevoked(consumer, reassigned.Task));
+        Assert.Equal(2, (await ReadAsync(consumer, 2)).Count);
+
+        consumer.Assign([]);
+        consumer.Assign([partition]);
+        consumer.Seek(partition, 7);
+        reassigned.SetResult();
+
+        Assert.Equal(3, (await ReadAsync(consumer, 3)).Count);
+        Assert.Equal(2, (await consumer.CommittedAsync([partition], cancellationToken: Until.TooLate))[partition]?.Offset);
+    }
+
+    [Fact]
+    public async Task A_batch_size_above_the_buffer_memory_is_reduced()
+    {
+        var address = await cluster.AddressAsync();
+        var topic = await address.NewTopicAsync(1);
+        var options = new Client.Producer.ProducerOptions { BootstrapServers = [address.BootstrapServers], BatchSizeBytes = 100_000, BufferMemoryBytes = 50_000 };
+        await using var producer = new Client.Producer.Producer<string?, string?>(options, environment: address.Environment);
+        Assert.Equal(0, (await producer.ProduceAsync(new(topic, null, "value"), Until.TooLate)).Offset);
+    }
+
     [Fact]
     public async Task Sends_that_wait_for_metadata_are_not_affected_by_reused_buffers()
     {
@@ -469,12 +502,15 @@ public abstract class GroupContract(IClusterUnderTest cluster)
         public ValueTask OnPartitionsRevokedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) => default;
     }
 
-    private sealed class CommitsWhenRevoked(Consumer<string?, string?> consumer) : IRebalanceListener
+    private sealed class CommitsWhenRevoked(Consumer<string?, string?> consumer, Task? before = null) : IRebalanceListener
     {
         public ValueTask OnPartitionsAssignedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) => default;
 
-        public async ValueTask OnPartitionsRevokedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) =>
+        public async ValueTask OnPartitionsRevokedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
+        {
+            await (before ?? Task.CompletedTask);
             await consumer.CommitAsync(cancellationToken);
+        }
     }
 
     private sealed class EndsWhenRevoked : IRebalanceListener

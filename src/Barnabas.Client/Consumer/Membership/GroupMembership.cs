@@ -278,7 +278,8 @@ internal sealed partial class GroupMembership : IGroupMembership, IClassicGroup
         finally
         {
             // Also if the listener throws. Otherwise the group would wait for the session timeout.
-            Drop(assigned);
+            // If the consumer has unsubscribed during the listener, its partitions are a new manual assignment.
+            if (_context.Subscription.IsSubscribed) Drop(assigned);
             await SendLeaveAsync(reason, cancellationToken);
         }
     }
