@@ -17,6 +17,7 @@ public sealed class LogDirectoryState
     private volatile KafkaStorageException? _failure;
     private volatile bool _isFull;
     private volatile bool _hasTimedOut;
+    private long _bytesAppended;
 
     /// <summary>A directory that works.</summary>
     public LogDirectoryState(string path, ILogger logger)
@@ -47,6 +48,9 @@ public sealed class LogDirectoryState
 
     /// <summary>Cancelled when the directory goes offline.</summary>
     internal CancellationToken OfflineToken => _offline.Token;
+
+    /// <summary>The bytes appended to its logs since the start.</summary>
+    internal long BytesAppended => Interlocked.Read(ref _bytesAppended);
 
     internal IoGate AppendGate { get; }
 
@@ -134,6 +138,8 @@ public sealed class LogDirectoryState
         else
             StorageLog.DirectoryFull(_logger, Path, reason);
     }
+
+    internal void CountAppended(int bytes) => Interlocked.Add(ref _bytesAppended, bytes);
 
     internal void HaveRoom()
     {

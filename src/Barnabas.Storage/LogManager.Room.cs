@@ -36,9 +36,8 @@ public sealed partial class LogManager
     {
         var (total, usable) = _services.Disk.Space(directory.Path);
         var reserve = Math.Min(total / 100, MaxReserveBytes);
-        var logs = LogsIn(directory);
         // As much as came since the last look may come until the next.
-        var appended = logs.Sum(static log => log.BytesAppended);
+        var appended = directory.State.BytesAppended;
         var expected = Math.Max(0, appended - directory.BytesAppended);
         directory.BytesAppended = appended;
         if (!directory.State.IsFull)
@@ -51,7 +50,7 @@ public sealed partial class LogManager
             return;
         }
 
-        ApplyRetention(logs);
+        ApplyRetention(LogsIn(directory));
         if (usable < directory.RoomWanted || !CanWrite(directory))
             return;
         // What could not be written meanwhile is older than the logs: a crash would have recovery begin too late.

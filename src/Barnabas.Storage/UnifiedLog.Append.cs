@@ -153,7 +153,7 @@ public sealed partial class UnifiedLog
             throw Failed("appending records to", e);
         }
 
-        // Under the log's lock: no more than two plain adds.
+        LogDirectory.CountAppended(bytes.Length);
         _bytesAppended += bytes.Length;
         _recordsAppended += summary.LastOffset - summary.FirstOffset + 1;
         Volatile.Write(ref _logEndOffset, summary.LastOffset + 1);

@@ -34,9 +34,11 @@ internal sealed class FetchApi(MetadataCache metadata, FetchReader reader, Fetch
         var isFollower = client.IsReplica && context.Probe(AclOperation.ClusterAction, ResourceType.Cluster, AclBinding.ClusterName);
         context.IsExemptFromRequestQuota = isFollower;
         var fetch = FetchContext.Create(request, context.ApiVersion, sessions, isFollower);
+        if (isFollower)
+            reader.BeginFollowerFetch(fetch, client);
         var image = metadata.Image;
         var pass = await ReadAllAsync(context, image, fetch, request, client, isReread: false);
-        return pass.IsEnough || request.MaxWaitMs <= 0 || fetch.Targets.Count == 0
+        return pass.IsEnough || request.MaxWaitMs <= 0 || fetch.IsEmpty
             ? Respond(context, image, fetch, pass, client)
             : await WaitAndReadAsync(context, request, fetch, client, pass);
     }
@@ -103,6 +105,7 @@ internal sealed class FetchApi(MetadataCache metadata, FetchReader reader, Fetch
             if (reader.HasMovedOn(fetch.Targets[i], partition, pass.Reads[i], client))
                 delayed.Complete();
         }
+        fetch.WatchIdlePartitions(delayed);
         pass.Dispose();
     }
 
@@ -112,7 +115,7 @@ internal sealed class FetchApi(MetadataCache metadata, FetchReader reader, Fetch
         var left = Math.Min(request.MaxBytes, limits.MaxBytes);
         if (quota.IsEnabled && !client.IsReplica)
             left = (int)Math.Min(left, quota.MaxInWindow(context.User, context.ClientId ?? ""));
-        var pass = new ReadPass(fetch.Targets.Count, Math.Min(request.MinBytes, Math.Max(1, left)));
+        var pass = new ReadPass(fetch.NextTargets().Count, Math.Min(request.MinBytes, Math.Max(1, left)));
         try
         {
             foreach (var target in fetch.Targets)
@@ -164,7 +167,11 @@ internal sealed class FetchApi(MetadataCache metadata, FetchReader reader, Fetch
             else if (read.Error != ErrorCode.None)
                 metrics.FetchFailed();
             if (!fetch.Note(target, read))
+            {
+                if (client.IsReplica)
+                    reader.SkipIfIdle(fetch, target, pass.Partitions[i]!, read, client);
                 continue;
+            }
             if (topic is null || topic.Topic != target.Topic || topic.TopicId != target.TopicId)
             {
                 topic = new FetchResponse.FetchableTopicResponse { Topic = target.Topic, TopicId = target.TopicId };

@@ -1,3 +1,5 @@
+using Barnabas.Broker.Purgatory;
+using Barnabas.Broker.Replication;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 
@@ -16,7 +18,11 @@ internal sealed class FetchContext
         _isFull = isFull;
     }
 
-    public List<FetchTarget> Targets { get; }
+    /// <summary>The partitions of the current read.</summary>
+    public List<FetchTarget> Targets { get; private set; }
+
+    /// <summary>Whether there is nothing to wait for.</summary>
+    public bool IsEmpty => Targets.Count == 0 && _session is null;
 
     public int SessionId => _session?.Id ?? 0;
 
@@ -37,14 +43,32 @@ internal sealed class FetchContext
         var session = sessions.Find(request.SessionId) ?? throw Error(ErrorCode.FetchSessionIdNotFound);
         if (session.UsesTopicIds != usesTopicIds)
             throw Error(ErrorCode.FetchSessionTopicIdError);
-        var all = session.TryUpdate(request.SessionEpoch, asked, ForgottenOf(request)) ?? throw Error(ErrorCode.InvalidFetchSessionEpoch);
-        if (all.Count == 0)
+        if (!session.TryUpdate(request.SessionEpoch, asked, ForgottenOf(request)))
+            throw Error(ErrorCode.InvalidFetchSessionEpoch);
+        if (session.Count == 0)
         {
             sessions.Remove(session.Id);
             session = null;
         }
-        return new FetchContext(all, session, isFull: false);
+        return new FetchContext([], session, isFull: false);
     }
+
+    /// <inheritdoc cref="FetchSession.BeginFollowerFetch"/>
+    public void BeginFollowerFetch(in FetchingClient follower, ReplicationRules rules) =>
+        _session?.BeginFollowerFetch(follower, rules.NowMs, rules.IdleReadIntervalMs);
+
+    /// <summary>Selects the partitions of the next read.</summary>
+    public List<FetchTarget> NextTargets() => _isFull || _session is null ? Targets : Targets = _session.ActiveTargets();
+
+    /// <inheritdoc cref="FetchSession.Watch"/>
+    public void WatchIdlePartitions(DelayedFetch delayed)
+    {
+        if (_session is { IsFollower: true })
+            _session.Watch(delayed);
+    }
+
+    /// <inheritdoc cref="FetchSession.TryMarkIdle"/>
+    public IIdleFetch? TryMarkIdle(FetchTarget target) => _session is { IsFollower: true } ? _session.TryMarkIdle(target) : null;
 
     /// <summary>The response will be empty. A client does not adopt a new session from such a response, so that session is removed.</summary>
     /// <returns>The session id for the response.</returns>

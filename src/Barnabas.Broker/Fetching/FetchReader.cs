@@ -80,6 +80,21 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
         return null;
     }
 
+    /// <inheritdoc cref="FetchSession.BeginFollowerFetch"/>
+    public void BeginFollowerFetch(FetchContext fetch, in FetchingClient follower) => fetch.BeginFollowerFetch(follower, replicas.Rules);
+
+    /// <summary>Skips an unchanged partition in later fetches of an in-sync follower that has all records, if they are all committed.</summary>
+    public void SkipIfIdle(FetchContext fetch, FetchTarget target, Partition partition, in PartitionRead read, in FetchingClient follower)
+    {
+        if (target.FetchOffset != read.ReadableEndOffset || target.FetchOffset != read.HighWatermark
+            || partition.Registration is var registration && !registration.Isr.Contains(follower.ReplicaId) || fetch.TryMarkIdle(target) is not { } idle)
+            return;
+        partition.IdleFollowers.Add(follower.ReplicaId, idle);
+        if (HasMovedOn(target, partition, read, follower) || partition.Log.LogStartOffset != read.LogStartOffset
+            || !ReferenceEquals(partition.Registration, registration))
+            idle.Resume(mustRespond: false);
+    }
+
     /// <summary>Takes records that were read but will not be sent out of the replication quota.</summary>
     public void RefundQuota(Partition partition, in PartitionRead read, in FetchingClient reader)
     {

@@ -1,17 +1,26 @@
+using Barnabas.Broker.Purgatory;
+using Barnabas.Broker.Replication;
+
 namespace Barnabas.Broker.Fetching;
 
 /// <summary>
-/// The partitions that one client fetches again and again (KIP-227), in the order they are served: a partition that had data goes last.
-/// Locked by its own lock; a client uses one session from one connection at a time.
+/// The partitions that one client fetches repeatedly (KIP-227), in the order in which they are read: a partition that returned records goes last.
+/// A follower's idle partitions are not read until they change, so the cost of a fetch depends only on the active ones. Thread-safe.
 /// </summary>
 internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, long createdTimestamp)
 {
     public const int FinalEpoch = -1;
     public const int InitialEpoch = 0;
 
+    private const long IdleAfterMs = 1000;
+
     private readonly Lock _lock = new();
-    private readonly LinkedList<Entry> _order = [];
-    private readonly Dictionary<FetchKey, LinkedListNode<Entry>> _byKey = [];
+    private readonly LinkedList<Entry> _active = [];
+    private readonly Dictionary<FetchKey, Entry> _byKey = [];
+    private DelayedFetch? _waiting;
+    private bool _hasResumed;
+    private long _nowMs;
+    private (long Ms, FetchingClient Follower) _lastFullRead;
 
     public int Id { get; } = id;
 
@@ -24,7 +33,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
 
     public long LastUsedTimestamp { get; set; } = createdTimestamp;
 
-    /// <summary>The epoch the next request has to have.</summary>
+    /// <summary>The epoch that the next request must have.</summary>
     public int Epoch { get; private set; } = 1;
 
     public int Count
@@ -38,21 +47,22 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
 
     public static int NextEpoch(int epoch) => epoch == int.MaxValue ? 1 : epoch + 1;
 
-    /// <summary>Checks and raises the epoch, takes in the changes and returns all partitions in order; null when the epoch is not the expected one.</summary>
-    public List<FetchTarget>? TryUpdate(int epoch, IEnumerable<FetchTarget> changed, IEnumerable<FetchKey> forgotten)
+    /// <summary>Checks and increments the epoch, and applies the changes of an incremental request.</summary>
+    /// <returns>False if the epoch is not the expected one.</returns>
+    public bool TryUpdate(int epoch, IEnumerable<FetchTarget> changed, IEnumerable<FetchKey> forgotten)
     {
         lock (_lock)
         {
             if (epoch != Epoch)
-                return null;
+                return false;
             Epoch = NextEpoch(epoch);
             Put(changed);
             foreach (var key in forgotten)
             {
-                if (_byKey.Remove(key, out var node))
-                    _order.Remove(node);
+                if (_byKey.Remove(key, out var entry) && !entry.IsIdle)
+                    _active.Remove(entry.Node);
             }
-            return Targets();
+            return true;
         }
     }
 
@@ -62,11 +72,68 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
         {
             foreach (var target in targets)
             {
-                if (_byKey.TryGetValue(target.Key, out var node))
-                    node.Value.Target = target;
-                else
-                    _byKey.Add(target.Key, _order.AddLast(new Entry(target)));
+                if (!_byKey.TryGetValue(target.Key, out var entry))
+                    _byKey.Add(target.Key, entry = new Entry(this, target));
+                (entry.Target, entry.ChangedMs) = (target, _nowMs);
+                if (entry.IsIdle)
+                    _active.AddLast(entry.Node);
             }
+        }
+    }
+
+    /// <summary>
+    /// Begins a follower's request. Once per interval it reads all partitions, which tells each that the follower is alive and finds the changes that resume
+    /// no session, such as retention.
+    /// </summary>
+    public void BeginFollowerFetch(in FetchingClient follower, long nowMs, long intervalMs)
+    {
+        lock (_lock)
+        {
+            _nowMs = nowMs;
+            if (follower == _lastFullRead.Follower && nowMs - _lastFullRead.Ms < intervalMs)
+                return;
+            _lastFullRead = (nowMs, follower);
+            foreach (var entry in _byKey.Values.Where(entry => entry.IsIdle))
+                _active.AddLast(entry.Node);
+        }
+    }
+
+    /// <summary>The partitions to read now, in order.</summary>
+    public List<FetchTarget> ActiveTargets()
+    {
+        lock (_lock)
+        {
+            _hasResumed = false;
+            var targets = new List<FetchTarget>(_active.Count);
+            foreach (var entry in _active)
+                targets.Add(entry.Target);
+            return targets;
+        }
+    }
+
+    /// <summary>Completes a fetch when an idle partition changes, or if one has changed since <see cref="ActiveTargets"/>.</summary>
+    public void Watch(DelayedFetch fetch)
+    {
+        lock (_lock)
+        {
+            _waiting = fetch;
+            if (!_hasResumed)
+                return;
+        }
+        fetch.Complete();
+    }
+
+    /// <summary>Stops reading a partition, unless it has changed recently.</summary>
+    /// <returns>What the caller must register with the partition; null if the partition stays active.</returns>
+    public IIdleFetch? TryMarkIdle(FetchTarget target)
+    {
+        lock (_lock)
+        {
+            if (!_byKey.TryGetValue(target.Key, out var entry) || !ReferenceEquals(entry.Target, target) || entry.IsIdle
+                || _nowMs - entry.ChangedMs < IdleAfterMs)
+                return null;
+            _active.Remove(entry.Node);
+            return entry;
         }
     }
 
@@ -74,28 +141,29 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
     public bool HasChanged(FetchTarget target, in PartitionRead read)
     {
         lock (_lock)
-            return !_byKey.TryGetValue(target.Key, out var node) || HasChanged(node.Value, read);
+            return !_byKey.TryGetValue(target.Key, out var entry) || HasChanged(entry, read);
     }
 
-    /// <summary>Records what a response tells, and says whether it has to tell it: an incremental response leaves out what has not changed.</summary>
+    /// <summary>Records the state that a response reports, and returns whether it must include the partition.</summary>
     public bool Note(FetchTarget target, in PartitionRead read, bool isFull)
     {
         lock (_lock)
         {
-            if (!_byKey.TryGetValue(target.Key, out var node))
+            if (!_byKey.TryGetValue(target.Key, out var entry))
                 return true;
-            var entry = node.Value;
-            var send = isFull || HasChanged(entry, read);
-            // After an error, or a truncation, the next success is told even when nothing else has changed.
+            var isIncluded = isFull || HasChanged(entry, read);
+            // After an error or a truncation, the next success is reported even if nothing else has changed.
             entry.HighWatermark = read.Error == 0 && read.DivergingEpoch is null ? read.HighWatermark : -1;
             entry.LastStableOffset = read.LastStableOffset;
             entry.LogStartOffset = read.LogStartOffset;
-            if (!isFull && read.Records.Length > 0)
+            if (isIncluded)
+                entry.ChangedMs = _nowMs;
+            if (!isFull && read.Records.Length > 0 && !entry.IsIdle)
             {
-                _order.Remove(node);
-                _order.AddLast(node);
+                _active.Remove(entry.Node);
+                _active.AddLast(entry.Node);
             }
-            return send;
+            return isIncluded;
         }
     }
 
@@ -103,22 +171,40 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
         read.Error != 0 || read.Records.Length > 0 || read.DivergingEpoch is not null || read.PreferredReplica is not null
         || entry.HighWatermark != read.HighWatermark || entry.LastStableOffset != read.LastStableOffset || entry.LogStartOffset != read.LogStartOffset;
 
-    private List<FetchTarget> Targets()
+    private void Resume(Entry entry, bool mustRespond)
     {
-        var targets = new List<FetchTarget>(_byKey.Count);
-        foreach (var entry in _order)
-            targets.Add(entry.Target);
-        return targets;
+        DelayedFetch? waiting;
+        lock (_lock)
+        {
+            if (!entry.IsIdle || _byKey.GetValueOrDefault(entry.Target.Key) != entry)
+                return;
+            _active.AddLast(entry.Node);
+            (_hasResumed, waiting) = (true, _waiting);
+        }
+        // The fetch does not watch this partition yet, so it reads again whatever its minimum is.
+        waiting?.OnAppended(mustRespond ? DelayedFetch.Interrupt : DelayedFetch.Interrupt - 1);
     }
 
-    private sealed class Entry(FetchTarget target)
+    private sealed class Entry : IIdleFetch
     {
-        public FetchTarget Target { get; set; } = target;
+        private readonly FetchSession _session;
+
+        public Entry(FetchSession session, FetchTarget target) => (_session, Target, Node) = (session, target, new(this));
+
+        public LinkedListNode<Entry> Node { get; }
+
+        public bool IsIdle => Node.List is null;
+
+        public FetchTarget Target { get; set; }
+
+        public long ChangedMs { get; set; }
 
         public long HighWatermark { get; set; } = -1;
 
         public long LastStableOffset { get; set; } = -1;
 
         public long LogStartOffset { get; set; } = -1;
+
+        public void Resume(bool mustRespond) => _session.Resume(this, mustRespond);
     }
 }

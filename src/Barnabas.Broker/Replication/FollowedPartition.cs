@@ -26,6 +26,9 @@ internal sealed class FollowedPartition(Partition partition)
     /// <summary>Orders the partitions of a fetcher by when they last received records.</summary>
     public long LastRecordsSequence { get; set; }
 
+    /// <summary>The position that the leader's fetch session has; the default value if it has none.</summary>
+    public ReplicaFetchTarget InSession { get; set; }
+
     /// <summary>Waits for a change of the log that is in progress, and prevents further ones.</summary>
     public void Revoke()
     {

@@ -79,6 +79,8 @@ internal sealed partial class Partition
     /// <summary>Whether this follower has reached the high watermark that its current leader last reported.</summary>
     public bool IsCaughtUp => Volatile.Read(ref _leaderHighWatermark) is >= 0 and var highWatermark && _log.LogEndOffset >= highWatermark;
 
+    public IdleFollowers IdleFollowers { get; } = new();
+
     /// <summary>Fetches that wait for this partition.</summary>
     public int WaitingFetches => _consumers.Count + _replicas.Count;
 
@@ -152,6 +154,7 @@ internal sealed partial class Partition
             if (origin == AppendOrigin.Client && minInSyncReplicas == 0) Volatile.Write(ref _leaderOnlyEndOffset, info.LogEndOffset);
             Interlocked.Add(ref _uncommittedBytes, info.SizeInBytes);
             _replicas.Wake(info.SizeInBytes);
+            IdleFollowers.ResumeAll(mustRespond: false);
         }
         if (!info.RequiresFlush)
             Kept(info);
@@ -214,7 +217,11 @@ internal sealed partial class Partition
     public void Unwatch(DelayedFetch fetch) => WaitersOf(fetch).Remove(fetch);
 
     /// <summary>Completes the waiting fetches of followers, so that they learn of a change immediately.</summary>
-    public void CompleteFollowerFetches() => _replicas.Wake(DelayedFetch.Interrupt);
+    public void CompleteFollowerFetches()
+    {
+        _replicas.Wake(DelayedFetch.Interrupt);
+        IdleFollowers.ResumeAll(mustRespond: true);
+    }
 
     /// <summary>This broker has the replica no more: who waits for something here will not get it.</summary>
     public void End()

@@ -18,27 +18,33 @@ internal sealed class ReplicaFetchSession
     private int _id;
     private int _epoch;
 
+    /// <summary>Whether the leader knows the positions from earlier requests.</summary>
+    public bool IsEstablished => _epoch != 0;
+
     /// <summary>What was asked last.</summary>
     public ReplicaFetchTarget? Asked(Uuid topicId, int partition) => _known.TryGetValue((topicId, partition), out var target) ? target : null;
 
-    /// <summary>Adds to a request what is to be fetched from now on, as far as the leader does not know it yet.</summary>
-    public void Fill(FetchRequest request, List<ReplicaFetchTarget> targets, int maxBytes)
+    /// <summary>Adds the positions to a request that the leader does not know yet.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="targets">The current positions.</param>
+    /// <param name="isComplete">Whether the other partitions leave the session. It may be false only in an established session.</param>
+    /// <param name="maxBytes">The limit per partition.</param>
+    public void Fill(FetchRequest request, List<ReplicaFetchTarget> targets, bool isComplete, int maxBytes)
     {
         (request.SessionId, request.SessionEpoch) = (_id, _epoch);
         if (_epoch == 0)
         {
+            foreach (var known in _known.Values) known.Followed.InSession = default;
             _known.Clear();
             // The leader rotates partitions only within a session. Without one, the first partitions could fill every response.
             targets = [.. targets.OrderBy(target => target.Followed.LastRecordsSequence)];
         }
-        var left = _known.Count == 0 ? null : _known.Keys.ToHashSet();
         FetchRequest.FetchTopic? topic = null;
         foreach (var target in targets)
         {
-            var key = (target.Partition.TopicId, target.Partition.TopicPartition.Partition);
-            left?.Remove(key);
-            if (_known.TryGetValue(key, out var before) && before == target) continue;
-            _known[key] = target;
+            if (target.Followed.InSession == target) continue;
+            var key = KeyOf(target);
+            _known[key] = target.Followed.InSession = target;
             if (topic is null || topic.TopicId != key.TopicId)
             {
                 topic = new FetchRequest.FetchTopic { Topic = target.Partition.TopicPartition.Topic, TopicId = key.TopicId };
@@ -54,7 +60,7 @@ internal sealed class ReplicaFetchSession
                 PartitionMaxBytes = maxBytes,
             });
         }
-        if (left is not null) Forget(request, left);
+        if (isComplete && _known.Count > targets.Count) Forget(request, [.. _known.Keys.Except(targets.Select(KeyOf))]);
     }
 
     /// <summary>The leader has answered.</summary>
@@ -67,12 +73,18 @@ internal sealed class ReplicaFetchSession
     /// <summary>Nobody knows what the leader knows: the next request says everything.</summary>
     public void Reset() => _epoch = 0;
 
-    private void Forget(FetchRequest request, HashSet<(Uuid TopicId, int Partition)> left)
+    private static (Uuid TopicId, int Partition) KeyOf(ReplicaFetchTarget target) => (target.Partition.TopicId, target.Partition.TopicPartition.Partition);
+
+    private void Forget(FetchRequest request, List<(Uuid TopicId, int Partition)> left)
     {
         foreach (var topic in left.GroupBy(key => key.TopicId))
         {
             request.ForgottenTopicsData.Add(new() { Topic = _known[topic.First()].Partition.TopicPartition.Topic, TopicId = topic.Key, Partitions = [.. topic.Select(key => key.Partition)] });
-            foreach (var key in topic) _known.Remove(key);
+            foreach (var key in topic)
+            {
+                _known[key].Followed.InSession = default;
+                _known.Remove(key);
+            }
         }
     }
 }

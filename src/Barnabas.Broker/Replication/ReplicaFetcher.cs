@@ -18,6 +18,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     private static readonly TimeSpan ThrottledPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan UnwritablePause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ShortWaitPeriod = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ScanInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan DefaultResponseMargin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MinResponseMargin = TimeSpan.FromSeconds(1);
 
@@ -26,12 +27,18 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     private readonly ReplicaFetcherContext _context;
     private readonly TimeProvider _time;
     private readonly HashSet<FollowedPartition> _partitions = [];
+    private readonly List<ReplicaFetchTarget> _targets = [];
+    private readonly List<FollowedPartition> _responded = [];
+    private readonly HashSet<LogDirectoryState> _directories = [];
     private readonly ReplicaFetchSession _session = new();
     private readonly Signal _wake;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
     private int _failures;
     private long _recordsSequence;
+
+    // When a scan of all partitions last found none delayed; null if the next fetch needs a scan. Guarded by the lock of the partitions.
+    private long? _scannedAt;
 
     // Closes the connection if a fetch is in flight. Replaced under the lock of the partitions after each use.
     private volatile CancellationTokenSource _disconnect = new();
@@ -64,6 +71,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
                 _ = disconnect.CancelLaterAsync();
             }
             _partitions.Add(followed);
+            _scannedAt = null;
         }
         _wake.Set();
     }
@@ -71,7 +79,11 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     /// <summary>After this returns, the fetcher no longer changes the partition's log.</summary>
     public void Remove(FollowedPartition followed)
     {
-        lock (_partitions) _partitions.Remove(followed);
+        lock (_partitions)
+        {
+            _partitions.Remove(followed);
+            _scannedAt = null;
+        }
         followed.Revoke();
     }
 
@@ -88,9 +100,14 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         {
             try
             {
+                if (ChangedPartitions() is { } changed)
+                {
+                    await FetchAsync(changed, isComplete: false, nextDue: null);
+                    continue;
+                }
                 var targets = FetchablePartitions(out var nextDue);
                 if (TruncateLogsWithoutEpochs(targets)) continue;
-                if (targets.Count > 0) await FetchAsync(targets, nextDue);
+                if (targets.Count > 0) await FetchAsync(targets, isComplete: true, nextDue);
                 else await _wake.PauseAsync(nextDue ?? Timeout.InfiniteTimeSpan, _stopping.Token);
             }
             catch (KafkaException e)
@@ -102,22 +119,48 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         }
     }
 
+    /// <summary>
+    /// The positions of the partitions in the last response, so that idle partitions cost nothing. The periodic scan finds the changes that have another
+    /// cause, such as local retention.
+    /// </summary>
+    /// <returns>Null if all partitions have to be scanned.</returns>
+    private List<ReplicaFetchTarget>? ChangedPartitions()
+    {
+        lock (_partitions)
+        {
+            if (_scannedAt is not { } at || _time.GetElapsedTime(at) >= ScanInterval || !_session.IsEstablished || _directories.Any(IsUnwritable)
+                || _responded.Exists(followed => followed.Failures > 0 || DelayOf(followed) > TimeSpan.Zero))
+                return null;
+        }
+        _targets.Clear();
+        _targets.AddRange(_responded.Select(TargetOf));
+        return _targets;
+    }
+
+    private static bool IsUnwritable(LogDirectoryState directory) => directory.IsFull || directory.IsOffline;
+
+    private static ReplicaFetchTarget TargetOf(FollowedPartition followed) =>
+        followed.Partition.Log is var log ? new(followed, log.LogEndOffset, log.LatestEpoch ?? -1, log.LogStartOffset) : default;
+
     /// <param name="nextDue">The time until the first of the delayed partitions is due, or null if none is delayed.</param>
     private List<ReplicaFetchTarget> FetchablePartitions(out TimeSpan? nextDue)
     {
         nextDue = null;
-        var targets = new List<ReplicaFetchTarget>();
+        _targets.Clear();
+        _directories.Clear();
         lock (_partitions)
         {
             foreach (var followed in _partitions)
             {
-                var log = followed.Partition.Log;
+                _directories.Add(followed.Partition.Log.LogDirectory);
                 var delay = DelayOf(followed);
-                if (delay <= TimeSpan.Zero) targets.Add(new ReplicaFetchTarget(followed, log.LogEndOffset, log.LatestEpoch ?? -1, log.LogStartOffset));
+                if (delay <= TimeSpan.Zero) _targets.Add(TargetOf(followed));
                 else if (nextDue is null || delay < nextDue) nextDue = delay;
             }
+            var isReady = nextDue is null && _targets.Count > 0 && !_targets.Exists(static target => target.Followed.MustTruncateToHighWatermark);
+            _scannedAt = isReady ? _time.GetTimestamp() : null;
         }
-        return targets;
+        return _targets;
     }
 
     /// <returns>Whether any target is outdated.</returns>
@@ -145,14 +188,14 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         if (followed.Failures > 0 && Backoff(followed.Failures) - _time.GetElapsedTime(followed.FailedAt) is var backoff && backoff > TimeSpan.Zero)
             return backoff;
         // A fetch at the log end offset would bring a replica that cannot be written back into the ISR.
-        if (partition.Log.LogDirectory is { IsFull: true } or { IsOffline: true }) return UnwritablePause;
+        if (IsUnwritable(partition.Log.LogDirectory)) return UnwritablePause;
         // The flush of a previous fetcher.
         if (!partition.FollowerFlush.IsCompleted) return FirstBackoff;
         // A follower that has caught up needs another fetch to join the ISR.
         return _context.Quota.ShouldThrottle(partition, _context.LocalId) && !partition.IsCaughtUp ? ThrottledPause : TimeSpan.Zero;
     }
 
-    private async Task FetchAsync(List<ReplicaFetchTarget> targets, TimeSpan? nextDue)
+    private async Task FetchAsync(List<ReplicaFetchTarget> targets, bool isComplete, TimeSpan? nextDue)
     {
         var config = _context.Config.Current;
         var request = new FetchRequest
@@ -162,7 +205,8 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
             MinBytes = config.GetInt("replica.fetch.min.bytes"),
             MaxBytes = config.GetInt("replica.fetch.response.max.bytes"),
         };
-        _session.Fill(request, targets, config.GetInt("replica.fetch.max.bytes"));
+        _session.Fill(request, targets, isComplete, config.GetInt("replica.fetch.max.bytes"));
+        _responded.Clear();
         var maxWait = TimeSpan.FromMilliseconds(Math.Max(0, request.MaxWaitMs));
         var sent = _time.GetTimestamp();
         Volatile.Write(ref _responseDueAt, sent + (long)(maxWait.TotalSeconds * _time.TimestampFrequency));
@@ -178,6 +222,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
             foreach (var data in topic.Partitions)
             {
                 if (_session.Asked(topic.TopicId, data.PartitionIndex) is not { } target) continue;
+                _responded.Add(target.Followed);
                 await ProcessPartitionDataAsync(target, data);
                 if (data.Records is { Length: > 0 } && !target.Partition.FollowerFlush.IsCompletedSuccessfully) unflushed.Add(target.Followed);
             }

@@ -47,6 +47,8 @@ internal sealed partial class ReplicaManager(ReplicationRules rules, LogManager 
 
     public BrokerTraffic Traffic => rules.Traffic;
 
+    public ReplicationRules Rules => rules;
+
     /// <summary>Replicas that could not be opened, were taken offline, or are in a failed log directory.</summary>
     public int OfflineCount => _offline.Count + _partitions.Count(entry => entry.Value.Log.LogDirectory.IsOffline);
 
