@@ -109,7 +109,7 @@ internal sealed class JwksCache(JwksOptions options, TimeProvider time, ILogger 
 
     private async Task DownloadAsync(TaskCompletionSource done)
     {
-        // The caller holds the lock and may be a socket polling thread.
+        // The caller holds the lock and may be a request thread.
         await Task.Yield();
         string? failure = "an unexpected error occurred";
         try
