@@ -76,7 +76,16 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
         if (error != ErrorCode.None)
             return new PartitionRead(error) { CurrentLeader = LeaderOf(image, topic, target.Partition, error) };
         if (prefersRack && reader.Rack is { Length: > 0 } rack && partition!.NearestReplica(image, rack, target.FetchOffset) is { } nearest)
-            return new PartitionRead { PreferredReplica = nearest, HighWatermark = partition.Log.HighWatermark, LastStableOffset = partition.Log.LastStableOffset, LogStartOffset = partition.Log.LogStartOffset };
+        {
+            var log = partition.Log;
+            return new PartitionRead
+            {
+                PreferredReplica = nearest,
+                HighWatermark = log.HighWatermark,
+                LastStableOffset = log.LastStableOffset,
+                LogStartOffset = log.LogStartOffset,
+            };
+        }
         return null;
     }
 

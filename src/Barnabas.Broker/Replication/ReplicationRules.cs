@@ -37,7 +37,7 @@ internal sealed class ReplicationRules(int localId, MetadataCache metadata, Dyna
     /// <summary>replica.lag.time.max.ms.</summary>
     public long MaxLagMs => config.Current.GetLong("replica.lag.time.max.ms");
 
-    /// <summary>How often a follower's fetch also reads its idle partitions. It must be well below the silence that counts as a failure, half the lag time.</summary>
+    /// <summary>How often a follower's fetch also reads its idle partitions. It must be well below half the lag time, which counts as a failure.</summary>
     public long IdleReadIntervalMs => Math.Min(MaxLagMs / 4, 10_000);
 
     /// <summary>Whether a broker may come in: the controller lets it serve, and it is still the process that fetched.</summary>

@@ -354,7 +354,12 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     {
         var address = await cluster.AddressAsync();
         var topic = await address.NewTopicAsync(1);
-        var options = new Client.Producer.ProducerOptions { BootstrapServers = [address.BootstrapServers], BatchSizeBytes = 100_000, BufferMemoryBytes = 50_000 };
+        var options = new Client.Producer.ProducerOptions
+        {
+            BootstrapServers = [address.BootstrapServers],
+            BatchSizeBytes = 100_000,
+            BufferMemoryBytes = 50_000,
+        };
         await using var producer = new Client.Producer.Producer<string?, string?>(options, environment: address.Environment);
         Assert.Equal(0, (await producer.ProduceAsync(new(topic, null, "value"), Until.TooLate)).Offset);
     }
