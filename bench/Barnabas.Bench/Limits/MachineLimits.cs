@@ -165,10 +165,10 @@ internal sealed record MachineLimits(IReadOnlyDictionary<PhysicalLimit, double> 
         return 1 / times[times.Length / 2];
     }
 
-    private static SafeFileHandle Temporary(string folder) => File.OpenHandle(
+    public static SafeFileHandle Temporary(string folder) => File.OpenHandle(
         Path.Combine(folder, "barnabas-bench." + Path.GetRandomFileName()), FileMode.CreateNew, FileAccess.ReadWrite, FileShare.None, FileOptions.DeleteOnClose);
 
-    private static (Socket Client, Socket Server) Pair()
+    public static (Socket Client, Socket Server) Pair()
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));

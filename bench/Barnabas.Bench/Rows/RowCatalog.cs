@@ -35,6 +35,10 @@ internal static class RowCatalog
         yield return new JavaLatencyRow();
         foreach (var producers in (int[])[1, 50])
             yield return new FsyncRow(producers);
+        yield return new BareLoopRow();
+        yield return new IsolationRow("recompression", ("compression.type", "gzip"));
+        yield return new IsolationRow("fsync", ("flush.messages", "1"));
+        yield return new TlsRow();
         yield return new GroupRow(50);
         foreach (var size in Sizes)
         {

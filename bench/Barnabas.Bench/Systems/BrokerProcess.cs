@@ -104,6 +104,10 @@ internal sealed class BrokerProcess : IBrokers
         return folder;
     }
 
+    /// <summary>Adds or overrides properties for the next start.</summary>
+    public Task ConfigureAsync(IEnumerable<string> properties, CancellationToken cancellationToken) =>
+        File.AppendAllLinesAsync(_properties, properties, cancellationToken);
+
     /// <summary>Starts the node on the folder as it is.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
