@@ -15,6 +15,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         using var entry = Enter();
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
+        if (IsInLateListener) return;
         lock (_context.Subscription.Gate)
         {
             var state = _context.Subscription.Get(partition);
@@ -203,6 +204,7 @@ public sealed partial class Consumer<TKey, TValue>
     private void SeekTo(IReadOnlyCollection<TopicPartition> partitions, OffsetReset reset)
     {
         using var entry = Enter();
+        if (IsInLateListener) return;
         lock (_context.Subscription.Gate)
         {
             foreach (var partition in partitions.Count > 0 ? partitions : _context.Subscription.Partitions()) _context.Subscription.Get(partition).RequestReset(reset);
@@ -214,6 +216,7 @@ public sealed partial class Consumer<TKey, TValue>
     private void SetPaused(IReadOnlyCollection<TopicPartition> partitions, bool isPaused)
     {
         using var entry = Enter();
+        if (IsInLateListener) return;
         lock (_context.Subscription.Gate)
         {
             foreach (var partition in partitions) _context.Subscription.Get(partition).IsPaused = isPaused;

@@ -133,6 +133,9 @@ public sealed partial class Consumer<TKey, TValue>
         }
     }
 
+    /// <summary>Whether the caller is a listener that is still running after its partitions were dropped. It must not change the new assignment.</summary>
+    private bool IsInLateListener => _revokedPositions.Value?.Value is not null && !_leaving.IsCompleted;
+
     // Runs synchronously up to the first wait, so the listener is called before this returns. Only a poll ends a leave and joins the group again.
     private void LeaveInBackground()
     {

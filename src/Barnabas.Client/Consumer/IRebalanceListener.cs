@@ -2,15 +2,16 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Client.Consumer;
 
-/// <summary>Told when partitions come and go, inside the poll that brings it; the poll waits for it. Committing and seeking are allowed.</summary>
+/// <summary>Receives assignment changes during a poll, which waits for it and throws its exceptions. It may commit and seek.</summary>
 public interface IRebalanceListener
 {
-    /// <summary>These partitions are read from now on.</summary>
+    /// <summary>Called before the first records of these partitions are returned.</summary>
     ValueTask OnPartitionsAssignedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken);
 
-    /// <summary>These will be read by another member: the last moment to commit what was processed.</summary>
+    /// <summary>The last chance to commit offsets for these partitions. They are revoked even if it throws.</summary>
     ValueTask OnPartitionsRevokedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken);
 
-    /// <summary>These are read by another member already: committing fails.</summary>
-    ValueTask OnPartitionsLostAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) => OnPartitionsRevokedAsync(partitions, cancellationToken);
+    /// <summary>These partitions may already belong to another member, so a commit fails.</summary>
+    ValueTask OnPartitionsLostAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) =>
+        OnPartitionsRevokedAsync(partitions, cancellationToken);
 }

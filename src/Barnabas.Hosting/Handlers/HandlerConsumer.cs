@@ -110,8 +110,12 @@ internal sealed class HandlerConsumer : IRebalanceListener
     }
 
     // The poll's token only wakes the loop, and must not interrupt a handover.
-    async ValueTask IRebalanceListener.OnPartitionsRevokedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) =>
+    async ValueTask IRebalanceListener.OnPartitionsRevokedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
+    {
+        // With the consumer protocol, a revocation can be the only sign that a topic was deleted.
+        _consumer.Cluster.Metadata.RequestUpdate();
         await HandOverAsync([.. _runner.Partitions.Intersect(partitions)]);
+    }
 
     async ValueTask IRebalanceListener.OnPartitionsLostAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
     {

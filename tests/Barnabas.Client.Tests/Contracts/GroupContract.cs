@@ -329,7 +329,7 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     [Theory]
     [InlineData(GroupProtocol.Classic)]
     [InlineData(GroupProtocol.Consumer)]
-    public async Task A_listener_that_outlives_an_unsubscribe_commits_the_revoked_positions(GroupProtocol protocol)
+    public async Task A_listener_that_outlives_an_unsubscribe_commits_the_revoked_positions_and_leaves_the_new_assignment_alone(GroupProtocol protocol)
     {
         var address = await cluster.AddressAsync();
         var partition = new TopicPartition(await address.NewTopicAsync(1), 0);
@@ -347,6 +347,28 @@ public abstract class GroupContract(IClusterUnderTest cluster)
 
         Assert.Equal(3, (await ReadAsync(consumer, 3)).Count);
         Assert.Equal(2, (await consumer.CommittedAsync([partition], cancellationToken: Until.TooLate))[partition]?.Offset);
+    }
+
+    [Theory]
+    [InlineData(GroupProtocol.Classic, "range")]
+    [InlineData(GroupProtocol.Classic, "cooperative-sticky")]
+    [InlineData(GroupProtocol.Consumer, null)]
+    public async Task A_rebalance_completes_after_the_revocation_listener_throws(GroupProtocol protocol, string? strategy)
+    {
+        var address = await cluster.AddressAsync();
+        var (topic, group, listener) = (await address.NewTopicAsync(2), ClusterAddress.NewName("group"), new FailsWhenRevoked());
+        await using var first = address.NewConsumer(group, Configure);
+        await using var second = address.NewConsumer(group, Configure);
+        first.Subscribe(topic, listener);
+        await PollUntilAsync(() => first.Assignment.Count == 2, first);
+        second.Subscribe(topic);
+
+        await Assert.ThrowsAsync<IOException>(() => PollUntilAsync(() => false, first, second));
+        await PollUntilAsync(() => first.Assignment.Count == 1 && second.Assignment.Count == 1, first, second);
+        listener.IsEnabled = false;
+
+        ConsumerOptions Configure(ConsumerOptions options) =>
+            strategy is null ? options with { GroupProtocol = protocol } : options with { GroupProtocol = protocol, AssignmentStrategies = [strategy] };
     }
 
     [Fact]
@@ -515,7 +537,19 @@ public abstract class GroupContract(IClusterUnderTest cluster)
         {
             await (before ?? Task.CompletedTask);
             await consumer.CommitAsync(cancellationToken);
+            consumer.Pause(partitions);
+            consumer.SeekToBeginning(partitions);
         }
+    }
+
+    private sealed class FailsWhenRevoked : IRebalanceListener
+    {
+        public bool IsEnabled { get; set; } = true;
+
+        public ValueTask OnPartitionsAssignedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) => default;
+
+        public ValueTask OnPartitionsRevokedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) =>
+            IsEnabled ? throw new IOException("flush failed") : default;
     }
 
     private sealed class EndsWhenRevoked : IRebalanceListener

@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Barnabas.Client.Consumer.Assignors;
 using Barnabas.Client.Groups;
 using Barnabas.Client.Networking;
@@ -173,8 +174,9 @@ internal sealed partial class GroupMembership : IGroupMembership, IClassicGroup
         }
 
         var revoked = _isCooperative ? assigned.FindAll(partition => !_context.Subscription.Topics.Contains(partition.Topic)) : assigned;
-        if (revoked.Count > 0 && _context.Subscription.Listener is { } revokedListener) await revokedListener.OnPartitionsRevokedAsync(revoked, cancellationToken);
+        var failure = await Revocation.NotifyAsync(_context.Subscription.Listener, revoked, cancellationToken);
         Drop(revoked);
+        failure?.Throw();
 
         // The membership may have ended during the revocation. That must not be attributed to the next assignment.
         if (TakeLoss()) await LoseAsync([.. assigned.Except(revoked)], cancellationToken);
@@ -239,13 +241,14 @@ internal sealed partial class GroupMembership : IGroupMembership, IClassicGroup
         var added = assigned.Except(owned).ToList();
         ConsumerLog.Assigned(_context.Logger, _group, string.Join(", ", revoked), string.Join(", ", added), assigned.Count);
         var listener = _context.Subscription.Listener;
+        ExceptionDispatchInfo? failure = null;
         if (_isCooperative && revoked.Count > 0)
         {
             // The next generation gives them to others. Requested first, so that the group also recovers if the commit or the listener throws.
             RequestRejoin("need to revoke partitions and re-join");
             // Records were read while the join was in flight. A cancelled poll must not discard the assignment.
             await AutoCommitter.CommitBeforeRebalanceAsync(_context.Stopping.Token);
-            if (listener is not null) await listener.OnPartitionsRevokedAsync(revoked, cancellationToken);
+            failure = await Revocation.NotifyAsync(listener, revoked, cancellationToken);
         }
         else if (_isCooperative && assignment.UserData is { Length: > 0 })
         {
@@ -261,6 +264,7 @@ internal sealed partial class GroupMembership : IGroupMembership, IClassicGroup
         lock (_context.Subscription.Gate) _context.Subscription.Replace(assigned);
         _context.Cluster.Metadata.Pin(TrackedTopics());
         if (listener is not null) await listener.OnPartitionsAssignedAsync(added, cancellationToken);
+        failure?.Throw();
     }
 
     public async ValueTask LeaveAsync(string reason, CancellationToken cancellationToken)

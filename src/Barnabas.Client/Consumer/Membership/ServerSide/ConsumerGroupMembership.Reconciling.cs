@@ -22,9 +22,10 @@ internal sealed partial class ConsumerGroupMembership
         var added = assigned.Except(owned).ToList();
         if (revoked.Count > 0)
         {
-            if (Listener is { } listener) await listener.OnPartitionsRevokedAsync(revoked, cancellationToken);
-            // A failure up to here leaves the target as it is: the next poll tries again.
+            var failure = await Revocation.NotifyAsync(Listener, revoked, cancellationToken);
             Replace(owned.Except(revoked));
+            // The target is unchanged, so the next poll continues the reconciliation.
+            failure?.Throw();
             await Committer.Background.DrainAsync(_context.Stopping.Token);
         }
 

@@ -1,0 +1,24 @@
+using System.Runtime.ExceptionServices;
+using Barnabas.Protocol;
+
+namespace Barnabas.Client.Consumer.Membership;
+
+/// <summary>Calls a listener during a rebalance, which has to continue if the listener fails. Otherwise, the whole group would wait for this member.</summary>
+internal static class Revocation
+{
+    /// <summary>Throws only if the poll was cancelled. The next poll then calls the listener again.</summary>
+    /// <returns>The listener's exception, which the poll throws after it has given up the partitions.</returns>
+    public static async ValueTask<ExceptionDispatchInfo?> NotifyAsync(
+        IRebalanceListener? listener, List<TopicPartition> revoked, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (listener is not null && revoked.Count > 0) await listener.OnPartitionsRevokedAsync(revoked, cancellationToken);
+            return null;
+        }
+        catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+        {
+            return ExceptionDispatchInfo.Capture(error);
+        }
+    }
+}
