@@ -12,11 +12,11 @@ public sealed class LogDirectoryState
     private static readonly TimeSpan LockCheckInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _offline = new();
+    private readonly CancellationTokenSource _timedOut = new();
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
     private volatile KafkaStorageException? _failure;
     private volatile bool _isFull;
-    private volatile bool _hasTimedOut;
     private long _bytesAppended;
 
     /// <summary>A directory that works.</summary>
@@ -44,7 +44,13 @@ public sealed class LogDirectoryState
     public bool IsFull => _isFull;
 
     /// <summary>Whether an operation has exceeded the I/O timeout. Its thread may hold locks indefinitely.</summary>
-    internal bool HasTimedOut => _hasTimedOut;
+    internal bool HasTimedOut => _timedOut.IsCancellationRequested;
+
+    /// <summary>Cancelled when an operation exceeds the I/O timeout. Callbacks must not block.</summary>
+    internal CancellationToken TimedOutToken => _timedOut.Token;
+
+    /// <summary>Whether the directory has an I/O timeout.</summary>
+    internal bool IsMonitored { get; set; }
 
     /// <summary>Cancelled when the directory goes offline.</summary>
     internal CancellationToken OfflineToken => _offline.Token;
@@ -93,16 +99,39 @@ public sealed class LogDirectoryState
     {
         Fail($"Error while accessing log dir {Path}", new IOException(
             $"A disk operation did not complete within barnabas.log.dir.io.timeout.ms={(long)timeout.TotalMilliseconds}"));
-        _hasTimedOut = true;
+        _timedOut.Cancel();
+    }
+
+    /// <summary>
+    /// Runs disk operations for a thread that must survive a hung disk. They run on another thread, so they must not need a lock that the caller holds.
+    /// </summary>
+    /// <exception cref="KafkaStorageException">The directory has timed out. The work may still be blocked.</exception>
+    internal void RunUntilTimeout(Action work)
+    {
+        if (!IsMonitored)
+        {
+            work();
+            return;
+        }
+        var running = Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.DenyChildAttach, TaskScheduler.Default);
+        try
+        {
+            Task.WaitAny([running], TimedOutToken);
+        }
+        catch (OperationCanceledException)
+        {
+            EnsureOnline();
+        }
+        running.GetAwaiter().GetResult();
     }
 
     /// <summary>Waits for a lock that may be held across I/O in this directory.</summary>
     /// <returns>False, without the lock, if the directory has timed out.</returns>
     internal bool TryEnter(Lock heldAcrossIo)
     {
-        while (!heldAcrossIo.TryEnter(_hasTimedOut ? TimeSpan.Zero : LockCheckInterval))
+        while (!heldAcrossIo.TryEnter(HasTimedOut ? TimeSpan.Zero : LockCheckInterval))
         {
-            if (_hasTimedOut)
+            if (HasTimedOut)
                 return false;
         }
         return true;

@@ -15,7 +15,7 @@ public sealed partial class LogManager
 {
     private const int CreatingThreads = 8;
 
-    /// <summary>One creates at a time. Taken before the lock, and held while files are made: a directory that fails meanwhile takes the lock.</summary>
+    /// <summary>Held while logs are created. Taken before the manager's lock.</summary>
     private readonly Lock _creating = new();
 
     /// <summary>
@@ -99,9 +99,14 @@ public sealed partial class LogManager
     private UnifiedLog OpenNew(NewLog log, LogDirectory directory)
     {
         EnsureNotFailed(log.Partition, log.TopicId);
-        // Checkpoints are keyed by name, and a new log must not inherit the offsets of an earlier one after a restart.
-        directory.CorrectCheckpoints(log.Partition, null);
         var path = Path.Combine(directory.Path, LogFileNames.PartitionDirectory(log.Partition));
-        return UnifiedLog.Open(_services, directory.State, path, log.Partition, log.TopicId, log.Config, new LogOpenOptions());
+        UnifiedLog? opened = null;
+        directory.State.RunUntilTimeout(() =>
+        {
+            // Checkpoints are keyed by name, and a new log must not inherit the offsets of an earlier one after a restart.
+            directory.CorrectCheckpoints(log.Partition, null);
+            opened = UnifiedLog.Open(_services, directory.State, path, log.Partition, log.TopicId, log.Config, new LogOpenOptions());
+        });
+        return opened!;
     }
 }

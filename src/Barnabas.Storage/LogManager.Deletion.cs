@@ -53,7 +53,7 @@ public sealed partial class LogManager
             var byDirectory = _deleted.ToLookup(DirectoryOf);
             _deleted.Clear();
             foreach (var logs in byDirectory)
-                _services.Isolate("Deleting logs", logs.Key.State, () => CompleteDeletionsIn(logs.Key, logs));
+                _services.Isolate("Deleting logs", logs.Key.State, () => logs.Key.State.RunUntilTimeout(() => CompleteDeletionsIn(logs.Key, logs)));
         }
     }
 
@@ -89,7 +89,8 @@ public sealed partial class LogManager
 
     private void Delete(UnifiedLog log)
     {
-        log.CloseAs(Path.Combine(log.LogDirectory.Path, LogFileNames.DeleteDirectory(log.TopicPartition, _services.NextUnique())));
+        var path = Path.Combine(log.LogDirectory.Path, LogFileNames.DeleteDirectory(log.TopicPartition, _services.NextUnique()));
+        log.LogDirectory.RunUntilTimeout(() => log.CloseAs(path));
         _deleted.Add(log);
         StorageLog.LogDeleted(_services.Logger, log.TopicPartition, log.LogDirectory.Path, log.Config.FileDeleteDelayMs);
     }

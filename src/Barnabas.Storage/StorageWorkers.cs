@@ -183,7 +183,15 @@ public sealed class StorageWorkers : IDisposable
     private void StartThread()
     {
         var thread = new Thread(Loop) { IsBackground = true, Name = $"storage-{_threads.Count}" };
-        thread.UnsafeStart();
+        try
+        {
+            thread.UnsafeStart();
+        }
+        catch (Exception error) when (error is OutOfMemoryException or ThreadStartException && _threads.Count > 0)
+        {
+            // The process is at its thread limit. The existing threads run the work.
+            return;
+        }
         _threads.Add(thread);
     }
 

@@ -61,6 +61,15 @@ public sealed partial class UnifiedLog
         }
     }
 
+    /// <summary>Like <see cref="FetchOffsetByTimestamp"/>, but waits without a thread if many threads are reading from the disk.</summary>
+    internal async ValueTask<TimestampedOffset?> FetchOffsetByTimestampAsync(long timestamp, CancellationToken cancellationToken)
+    {
+        if (timestamp is < 0 and not MaxTimestamp)
+            return FetchOffsetByTimestamp(timestamp);
+        using var permit = await _readGate.EnterAsync(cancellationToken);
+        return FetchOffsetByTimestamp(timestamp);
+    }
+
     /// <summary>The largest known epoch not above the asked one and its end offset; (-1, -1) when unknown.</summary>
     public OffsetAndEpoch EndOffsetForEpoch(int leaderEpoch) => _epochs.EndOffsetFor(leaderEpoch, LogEndOffset);
 

@@ -162,6 +162,7 @@ public sealed partial class UnifiedLog
                     read = segments[i].ToFileRange(read);
                 if (i == segments.Length - 1)
                     _tail.NoteReader(segments[i].Size - read.Position);
+                read.File?.Gate = _readGate;
                 var metadata = new LogOffsetMetadata(read.FirstOffset, segments[i].BaseOffset, read.Position);
                 return read.File is { } file
                     ? new FetchDataInfo(metadata, read.NextOffset, file)

@@ -18,7 +18,7 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
     private const short FirstVersionWithLeaderEpoch = 4;
     private const short FirstVersionWithOffsetNotAvailable = 5;
 
-    protected override ValueTask<ListOffsetsResponse?> HandleAsync(RequestContext context, ListOffsetsRequest request)
+    protected override async ValueTask<ListOffsetsResponse?> HandleAsync(RequestContext context, ListOffsetsRequest request)
     {
         var response = new ListOffsetsResponse();
         var seen = new HashSet<TopicPartition>();
@@ -46,10 +46,10 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
                     ? Failed(partition, ErrorCode.InvalidRequest)
                     : !context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Name)
                     ? Failed(partition, ErrorCode.TopicAuthorizationFailed)
-                    : LookUp(context.ApiVersion, topicPartition, partition, isolation, mustLead: request.ReplicaId != DebuggingReplicaId));
+                    : await LookUpAsync(context, topicPartition, partition, isolation, mustLead: request.ReplicaId != DebuggingReplicaId));
             }
         }
-        return new(response);
+        return response;
     }
 
     protected override ListOffsetsResponse ErrorResponse(RequestContext context, ListOffsetsRequest request, KafkaException error)
@@ -65,9 +65,10 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
         return response;
     }
 
-    private ListOffsetsResponse.ListOffsetsPartitionResponse LookUp(
-        short version, TopicPartition topicPartition, ListOffsetsRequest.ListOffsetsPartition asked, FetchIsolation isolation, bool mustLead)
+    private async ValueTask<ListOffsetsResponse.ListOffsetsPartitionResponse> LookUpAsync(
+        RequestContext context, TopicPartition topicPartition, ListOffsetsRequest.ListOffsetsPartition asked, FetchIsolation isolation, bool mustLead)
     {
+        var version = context.ApiVersion;
         if (asked.Timestamp < 0 && version < FirstVersionWith(asked.Timestamp))
             return Failed(asked, ErrorCode.UnsupportedVersion);
         var error = replicas.Find(topicPartition.Topic, topicPartition.Partition, asked.CurrentLeaderEpoch, mustLead, out var partition);
@@ -77,7 +78,7 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
         var isEndUnknown = isolation != FetchIsolation.LogEnd && !partition!.KnowsItsEnd;
         try
         {
-            var found = Find(partition!.Log, asked.Timestamp, isolation);
+            var found = await FindAsync(partition!.Log, asked.Timestamp, isolation, context.Cancellation);
             if (isEndUnknown && (found is null || asked.Timestamp == UnifiedLog.LatestTimestamp))
                 return Failed(asked, version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable);
             var result = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = asked.PartitionIndex };
@@ -101,14 +102,14 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
         }
     }
 
-    private static TimestampedOffset? Find(UnifiedLog log, long timestamp, FetchIsolation isolation)
+    private static async ValueTask<TimestampedOffset?> FindAsync(UnifiedLog log, long timestamp, FetchIsolation isolation, CancellationToken cancellation)
     {
         if (timestamp is LatestTiered or EarliestPendingUpload)
             return new TimestampedOffset(-1, -1, -1);
         var end = FetchReader.ReadableEndOffset(log, isolation);
         if (timestamp == UnifiedLog.LatestTimestamp)
             return new TimestampedOffset(-1, end, log.LatestEpoch ?? -1);
-        var found = log.FetchOffsetByTimestamp(timestamp);
+        var found = await log.FetchOffsetByTimestampAsync(timestamp, cancellation);
         return timestamp is UnifiedLog.EarliestTimestamp or UnifiedLog.EarliestLocalTimestamp || found is { } at && at.Offset < end ? found : null;
     }
 

@@ -33,6 +33,8 @@ internal sealed class CoordinatorPartition : ICoordinatorPartition
 
     public long HighWatermark => _partition.Log.HighWatermark;
 
+    CancellationToken ICoordinatorPartition.TimedOut => _partition.Log.LogDirectory.TimedOutToken;
+
     public long Append(Memory<byte> batch, int leaderEpoch, in TransactionAppend transaction = default)
     {
         var info = _partition.Append(batch, leaderEpoch, AppendOrigin.Coordinator, _minInSyncReplicas(), transaction);

@@ -69,7 +69,10 @@ internal sealed class BrokerPart
             config.NodeId, () => lifecycle!.BrokerEpoch, replicas, rules, new UnreachableLeaderCheck(rules, logs, assignments, metadata, dynamicConfig, logger),
             core.Controller, time, logger);
         rules.IsrWanted = isrUpdates.Add;
-        var moves = new ReplicaAlterLogDirsManager(replicas, logs, core.Services.Workers, assignments, metadata, dynamicConfig, time, logger);
+        var moves = new ReplicaAlterLogDirsManager(replicas, logs, core.Services.Workers, assignments, metadata, dynamicConfig, time, logger)
+        {
+            Moved = fetchers.OnMoved,
+        };
         replicas.RoleChanged = (partition, isHere) =>
         {
             fetchers.Update(partition, isHere);

@@ -1,4 +1,5 @@
 using Barnabas.Broker.Purgatory;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Broker.Replication;
 
@@ -20,7 +21,9 @@ internal sealed partial class Partition
     private void AdvanceHighWatermarkWithoutBlocking()
     {
         if (Volatile.Read(ref _isAdvanceQueued) || NextHighWatermark() is not { } offset) return;
-        if (_log.TryIncrementHighWatermark(offset, MaxAppendLockWait) is { } hasAdvanced) OnCommitted(offset, TakeUncommittedBytes(), hasAdvanced);
+        // A simulation must not depend on real time.
+        var timeout = OneThread.Here is null ? MaxAppendLockWait : Timeout.InfiniteTimeSpan;
+        if (_log.TryIncrementHighWatermark(offset, timeout) is { } hasAdvanced) OnCommitted(offset, TakeUncommittedBytes(), hasAdvanced);
         else if (!_log.LogDirectory.IsOffline && !Interlocked.Exchange(ref _isAdvanceQueued, true))
             ThreadPool.UnsafeQueueUserWorkItem(static partition => partition.AdvanceAfterAppend(), this, preferLocal: false);
     }

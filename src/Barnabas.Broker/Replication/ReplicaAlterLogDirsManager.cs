@@ -31,6 +31,9 @@ internal sealed class ReplicaAlterLogDirsManager(
             TimeSpan.FromSeconds(config.Current.GetInt("alter.log.dirs.replication.quota.window.size.seconds"))),
         time);
 
+    /// <summary>Called when a replica's log is in its new directory.</summary>
+    public Action<Partition>? Moved { get; init; }
+
     /// <summary>Begins to move a replica, or changes where it moves to; moving it where it is ends a move.</summary>
     /// <returns>The error that AlterReplicaLogDirs answers.</returns>
     public ErrorCode Alter(TopicPartition topicPartition, string path)
@@ -160,6 +163,7 @@ internal sealed class ReplicaAlterLogDirsManager(
         {
             if (!logs.ReplaceWithFuture(topicPartition, move.Partition.ReplaceLog)) return ThrottledPause;
             End(move);
+            Moved?.Invoke(move.Partition);
             return null;
         }
         // Repeated until it is accepted, because the controller can reject it and a later assignment can replace it.

@@ -57,6 +57,15 @@ internal sealed class ReplicaFetchers(ReplicaFetcherContext context) : IAsyncDis
         }
     }
 
+    /// <summary>Assigns a follower to a fetcher of its new log directory.</summary>
+    public void OnMoved(Partition partition)
+    {
+        lock (_lock)
+        {
+            if (_assignments.ContainsKey(partition)) Update(partition, isHere: true);
+        }
+    }
+
     /// <summary>Redistributes the partitions if num.replica.fetchers has changed.</summary>
     public void Reconfigure(BrokerConfig config)
     {

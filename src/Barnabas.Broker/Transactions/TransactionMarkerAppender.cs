@@ -38,7 +38,10 @@ internal sealed class TransactionMarkerAppender(ReplicaManager replicas, GroupCo
         var partition = replicas.GetLeader(topicPartition);
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var batch = new EndTransactionMarker(end.IsCommit, end.CoordinatorEpoch).BuildBatch(0, nowMs, -1, end.ProducerId, end.ProducerEpoch);
-        var info = partition.Append(batch, -1, AppendOrigin.Coordinator, minInSyncReplicas(topicPartition.Topic), new TransactionAppend(null, end.TransactionVersion));
+        var transaction = new TransactionAppend(null, end.TransactionVersion);
+        LogAppendInfo info;
+        using (await partition.Log.AppendGate.EnterAsync(CancellationToken.None))
+            info = partition.Append(batch, -1, AppendOrigin.Coordinator, minInSyncReplicas(topicPartition.Topic), transaction);
         if (info.RequiresFlush)
             await partition.FlushAsync(info);
         await partition.CommittedAsync(info.LogEndOffset, minInSyncReplicas(topicPartition.Topic));

@@ -1,4 +1,5 @@
 using Barnabas.Configuration.Brokers;
+using Barnabas.Storage.Disks;
 using Barnabas.Transport.Sockets;
 
 namespace Barnabas.Cli.Server;
@@ -15,6 +16,8 @@ internal static class NodeSockets
         {
             ReceiveBufferBytes = Given(config, "socket.receive.buffer.bytes"),
             SendBufferBytes = Given(config, "socket.send.buffer.bytes"),
+            // The runtime aborts if it has no descriptor to start a thread or load a library.
+            DescriptorLimit = UnixFiles.OpenFileLimit() is { } limit ? limit - Math.Min(limit / 8, 1024) : null,
         }.WithRequestThreads();
         return Given(config, "socket.listen.backlog.size") is { } backlog ? options with { Backlog = backlog } : options;
     }

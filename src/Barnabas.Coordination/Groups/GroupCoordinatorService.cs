@@ -35,6 +35,7 @@ public sealed class GroupCoordinatorService(
         var reply = new ParkedReply<T>();
         try
         {
+            reply.FailWhen(Runtime.AbandonedToken(ShardOf(groupId)));
             await WriteAsync(groupId, shard => operation(shard, reply).Answering(true));
         }
         catch (KafkaException e)

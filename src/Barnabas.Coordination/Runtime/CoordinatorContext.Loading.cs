@@ -69,6 +69,7 @@ internal sealed partial class CoordinatorContext<TShard>
         {
             if (load.NextOffset < parts.Partition.LogEndOffset)
             {
+                using var timeout = AbandonOnTimeout(parts);
                 load.ReplayNext(parts.Partition, _environment, _topicPartition, parts.Shard);
                 _mailbox.Post(() => Guard(self => self.LoadStep(parts, load)));
                 return;

@@ -9,7 +9,7 @@ internal sealed partial class CoordinatorContext<TShard>
 {
     public Task<T> WriteTransactionalAsync<T>(TransactionalProducer producer, Func<TShard, CoordinatorResult<T>> operation)
     {
-        var reply = new ParkedReply<T>();
+        var reply = new ParkedReply<T>().FailWhen(Abandoned);
         Post(self => self.Execute(
             operation, reply, (parts, result) => self.WriteTransactional(parts, producer, result, new DeferredReply<T>(result.OnCommitted, result.Response, reply))));
         return reply.Task;
@@ -17,7 +17,7 @@ internal sealed partial class CoordinatorContext<TShard>
 
     public Task CompleteTransactionAsync(TransactionEnd end)
     {
-        var reply = new ParkedReply<bool>();
+        var reply = new ParkedReply<bool>().FailWhen(Abandoned);
         Post(self => self.Execute(
             static _ => new CoordinatorResult<bool>([], true), reply, (parts, _) => self.WriteMarker(parts, end, new DeferredReply<bool>(null, true, reply))));
         return reply.Task;
@@ -91,6 +91,7 @@ internal sealed partial class CoordinatorContext<TShard>
         long endOffset;
         try
         {
+            using var timeout = AbandonOnTimeout(parts);
             endOffset = parts.Partition.Append(bytes, _epoch, transaction);
         }
         catch (Exception e)

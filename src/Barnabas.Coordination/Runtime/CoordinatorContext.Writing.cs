@@ -127,6 +127,7 @@ internal sealed partial class CoordinatorContext<TShard>
             try
             {
                 bytes = batch.Build();
+                using var timeout = AbandonOnTimeout(parts);
                 endOffset = parts.Partition.Append(bytes, _epoch);
             }
             catch (Exception e)

@@ -19,6 +19,7 @@ internal sealed partial class CoordinatorContext<TShard>
     private readonly ShardMailbox _mailbox;
     private readonly ITimer _wakeUp;
     private readonly DeferredReplyQueue _deferred = new();
+    private readonly CancellationTokenSource _abandoned = new();
 
     private volatile CoordinatorContextState _state = CoordinatorContextState.Loading;
     private int _epoch = -1;
@@ -38,7 +39,10 @@ internal sealed partial class CoordinatorContext<TShard>
             static self => ((CoordinatorContext<TShard>)self!).Post(OnWakeUp), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    public CoordinatorContextState State => _state;
+    public CoordinatorContextState State => _abandoned.IsCancellationRequested ? CoordinatorContextState.Closed : _state;
+
+    /// <summary>Cancelled when the shard's thread is blocked on a disk that has timed out. The context then rejects all requests and cannot be loaded again.</summary>
+    public CancellationToken Abandoned => _abandoned.Token;
 
     public long LoadFailures => Interlocked.Read(ref _loadFailures);
 
@@ -71,12 +75,27 @@ internal sealed partial class CoordinatorContext<TShard>
 
     public Task<T> WriteAsync<T>(Func<TShard, CoordinatorResult<T>> operation)
     {
-        var reply = new ParkedReply<T>();
+        var reply = new ParkedReply<T>().FailWhen(Abandoned);
         Post(self => self.Execute(operation, reply, (parts, result) => self.Write(parts, result, new DeferredReply<T>(result.OnCommitted, result.Response, reply))));
         return reply.Task;
     }
 
-    private void Post(Action<CoordinatorContext<TShard>> shardEvent) => _mailbox.Post(() => Guard(shardEvent));
+    private void Post(Action<CoordinatorContext<TShard>> shardEvent)
+    {
+        if (!_abandoned.IsCancellationRequested)
+            _mailbox.Post(() => Guard(shardEvent));
+    }
+
+    /// <summary>Covers a call that can block on the disk, until the result is disposed.</summary>
+    private CancellationTokenRegistration AbandonOnTimeout(ShardParts parts) =>
+        parts.Partition.TimedOut.UnsafeRegister(static self => ((CoordinatorContext<TShard>)self!).Abandon(), this);
+
+    private void Abandon()
+    {
+        // Releases the shard if the blocked call ever returns.
+        Dispose();
+        _abandoned.Cancel();
+    }
 
     /// <summary>An event that breaks off may leave half a change behind; the log knows better.</summary>
     private void Guard(Action<CoordinatorContext<TShard>> shardEvent)

@@ -33,10 +33,18 @@ public sealed partial class CoordinatorRuntime<TShard> : IDisposable
     }
 
     /// <summary>This node became the leader of <paramref name="topicPartition"/>: replays its log, then answers. An epoch that is not newer is ignored.</summary>
-    public void Load(TopicPartition topicPartition, int leaderEpoch) =>
+    public void Load(TopicPartition topicPartition, int leaderEpoch)
+    {
+        // After a disk has timed out, the partition can return in another log directory.
+        if (AbandonedToken(topicPartition).IsCancellationRequested)
+            _contexts.TryRemove(topicPartition, out _);
         _contexts
             .GetOrAdd(topicPartition, static (tp, self) => new CoordinatorContext<TShard>(tp, self._environment, self._createShard), this)
             .Load(leaderEpoch);
+    }
+
+    /// <inheritdoc cref="CoordinatorContext{TShard}.Abandoned"/>
+    internal CancellationToken AbandonedToken(TopicPartition topicPartition) => _contexts.GetValueOrDefault(topicPartition)?.Abandoned ?? default;
 
     /// <summary>This node resigned as the leader of <paramref name="topicPartition"/>.</summary>
     /// <param name="topicPartition">The partition.</param>

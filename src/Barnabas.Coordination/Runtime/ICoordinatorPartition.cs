@@ -26,6 +26,9 @@ public interface ICoordinatorPartition : IDisposable
     /// <summary>The memory that records are decompressed into when the log is replayed.</summary>
     BufferPool Decompression { get; }
 
+    /// <summary>Cancelled when the log's disk has timed out, so that a call in progress may never return.</summary>
+    internal CancellationToken TimedOut => CancellationToken.None;
+
     /// <summary>Appends one record batch of this leader.</summary>
     /// <param name="batch">A record batch v2 with base offset 0; the log assigns offsets in place.</param>
     /// <param name="leaderEpoch">The epoch the shard was loaded in; an older one than the partition's is refused.</param>

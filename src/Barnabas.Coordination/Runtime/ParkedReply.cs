@@ -1,3 +1,5 @@
+using Barnabas.Protocol;
+
 namespace Barnabas.Coordination.Runtime;
 
 /// <summary>
@@ -8,6 +10,7 @@ namespace Barnabas.Coordination.Runtime;
 public sealed class ParkedReply<T>
 {
     private readonly TaskCompletionSource<T> _source = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private CancellationTokenRegistration _abandonment;
 
     /// <summary>Completes with the answer.</summary>
     public Task<T> Task => _source.Task;
@@ -17,9 +20,25 @@ public sealed class ParkedReply<T>
 
     /// <summary>Answers.</summary>
     /// <returns>False if it was answered before.</returns>
-    public bool TryComplete(T response) => _source.TrySetResult(response);
+    public bool TryComplete(T response)
+    {
+        _abandonment.Unregister();
+        return _source.TrySetResult(response);
+    }
 
     /// <summary>Fails.</summary>
     /// <returns>False if it was answered before.</returns>
-    public bool TryFail(Exception exception) => _source.TrySetException(exception);
+    public bool TryFail(Exception exception)
+    {
+        _abandonment.Unregister();
+        return _source.TrySetException(exception);
+    }
+
+    /// <summary>Fails the reply with NOT_COORDINATOR when the token is cancelled. Call it before the reply is passed to a shard.</summary>
+    internal ParkedReply<T> FailWhen(CancellationToken abandoned)
+    {
+        _abandonment = abandoned.UnsafeRegister(
+            static source => ((TaskCompletionSource<T>)source!).TrySetException(new KafkaException(ErrorCode.NotCoordinator)), _source);
+        return this;
+    }
 }

@@ -47,6 +47,11 @@ public abstract class FileMemory : MemoryManager<byte>
     /// <exception cref="IOException">The file cannot be read, or has become shorter.</exception>
     public abstract void Read(int start, Span<byte> buffer);
 
+    /// <summary>Waits until another thread may block on the file's disk.</summary>
+    /// <returns>The permit for one read, which must not be held across an await; null if there is no limit.</returns>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    internal virtual ValueTask<IDisposable?> BeginReadAsync(CancellationToken cancellationToken) => default;
+
     /// <inheritdoc/>
     public override Span<byte> GetSpan()
     {

@@ -27,8 +27,12 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
     public Task TimedOut => _timedOut.Task;
 
     /// <summary>Monitors these directories, except for the files that are already open.</summary>
-    public void Watch(IEnumerable<LogDirectoryState> directories) =>
+    public void Watch(IEnumerable<LogDirectoryState> directories)
+    {
         _directories = [.. directories.OrderByDescending(directory => directory.Path.Length).Select(directory => new DirectoryOperations(directory))];
+        foreach (var directory in _directories)
+            directory.State.IsMonitored = true;
+    }
 
     public IDiskFile Open(string path, DiskFileMode mode)
     {

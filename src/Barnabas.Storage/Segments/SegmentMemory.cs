@@ -6,9 +6,23 @@ namespace Barnabas.Storage.Segments;
 /// <summary>Whole batches of a segment, to be sent straight from its file.</summary>
 internal sealed class SegmentMemory(IDiskFile file, SafeHandle handle, int position, int length) : FileMemory(handle, position, length)
 {
+    public IoGate? Gate { get; set; }
+
     public override void Read(int start, Span<byte> buffer)
     {
         if (file.Read(buffer, Position + start) < buffer.Length)
             throw new IOException($"{file.Path} was cut below position {Position + start + buffer.Length} while it was read");
+    }
+
+    internal override async ValueTask<IDisposable?> BeginReadAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return Gate is null ? null : await Gate.EnterAsync(cancellationToken);
+        }
+        catch (KafkaStorageException e)
+        {
+            throw new IOException(e.Message, e);
+        }
     }
 }

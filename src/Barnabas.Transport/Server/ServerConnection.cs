@@ -25,6 +25,7 @@ public sealed class ServerConnection
     private long _lastActivity;
     private long _mutedUntil = long.MinValue;
     private bool _lastIsPipelined;
+    private volatile bool _isReceiving;
     private Task? _pause;
     private string? _closeReason;
 
@@ -119,8 +120,10 @@ public sealed class ServerConnection
     /// <summary>Reads no further request until the task has ended. A pipelined handler calls it before it returns, if it must wait to keep its order.</summary>
     internal void PauseUntil(Task task) => _pause = task;
 
+    /// <summary>A waiting request keeps its connection open, but only while the read loop would notice that the peer has closed it.</summary>
     internal bool IsIdleFor(TimeSpan maxIdle) =>
-        _time.GetElapsedTime(Interlocked.Read(ref _lastActivity)) >= maxIdle && MutedFor() <= TimeSpan.Zero && (InFlight == 0 || _responses.HasUnsent);
+        _time.GetElapsedTime(Interlocked.Read(ref _lastActivity)) >= maxIdle && MutedFor() <= TimeSpan.Zero
+        && (InFlight == 0 || _responses.HasUnsent || !_isReceiving);
 
     /// <summary>Whether the peer has neither completed a large request nor read the responses before it. A throttled peer is not to blame.</summary>
     internal bool HasHeldRequestMemoryFor(TimeSpan limit) => _reader.ReservationAge >= limit && MutedFor() <= TimeSpan.Zero;
@@ -210,12 +213,14 @@ public sealed class ServerConnection
             Respond();
             if (CloseReason is not null)
                 return;
+            _isReceiving = true;
             if (!await _reader.ReceiveAsync(Closed))
             {
                 Close(_reader.HasPartialFrame ? "the peer closed in the middle of a frame" : "the peer closed");
                 return;
             }
             Touch();
+            _isReceiving = false;
         }
         while (true);
     }

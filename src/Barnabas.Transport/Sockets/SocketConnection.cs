@@ -129,11 +129,11 @@ internal sealed class SocketConnection : ITransportConnection
         while (length > 0)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var sent = SendFile(file, start, length);
+            var sent = await TrySendFileAsync(file, start, length, cancellationToken);
             if (sent == 0 && _polled is not null)
             {
                 await _polled.WaitUntilWritableAsync(cancellationToken);
-                sent = SendFile(file, start, length);
+                sent = await TrySendFileAsync(file, start, length, cancellationToken);
             }
             if (sent == 0)
                 sent = await SendPartAsync(file, start, Math.Min(length, PartBytes), cancellationToken);
@@ -142,8 +142,9 @@ internal sealed class SocketConnection : ITransportConnection
         }
     }
 
-    private int SendFile(FileMemory file, int start, int length)
+    private async ValueTask<int> TrySendFileAsync(FileMemory file, int start, int length, CancellationToken cancellationToken)
     {
+        using var permit = await file.BeginReadAsync(cancellationToken);
         Interlocked.Increment(ref _socketUsers);
         try
         {
@@ -161,7 +162,8 @@ internal sealed class SocketConnection : ITransportConnection
         var part = ByteArrayPool.Instance.Rent(length);
         try
         {
-            file.Read(start, part.AsSpan(0, length));
+            using (await file.BeginReadAsync(cancellationToken))
+                file.Read(start, part.AsSpan(0, length));
             await SendMemoryAsync([part.AsMemory(0, length)], cancellationToken);
             return length;
         }

@@ -1,11 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
-using Barnabas.Transport.Sockets.Polling;
 
 namespace Barnabas.Transport.Sockets;
 
 /// <summary>A bound socket. Owned by the acceptor loop of one listener.</summary>
-internal sealed class SocketListener(Socket socket, int backlog, bool isListening, RequestThreads? threads) : ITransportListener
+internal sealed class SocketListener(Socket socket, SocketOptions options, bool isListening) : ITransportListener
 {
     private bool _isListening = isListening;
 
@@ -17,7 +16,7 @@ internal sealed class SocketListener(Socket socket, int backlog, bool isListenin
             return;
         try
         {
-            socket.Listen(backlog);
+            socket.Listen(options.Backlog);
             _isListening = true;
         }
         catch (SocketException e)
@@ -44,10 +43,16 @@ internal sealed class SocketListener(Socket socket, int backlog, bool isListenin
             {
                 throw new TransportException($"The listener on {LocalEndPoint} is closed", e);
             }
+            if (accepted.SafeHandle.DangerousGetHandle() >= options.DescriptorLimit)
+            {
+                accepted.Dispose();
+                throw new TransportException($"Too many open files: {options.DescriptorLimit} file descriptors are in use, and the rest is reserved. "
+                    + "Raise the limit (ulimit -n) or set max.connections.");
+            }
             try
             {
                 accepted.NoDelay = true;
-                return new SocketConnection(accepted, threads);
+                return new SocketConnection(accepted, options.RequestThreads);
             }
             catch (SocketException)
             {

@@ -32,7 +32,7 @@ public sealed class SocketTransport(SocketOptions? options = null) : ITransport
             socket.Bind(new IPEndPoint(address, port));
             if (listens)
                 socket.Listen(_options.Backlog);
-            return new SocketListener(socket, _options.Backlog, listens, _options.RequestThreads);
+            return new SocketListener(socket, _options, listens);
         }
         catch (SocketException e)
         {

@@ -94,7 +94,7 @@ public sealed class TlsConnection : ITransportConnection
                 var segment = gathered[i];
                 if (held + segment.Length <= MaxRecordBytes)
                 {
-                    Copy(segment, record.AsSpan(held));
+                    await CopyAsync(segment, record.AsMemory(held), cancellationToken);
                     held += segment.Length;
                     continue;
                 }
@@ -138,12 +138,15 @@ public sealed class TlsConnection : ITransportConnection
     internal static TlsConnection Server(ITransportConnection inner, TlsContext context, ILogger logger) => new(inner, context, logger, isServer: true);
 
     // Accessing a file range as memory would load all of it until the response is disposed.
-    private static void Copy(ReadOnlyMemory<byte> segment, Span<byte> destination)
+    private static async ValueTask CopyAsync(ReadOnlyMemory<byte> segment, Memory<byte> destination, CancellationToken cancellationToken)
     {
-        if (FileMemory.TryGet(segment, out var file, out var start, out var length))
-            file.Read(start, destination[..length]);
-        else
-            segment.Span.CopyTo(destination);
+        if (!FileMemory.TryGet(segment, out var file, out var start, out var length))
+        {
+            segment.CopyTo(destination);
+            return;
+        }
+        using var permit = await file.BeginReadAsync(cancellationToken);
+        file.Read(start, destination.Span[..length]);
     }
 
     private async ValueTask SendFileRangeAsync(ReadOnlyMemory<byte> range, CancellationToken cancellationToken)
@@ -154,7 +157,7 @@ public sealed class TlsConnection : ITransportConnection
             for (var start = 0; start < range.Length; start += FilePartBytes)
             {
                 var length = Math.Min(FilePartBytes, range.Length - start);
-                Copy(range.Slice(start, length), part);
+                await CopyAsync(range.Slice(start, length), part, cancellationToken);
                 await _tls.WriteAsync(part.AsMemory(0, length), cancellationToken);
             }
         }

@@ -48,13 +48,62 @@ public sealed class HungDirectoryTests
         // The first append reads the segment's first timestamp.
         await clients[Clients].ProduceAsync(Records.Batch("first"));
         node.Disk.Hang((operation, path) => (operation, path) == (nameof(IDiskFile.Read), Segment));
-        var waiting = clients[..Clients].Select(client => client.FetchAsync(0)).ToList();
+        var waiting = clients[..(Clients / 2)].Select(client => client.FetchAsync(0)).ToList();
+        var lookups = clients[(Clients / 2)..Clients].Select(client => client.ListOffsetAsync(timestamp: 0)).ToList();
         await node.Disk.WaitUntilBlockedAsync(IoGate.ThreadsPerLog);
 
         Assert.Equal(2, (await clients[Clients].ProduceAsync(Records.Batch("new"))).BaseOffset);
         Assert.Equal(IoGate.ThreadsPerLog, node.Disk.BlockedThreads);
         node.Disk.Resume();
         Assert.All(await Task.WhenAll(waiting), response => Assert.Equal("0:old", Records.Values(response.Records)[0]));
+        Assert.All(await Task.WhenAll(lookups), response => Assert.Equal(0, response.Offset));
+    }
+
+    [Fact]
+    public async Task A_blocked_coordinator_fails_its_requests_after_the_timeout()
+    {
+        await using var node = await SingleNode.StartAsync();
+        var raw = node.Healthy.Raw;
+        var offsets = new CreateTopicsRequest.CreatableTopic { Name = "__consumer_offsets", NumPartitions = 2, ReplicationFactor = 1 };
+        await raw.CallAsync(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [offsets] }, 7);
+        // The two groups belong to different partitions, and these to different directories.
+        foreach (var group in (string[])["a", "b"])
+        {
+            while (await CommitAsync(raw, group) != ErrorCode.None) await Task.Delay(TimeSpan.FromMilliseconds(20), Token);
+        }
+        var clients = await node.ConnectAsync(2);
+        node.Disk.Hang((_, path) => path.StartsWith("/slow/__consumer_offsets", StringComparison.Ordinal));
+        var waiting = Task.WhenAll(CommitAsync(clients[0].Raw, "a"), CommitAsync(clients[1].Raw, "b"));
+        await node.Disk.WaitUntilBlockedAsync();
+
+        await node.Disk.TimeOutAsync();
+        Assert.Equal([ErrorCode.None, ErrorCode.NotCoordinator], (await waiting).Order());
+        Assert.Single((await raw.CallAsync(new ListGroupsRequest(), 4)).Groups);
+
+        static async Task<ErrorCode> CommitAsync(RawClient client, string group)
+        {
+            var commit = new OffsetCommitRequest { GroupId = group, GenerationIdOrMemberEpoch = -1, Topics = [new() { Name = "healthy", Partitions = [new()] }] };
+            return (await client.CallAsync(commit, 9)).Topics[0].Partitions[0].ErrorCode;
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Metadata_updates_continue_after_a_deletion_or_creation_has_timed_out(bool deletes)
+    {
+        await using var node = await SingleNode.StartAsync();
+        node.Disk.Hang((_, path) => path.StartsWith(deletes ? "/slow/hung-0" : "/slow/new-", StringComparison.Ordinal));
+        Task changing = deletes
+            ? node.Hung.Raw.CallAsync(new DeleteTopicsRequest { TopicNames = ["hung"], TimeoutMs = 60_000 }, 5)
+            : node.Hung.Raw.CallAsync(new CreateTopicsRequest { Topics = [new() { Name = "new", NumPartitions = 2, ReplicationFactor = 1 }] }, 7);
+        await node.Disk.WaitUntilBlockedAsync();
+
+        await node.Disk.TimeOutAsync();
+        await changing;
+        await using var later = await TopicClient.CreateAsync(node.Broker, "later");
+        while ((await later.ProduceAsync(Records.Batch("fine"))).ErrorCode != ErrorCode.None) await Task.Delay(TimeSpan.FromMilliseconds(20), Token);
+        await node.AssertHealthyAsync();
     }
 
     [Fact]

@@ -143,7 +143,7 @@ public sealed class StoredSettingsTests
         Assert.Collection(
             loggers.Lines.Where(line => line.Text.StartsWith("The setting ", StringComparison.Ordinal)),
             line => AssertLine(line, LogLevel.Warning, "listener.name.plaintext.log.retention.ms in the configuration file has no effect"),
-            line => AssertLine(line, LogLevel.Information, "num.io.threads in the configuration file is not applicable to Barnabas: requests run"),
+            line => AssertLine(line, LogLevel.Information, "num.io.threads in the configuration file is not applicable to Barnabas: the number of"),
             line => AssertLine(line, LogLevel.Warning, "remote.log.reader.threads in the configuration file is not supported"));
     }
 

@@ -82,4 +82,27 @@ public sealed class ConnectionLimitTests
         server.Handler.Release();
         await ServerFixture.AssertNextAsync(waiting, (byte)'w');
     }
+
+    [Fact]
+    public async Task A_connection_that_is_not_read_because_of_a_waiting_request_is_closed_after_the_idle_timeout()
+    {
+        var options = new ServerOptions { MaxRequestBytes = 1000, MaxIdle = TimeSpan.FromMilliseconds(200) };
+        await using var server = await ServerFixture.StartAsync(sockets: false, options);
+        await using var peer = await server.ConnectAsync();
+        await ServerFixture.SendAsync(peer, ServerFixture.Frame((byte)'w'), ServerFixture.Frame((byte)'s'));
+
+        Assert.Contains("connections.max.idle.ms", await server.NextCloseReasonAsync());
+    }
+
+    [Fact]
+    public async Task A_connection_does_not_get_a_reserved_file_descriptor()
+    {
+        var transport = new Transport.Sockets.SocketTransport(new() { DescriptorLimit = 0 });
+        await using var listener = await transport.ListenAsync("127.0.0.1", 0);
+        await using var peer = await transport.ConnectAsync("127.0.0.1", listener.LocalEndPoint.Port, TestContext.Current.CancellationToken);
+
+        var error = await Assert.ThrowsAsync<TransportException>(() => listener.AcceptAsync(TestContext.Current.CancellationToken).AsTask());
+        Assert.Contains("ulimit -n", error.Message, StringComparison.Ordinal);
+        Assert.Null(await ServerFixture.ReceiveFrameAsync(peer));
+    }
 }

@@ -10,6 +10,15 @@ internal sealed class FileRange(string path, long position, int length) : FileMe
 
     public int LargestRead { get; private set; }
 
+    /// <summary>Reads wait for this task.</summary>
+    public Task Permit { get; init; } = Task.CompletedTask;
+
+    internal override async ValueTask<IDisposable?> BeginReadAsync(CancellationToken cancellationToken)
+    {
+        await Permit;
+        return null;
+    }
+
     public override void Read(int start, Span<byte> buffer)
     {
         BytesRead += RandomAccess.Read((SafeFileHandle)Handle, buffer, Position + start);

@@ -75,6 +75,21 @@ public sealed class FileSendingTests : IDisposable
         return received;
     }
 
+    [Fact]
+    public async Task A_file_is_not_sent_without_a_permit_of_its_disk()
+    {
+        var permit = new TaskCompletionSource();
+        using var range = new FileRange(_path, 0, 1000) { Permit = permit.Task };
+        var (sender, receiver) = await ConnectAsync(requestThreads: true);
+        await using var one = sender;
+        await using var other = receiver;
+
+        var sending = sender.SendAsync([range.Memory], CancellationToken.None).AsTask();
+        Assert.False(sending.IsCompleted);
+        permit.SetException(new IOException("offline"));
+        await Assert.ThrowsAsync<TransportException>(() => sending);
+    }
+
     private static async Task<(ITransportConnection Sender, ITransportConnection Receiver)> ConnectAsync(bool requestThreads)
     {
         var transport = new SocketTransport(requestThreads ? new SocketOptions().WithRequestThreads() : null);
