@@ -11,6 +11,10 @@ public sealed partial class UnifiedLog
     // Finding the end of a file range can need a temporary copy, which should fit in a pooled array.
     private const int MaxReadBytesWithoutMemory = 4 * 1024 * 1024;
 
+    internal FetchMemory FetchMemory => _services.FetchMemory;
+
+    internal bool IsFetchMemoryExhausted => _services.FetchMemory.IsExhausted(_services.TailCache);
+
     /// <summary>Reads whole batches from the one that holds the offset, from memory when it is there.</summary>
     /// <param name="offset">The first offset wanted.</param>
     /// <param name="maxBytes">At most so many bytes.</param>
@@ -69,7 +73,7 @@ public sealed partial class UnifiedLog
 
             try
             {
-                var avoidsCopy = mayBeInFile && _services.FetchMemory.IsExhausted(_services.TailCache);
+                var avoidsCopy = mayBeInFile && IsFetchMemoryExhausted;
                 var data = avoidsCopy ? null : _tail.Read(offset, upper, maxBytes, minOneMessage);
                 if (data is null && !mayBlock)
                     return null;

@@ -6,16 +6,20 @@ using Barnabas.Storage.Indexes;
 namespace Barnabas.Broker.Sharing;
 
 /// <summary>
-/// What a share fetch read of one partition. A log returns what lies together; a member that is to get a number of records
-/// at once wants the little that lies in several places as one. Dispose it exactly once, when the bytes are sent.
+/// The records that a share fetch has read from one partition. Small reads from several segments or cache chunks are joined, so that a member gets full
+/// batches. They count toward the memory limit of fetch responses until this is disposed.
 /// </summary>
 internal sealed class ShareRead : IDisposable
 {
-    /// <summary>How much is put together at most; more than that is enough at once.</summary>
+    /// <summary>A read of this size is not joined with further ones.</summary>
     private const int MaxJoinedBytes = 1 << 20;
+
+    // Acquisition needs the batches in memory, so they cannot be sent from the file instead.
+    private const int MaxBytesWithoutMemory = 64 * 1024;
 
     private readonly FetchDataInfo? _data;
     private byte[]? _rented;
+    private FetchMemory? _countedIn;
 
     private ShareRead(FetchDataInfo data)
     {
@@ -36,18 +40,26 @@ internal sealed class ShareRead : IDisposable
 
     public IReadOnlyList<AbortedTransaction>? AbortedTransactions { get; }
 
+    private int HeldBytes => _rented?.Length ?? Records.Length;
+
     public static ShareRead Of(UnifiedLog log, long offset, int maxBytes, FetchIsolation isolation)
     {
+        if (log.IsFetchMemoryExhausted)
+            maxBytes = Math.Min(maxBytes, MaxBytesWithoutMemory);
         var first = log.Read(offset, maxBytes, isolation, minOneMessage: true);
         var limit = Math.Min(maxBytes, MaxJoinedBytes);
-        return first.Records.Length == 0 || first.Records.Length >= limit || first.NextOffset >= FetchReader.ReadableEndOffset(log, isolation)
+        var read = first.Records.Length == 0 || first.Records.Length >= limit || first.NextOffset >= FetchReader.ReadableEndOffset(log, isolation)
             ? new ShareRead(first)
             : Join(log, first, limit, isolation);
+        read._countedIn = log.FetchMemory;
+        read._countedIn.Add(read.HeldBytes);
+        return read;
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
+        Interlocked.Exchange(ref _countedIn, null)?.Add(-HeldBytes);
         _data?.Dispose();
         if (Interlocked.Exchange(ref _rented, null) is { } rented)
             ByteArrayPool.Instance.Return(rented);
