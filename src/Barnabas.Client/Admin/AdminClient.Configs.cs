@@ -16,7 +16,7 @@ public sealed partial class AdminClient
         CancellationToken cancellationToken = default)
     {
         var call = new KeyedCall<ConfigResource, IReadOnlyList<ConfigEntry>>("describeConfigs", resources);
-        return RunAsync(call, timeout, (open, token) => ForEachConfigNodeAsync(open, async (connection, asked, inner) =>
+        return RunAsync(call, timeout, (open, token) => ForEachConfigNodeAsync(call, open, async (connection, asked, inner) =>
         {
             var version = connection.Versions.Choose(ApiKey.DescribeConfigs);
             var request = new DescribeConfigsRequest { IncludeSynonyms = includeSynonyms };
@@ -44,7 +44,7 @@ public sealed partial class AdminClient
     {
         ArgumentNullException.ThrowIfNull(changes);
         var call = new KeyedCall<ConfigResource, Done>("incrementalAlterConfigs", changes.Keys);
-        return RunAsync(call, timeout, (open, token) => ForEachConfigNodeAsync(open, async (connection, asked, inner) =>
+        return RunAsync(call, timeout, (open, token) => ForEachConfigNodeAsync(call, open, async (connection, asked, inner) =>
         {
             var request = new IncrementalAlterConfigsRequest { ValidateOnly = validateOnly };
             foreach (var resource in asked)
@@ -68,7 +68,7 @@ public sealed partial class AdminClient
     {
         ArgumentNullException.ThrowIfNull(configs);
         var call = new KeyedCall<ConfigResource, Done>("alterConfigs", configs.Keys);
-        return RunAsync(call, timeout, (open, token) => ForEachConfigNodeAsync(open, async (connection, asked, inner) =>
+        return RunAsync(call, timeout, (open, token) => ForEachConfigNodeAsync(call, open, async (connection, asked, inner) =>
         {
             var request = new AlterConfigsRequest { ValidateOnly = validateOnly };
             foreach (var resource in asked)
@@ -102,18 +102,34 @@ public sealed partial class AdminClient
             return response.ConfigResources.ConvertAll(resource => new ConfigResource((ConfigResourceType)resource.ResourceType, resource.ResourceName));
         }, cancellationToken);
 
-    // A broker alone knows its own configuration and loggers.
-    private async Task ForEachConfigNodeAsync(
-        IReadOnlyList<ConfigResource> open, Func<NodeConnection, List<ConfigResource>, CancellationToken, Task> ask, CancellationToken cancellationToken)
-    {
-        foreach (var group in open.GroupBy(NodeOf))
+    // Only the broker itself knows its configuration and loggers. A failed broker does not affect the other resources.
+    private Task ForEachConfigNodeAsync<TValue>(
+        KeyedCall<ConfigResource, TValue> call,
+        IReadOnlyList<ConfigResource> open,
+        Func<NodeConnection, List<ConfigResource>, CancellationToken, Task> ask,
+        CancellationToken cancellationToken) => Task.WhenAll(open.GroupBy(NodeOf).Select(async group =>
         {
-            var connection = group.Key is { } nodeId
-                ? await _cluster.ConnectAsync(nodeId, ConnectionRole.Regular, cancellationToken)
-                : await _cluster.ConnectToAnyAsync(cancellationToken);
-            await ask(connection, [.. group], cancellationToken);
-        }
-    }
+            try
+            {
+                var connection = group.Key is { } nodeId
+                    ? await _cluster.ConnectAsync(nodeId, ConnectionRole.Regular, cancellationToken)
+                    : await _cluster.ConnectToAnyAsync(cancellationToken);
+                await ask(connection, [.. group], cancellationToken);
+            }
+            catch (KafkaException error)
+            {
+                var isRetriable = ErrorClassification.IsRetriable(error);
+                if (isRetriable) _cluster.Metadata.RequestUpdate();
+                lock (call)
+                {
+                    foreach (var resource in group.Intersect(call.Open))
+                    {
+                        if (isRetriable) call.Retry(resource, error);
+                        else call.Fail(resource, error);
+                    }
+                }
+            }
+        }));
 
     private static int? NodeOf(ConfigResource resource) =>
         resource.Type is ConfigResourceType.Broker or ConfigResourceType.BrokerLogger && int.TryParse(resource.Name, NumberStyles.Integer, CultureInfo.InvariantCulture, out var nodeId) ? nodeId : null;
@@ -122,8 +138,11 @@ public sealed partial class AdminClient
     {
         ThrowIfControllerMoved(error);
         var resource = new ConfigResource((ConfigResourceType)type, name);
-        if (error == ErrorCode.None) call.Succeed(resource, default);
-        else call.Fail(resource, error.ToException(message));
+        lock (call)
+        {
+            if (error == ErrorCode.None) call.Succeed(resource, default);
+            else call.Fail(resource, error.ToException(message));
+        }
     }
 
     private static ConfigEntry ToEntry(DescribeConfigsResponse.DescribeConfigsResourceResult config) => new()

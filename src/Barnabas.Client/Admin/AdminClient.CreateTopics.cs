@@ -7,7 +7,7 @@ namespace Barnabas.Client.Admin;
 public sealed partial class AdminClient
 {
     /// <summary>Creates topics, or checks whether it could.</summary>
-    /// <param name="topics">What to create.</param>
+    /// <param name="topics">The topics. If a name is repeated, its first definition applies, as in the Java client.</param>
     /// <param name="validateOnly">Change nothing.</param>
     /// <param name="timeout">For all retries together.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -15,7 +15,7 @@ public sealed partial class AdminClient
         IReadOnlyCollection<NewTopic> topics, bool validateOnly = false, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(topics);
-        var byName = topics.ToDictionary(topic => topic.Name);
+        var byName = topics.DistinctBy(topic => topic.Name).ToDictionary(topic => topic.Name);
         var call = new KeyedCall<string, CreatedTopic>("createTopics", byName.Keys);
         return RunAsync(call, timeout, async (open, token) =>
         {

@@ -42,7 +42,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         OneThread.LeaveCallersContext();
         ThrowIfDisposed();
-        ArgumentNullException.ThrowIfNull(offsets);
+        OffsetRequests.ThrowIfInvalid(offsets);
         RequireGroup();
         var remaining = Networking.Timeouts.Limit(timeout ?? _options.ApiTimeout);
         if (_membership!.Committer.Background.Last is { IsCompleted: false } earlier)
@@ -71,6 +71,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ThrowIfDisposed();
         RequireGroup();
+        if (offsets is not null) OffsetRequests.ThrowIfInvalid(offsets);
         _ = CommitAndTellAsync(offsets ?? PositionsToCommit(), completed);
     }
 

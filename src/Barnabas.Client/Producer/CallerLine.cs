@@ -35,6 +35,7 @@ internal sealed class CallerLine
     public sealed class Place(CallerLine line, Task turn) : IDisposable
     {
         private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private bool _hasLeft;
 
         /// <summary>Completes when all who came before are through.</summary>
         public Task Turn { get; } = turn;
@@ -43,6 +44,8 @@ internal sealed class CallerLine
 
         public void Dispose()
         {
+            if (Interlocked.Exchange(ref _hasLeft, true))
+                return;
             lock (line._gate)
                 line._count--;
             // Who gives up early must not let those behind overtake those before.

@@ -124,7 +124,7 @@ public sealed partial class Producer<TKey, TValue>
     {
         _transactions?.OnProduce();
         var (queues, now, reserved) = (_accumulator.Topic(name), _sender.NowMs, 0);
-        return queues.Line.IsEmpty && FindTopic(name, partition, queues, now) is { } topic
+        return !queues.MustWait(partition) && FindTopic(name, partition, queues, now) is { } topic
             && Append(record, partition, topic, queues, now, ref reserved, out _) == EnqueueStatus.Taken;
     }
 
@@ -139,7 +139,7 @@ public sealed partial class Producer<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(record.Topic, nameof(record));
         var (queues, now, reserved) = (_accumulator.Topic(record.Topic), _sender.NowMs, 0);
-        if (!queues.Line.IsEmpty || FindTopic(record.Topic, record.Partition, queues, now) is not { } topic)
+        if (queues.MustWait(record.Partition) || FindTopic(record.Topic, record.Partition, queues, now) is not { } topic)
             return false;
         var scratch = SerializationScratch.Take();
         try
@@ -295,10 +295,17 @@ public sealed partial class Producer<TKey, TValue>
         using var block = new BlockingTime(_options.MaxBlock, _cluster.Time, cancellationToken, _closing.Token, aborted);
         var queues = _accumulator.Topic(record.Topic);
         using var place = queues.Line.Enter();
+        CallerLine.Place? partitionPlace = null;
         var reserved = 0;
         try
         {
             await WaitForTurnAsync(place, record, block);
+            if (record.Partition is { } partition && await MustWaitForPartitionAsync(record.Topic, partition, queues, block))
+            {
+                partitionPlace = queues.MissingPartitions.Enter(partition);
+                place.Dispose();
+                await WaitForTurnAsync(partitionPlace, record, block);
+            }
             while (true)
             {
                 _transactions?.OnProduceAfterWait();
@@ -331,9 +338,16 @@ public sealed partial class Producer<TKey, TValue>
         }
         finally
         {
+            partitionPlace?.Dispose();
             if (reserved > 0)
                 _accumulator.Memory.Release(reserved);
         }
+    }
+
+    private async ValueTask<bool> MustWaitForPartitionAsync(string name, int partition, TopicQueues queues, BlockingTime block)
+    {
+        var topic = FindTopic(name, null, queues, _sender.NowMs) ?? await WaitForTopicAsync(name, block);
+        return partition >= topic.Partitions.Count || queues.MissingPartitions.HasWaiters(partition);
     }
 
     private async Task WaitForTurnAsync(CallerLine.Place place, ProducerRecord<byte[]?, byte[]?> record, BlockingTime block)
@@ -344,8 +358,11 @@ public sealed partial class Producer<TKey, TValue>
         }
         catch (OperationCanceledException) when (block.IsOver)
         {
-            // It is not this record's turn to say what is missing, but those before wait for the same.
-            throw new KafkaTimeoutException(_cluster.Metadata.Current.Topics.ContainsKey(record.Topic)
+            // The sends ahead of this one are waiting for the same thing.
+            var topic = _cluster.Metadata.Current.Topics.GetValueOrDefault(record.Topic);
+            if (record.Partition >= topic?.Partitions.Count)
+                throw PartitionTimedOut(record.Partition, topic);
+            throw new KafkaTimeoutException(topic is not null
                 ? $"Failed to allocate memory within the configured max blocking time {_options.MaxBlock.TotalMilliseconds:0} ms."
                 : $"Topic {record.Topic} not present in metadata after {_options.MaxBlock.TotalMilliseconds:0} ms.{_cluster.Metadata.DescribeOutage()}");
         }
@@ -367,10 +384,13 @@ public sealed partial class Producer<TKey, TValue>
         }
         catch (OperationCanceledException) when (block.IsOver)
         {
-            throw new KafkaTimeoutException(
-                $"Partition {record.Partition} of topic {record.Topic} with partition count {topic.Partitions.Count} is not present in metadata after {_options.MaxBlock.TotalMilliseconds:0} ms.");
+            throw PartitionTimedOut(record.Partition, topic);
         }
     }
+
+    private KafkaTimeoutException PartitionTimedOut(int? partition, TopicMetadata topic) => new(
+        $"Partition {partition} of topic {topic.Name} with partition count {topic.Partitions.Count} is not present in metadata after "
+        + $"{_options.MaxBlock.TotalMilliseconds:0} ms.");
 
     private async Task ReserveAsync(int bytes, BlockingTime block)
     {

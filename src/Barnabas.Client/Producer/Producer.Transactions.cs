@@ -30,7 +30,7 @@ public sealed partial class Producer<TKey, TValue>
     public Task SendOffsetsToTransactionAsync(
         IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, ConsumerGroupMetadata group, CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(offsets);
+        OffsetRequests.ThrowIfInvalid(offsets);
         ArgumentNullException.ThrowIfNull(group);
         return Transactions.SendOffsetsAsync(offsets, group, cancellationToken);
     }

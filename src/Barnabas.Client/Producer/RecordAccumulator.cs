@@ -64,7 +64,7 @@ internal sealed class RecordAccumulator(ProducerOptions options, Random random)
     }
 
     /// <summary>Whether a send is waiting for metadata or memory.</summary>
-    public bool HasWaitingSends => _topics.Values.Any(static topic => !topic.Line.IsEmpty);
+    public bool HasWaitingSends => _topics.Values.Any(static topic => !topic.Line.IsEmpty || !topic.MissingPartitions.IsEmpty);
 
     /// <summary>Moves queues that came into use to the sending loop's list.</summary>
     public void CollectActivated(List<PartitionQueue> active)
@@ -112,7 +112,10 @@ internal sealed class RecordAccumulator(ProducerOptions options, Random random)
         {
             Signal.Set();
             foreach (var topic in _topics.Values)
+            {
                 await topic.Line.WhenThrough().WaitAsync(cancellationToken);
+                await topic.MissingPartitions.WhenThrough().WaitAsync(cancellationToken);
+            }
             Signal.Set();
             foreach (var batch in Incomplete())
                 await batch.WhenDone().WaitAsync(cancellationToken);

@@ -9,8 +9,14 @@ internal sealed class TopicQueues(string topic, RecordAccumulator accumulator, S
     private PartitionQueue?[] _queues = [];
     private long _touchedMs = long.MinValue / 2;
 
-    /// <summary>Callers that wait for metadata or memory. Who comes meanwhile lines up behind them.</summary>
+    /// <summary>Sends that wait for the topic's metadata or for memory. Later sends wait behind them.</summary>
     public CallerLine Line { get; } = new();
+
+    /// <summary>A send enters one of these before it leaves <see cref="Line"/>, so they must be checked after it.</summary>
+    public MissingPartitionLines MissingPartitions { get; } = new();
+
+    /// <summary>Whether a new send would overtake a waiting one.</summary>
+    public bool MustWait(int? partition) => !Line.IsEmpty || MissingPartitions.HasWaiters(partition);
 
     public CompressionRatio CompressionRatio { get; } = new();
 

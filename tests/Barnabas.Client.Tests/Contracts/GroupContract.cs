@@ -372,6 +372,49 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     }
 
     [Fact]
+    public async Task Negative_offsets_are_not_committed()
+    {
+        var address = await cluster.AddressAsync();
+        var (partition, group) = (new TopicPartition(await address.NewTopicAsync(1), 0), ClusterAddress.NewName("group"));
+        await using var consumer = address.NewConsumer(group);
+        await using var admin = address.NewAdmin();
+        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [partition] = new(-1) };
+
+        await Assert.ThrowsAsync<ArgumentException>(() => consumer.CommitAsync(offsets));
+        Assert.Throws<ArgumentException>(() => consumer.CommitInBackground(offsets));
+        await Assert.ThrowsAsync<ArgumentException>(() => admin.AlterGroupOffsetsAsync(group, offsets));
+    }
+
+    [Fact]
+    public async Task Sends_to_a_missing_partition_keep_their_order_and_do_not_block_other_partitions()
+    {
+        var address = await cluster.AddressAsync();
+        var topic = await address.NewTopicAsync(1);
+        await using var admin = address.NewAdmin();
+        var options = new Client.Producer.ProducerOptions { BootstrapServers = [address.BootstrapServers], MaxBlock = TimeSpan.FromMinutes(10) };
+        await using var producer = new Client.Producer.Producer<string?, string?>(options, environment: address.Environment);
+        var waiting = Enumerable.Range(0, 3).Select(_ => producer.ProduceAsync(new(topic, null, "late") { Partition = 1 }, Until.TooLate)).ToList();
+
+        Assert.Equal(0, (await producer.ProduceAsync(new(topic, null, "now"), Until.TooLate)).Offset);
+        var flushing = producer.FlushAsync(Until.TooLate);
+        Assert.False(flushing.IsCompleted);
+        Assert.True((await admin.CreatePartitionsAsync(new Dictionary<string, NewPartitions> { [topic] = new(2) }))[topic].IsSuccess);
+        await flushing;
+        Assert.Equal([0L, 1, 2], (await Task.WhenAll(waiting)).Select(report => report.Offset));
+    }
+
+    [Fact]
+    public async Task An_unknown_broker_does_not_fail_the_other_resources_of_a_config_call()
+    {
+        var address = await cluster.AddressAsync();
+        await using var admin = address.NewAdmin();
+        ConfigResource[] resources = [new(ConfigResourceType.Broker, "99"), new(ConfigResourceType.Topic, await address.NewTopicAsync(1))];
+
+        var outcomes = await admin.DescribeConfigsAsync(resources);
+        Assert.Equal([false, true], resources.Select(resource => outcomes[resource].IsSuccess));
+    }
+
+    [Fact]
     public async Task A_batch_size_above_the_buffer_memory_is_reduced()
     {
         var address = await cluster.AddressAsync();
