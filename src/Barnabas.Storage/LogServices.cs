@@ -1,4 +1,3 @@
-using Barnabas.Protocol.Buffers;
 using Barnabas.Protocol.Compression;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Simulation;
@@ -57,7 +56,7 @@ public sealed class LogServices
 
     /// <summary>A budget for what is decompressed at one time.</summary>
     /// <param name="maxBytes">Its size in bytes; one batch may have <see cref="BufferPool.DefaultMaxDecompressedBytes"/> of it.</param>
-    public static BufferPool DecompressionOf(long maxBytes) => new(ByteArrayPool.Instance, BufferPool.DefaultMaxDecompressedBytes, maxBytes);
+    public static BufferPool DecompressionOf(long maxBytes) => new(new LargeArrayRecycler(), BufferPool.DefaultMaxDecompressedBytes, maxBytes);
 
     internal FetchMemory FetchMemory { get; init; } = new();
 

@@ -18,6 +18,9 @@ public interface ITransportConnection : IAsyncDisposable
     /// <summary>The certificate that the peer has shown and that is trusted; null without TLS, and before its handshake.</summary>
     X509Certificate2? PeerCertificate => null;
 
+    /// <summary>Whether the process was almost out of file descriptors when it accepted this connection.</summary>
+    internal bool UsesReservedDescriptor => false;
+
     /// <summary>
     /// Reads what has arrived, at least one byte, into <paramref name="buffer"/>; 0 says that the peer has sent its last byte.
     /// With an empty buffer it waits until there is something to read (or the end) and returns 0: an idle connection holds no buffer.

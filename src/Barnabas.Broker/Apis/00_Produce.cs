@@ -18,7 +18,8 @@ using Barnabas.Storage;
 namespace Barnabas.Broker.Apis;
 
 internal sealed partial class ProduceApi(
-    MetadataCache metadata, ReplicaManager replicas, DynamicBrokerConfig config, ClientQuotaManager quota, TransactionVerifier verifier, TopicMetrics metrics, TimeProvider time)
+    MetadataCache metadata, ReplicaManager replicas, DynamicBrokerConfig config, ClientQuotaManager quota, TransactionVerifier verifier,
+    AppendAdmission admission, TopicMetrics metrics, TimeProvider time)
     : ApiHandler<ProduceRequest, ProduceResponse>(ApiKey.Produce)
 {
     private const short FirstVersionWithLeaderHints = 10;
@@ -131,7 +132,7 @@ internal sealed partial class ProduceApi(
             var transaction = verified is null ? default : TransactionOf(verified, new TopicPartition(topic, data.Index), result, context.ApiVersion);
             if (result.ErrorCode != ErrorCode.None)
                 return null;
-            using var permit = await partition!.Log.AppendGate.EnterAsync(context.Cancellation);
+            using var permit = await admission.EnterAsync(partition!.Log, context.RequestBytes, request.Acks, context.Cancellation);
             var minInSync = request.Acks == -1 ? MinInSyncReplicas.Of(image, topic, config.Current) : 0;
             // The frame is ours until the response is written: offset and epoch are set where the bytes arrived.
             var info = partition.Append(MemoryMarshal.AsMemory(data.Records!.Value), -1, AppendOrigin.Client, minInSync, transaction);

@@ -26,7 +26,7 @@ internal sealed class WriteTxnMarkersApi(TransactionMarkerAppender markers) : Ap
             var result = new WriteTxnMarkersResponse.WritableTxnMarkerResult { ProducerId = marker.ProducerId };
             // Start all appends first, so that a partition with slow followers does not delay the markers of the others.
             var appends = marker.Topics.ConvertAll(topic =>
-                (topic.Name, topic.PartitionIndexes.ConvertAll(index => (index, markers.AppendAsync(new TopicPartition(topic.Name, index), end)))));
+                (topic.Name, topic.PartitionIndexes.ConvertAll(index => (index, markers.AppendAsync(new(topic.Name, index), end, context.Cancellation)))));
             foreach (var (topic, partitions) in appends)
             {
                 var topicResult = new WriteTxnMarkersResponse.WritableTxnMarkerTopicResult { Name = topic };

@@ -41,10 +41,13 @@ internal sealed class ListenerSet : IAsyncDisposable
         where error is not null
         select KeyValuePair.Create(BrokerConfig.ListenerPrefix + security.ListenerName.ToLowerInvariant(), error);
 
+    public static long RequestMemoryBytes(BrokerConfig config) =>
+        config.GetLong("queued.max.request.bytes") is var bytes and > 0 ? bytes : DefaultRequestMemoryBytes;
+
     public static async Task<ListenerSet> BindAsync(
         BrokerConfig config, ITransport transport, MetadataCache metadata, IFrameHandler broker, IFrameHandler controller, ConnectionQuotas quotas, TimeProvider time, ILogger logger)
     {
-        var set = new ListenerSet(config.GetLong("queued.max.request.bytes") is var bytes and > 0 ? bytes : DefaultRequestMemoryBytes);
+        var set = new ListenerSet(RequestMemoryBytes(config));
         quotas.ProtectedListeners = ProtectedListeners(config);
         try
         {

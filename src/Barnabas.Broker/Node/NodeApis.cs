@@ -66,11 +66,13 @@ internal static class NodeApis
             TimeSpan.FromMilliseconds(config.GetInt("add.partitions.to.txn.retry.backoff.max.ms")));
         var reader = new FetchReader(
             broker.Replicas, new ReplicationQuota(ThrottleSides.Leader, core.DynamicConfig, time), FetchReader.IsRackAware(config, core.Logger));
+        // A request's buffer can be twice its size, so one directory holds half of the memory at most.
+        var admission = new AppendAdmission(config.LogDirs.Count > 1 ? ListenerSet.RequestMemoryBytes(config) / 4 : long.MaxValue, time);
         var apis = CreateShared(core);
         apis.Add(
             new MetadataApi(core.Identity, metadata, broker.AutoTopicCreation),
             new DescribeTopicPartitionsApi(metadata, config.GetInt("max.request.partition.size.limit")),
-            new ProduceApi(metadata, broker.Replicas, core.DynamicConfig, core.Quotas.Produce, verifier, broker.TopicMetrics, time),
+            new ProduceApi(metadata, broker.Replicas, core.DynamicConfig, core.Quotas.Produce, verifier, admission, broker.TopicMetrics, time),
             new FetchApi(metadata, reader, broker.FetchSessions, limits, core.Quotas.Fetch, broker.TopicMetrics, broker.Replicas.FollowerFetches, time),
             new ListOffsetsApi(broker.Replicas),
             new OffsetForLeaderEpochApi(broker.Replicas),

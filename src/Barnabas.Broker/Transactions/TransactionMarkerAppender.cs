@@ -16,14 +16,14 @@ internal sealed class TransactionMarkerAppender(ReplicaManager replicas, GroupCo
 {
     /// <summary>Appends one marker and waits until it is as durable as records have to be.</summary>
     /// <returns>NONE or what went wrong.</returns>
-    public async Task<ErrorCode> AppendAsync(TopicPartition topicPartition, TransactionEnd end)
+    public async Task<ErrorCode> AppendAsync(TopicPartition topicPartition, TransactionEnd end, CancellationToken cancellationToken)
     {
         try
         {
             if (topicPartition.Topic == TopicNames.ConsumerOffsets)
                 await groups.CompleteTransactionAsync(topicPartition.Partition, end);
             else
-                await AppendToLogAsync(topicPartition, end);
+                await AppendToLogAsync(topicPartition, end, cancellationToken);
             return ErrorCode.None;
         }
         catch (KafkaException e)
@@ -33,15 +33,19 @@ internal sealed class TransactionMarkerAppender(ReplicaManager replicas, GroupCo
         }
     }
 
-    private async Task AppendToLogAsync(TopicPartition topicPartition, TransactionEnd end)
+    private async Task AppendToLogAsync(TopicPartition topicPartition, TransactionEnd end, CancellationToken cancellationToken)
     {
         var partition = replicas.GetLeader(topicPartition);
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var batch = new EndTransactionMarker(end.IsCommit, end.CoordinatorEpoch).BuildBatch(0, nowMs, -1, end.ProducerId, end.ProducerEpoch);
         var transaction = new TransactionAppend(null, end.TransactionVersion);
         LogAppendInfo info;
-        using (await partition.Log.AppendGate.EnterAsync(CancellationToken.None))
+        using (await partition.Log.AppendGate.EnterAsync(cancellationToken))
+        {
+            // A marker whose sender has given up could end the producer's next transaction.
+            cancellationToken.ThrowIfCancellationRequested();
             info = partition.Append(batch, -1, AppendOrigin.Coordinator, minInSyncReplicas(topicPartition.Topic), transaction);
+        }
         if (info.RequiresFlush)
             await partition.FlushAsync(info);
         await partition.CommittedAsync(info.LogEndOffset, minInSyncReplicas(topicPartition.Topic));

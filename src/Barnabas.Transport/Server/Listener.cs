@@ -28,6 +28,7 @@ public sealed class Listener : IAsyncDisposable
     private Task _accepting = Task.CompletedTask;
     private readonly ITimer _idleTimer;
     private int _held;
+    private long? _descriptorsLoggedAt;
 
     private Listener(string name, ITransportListener transport, IFrameHandler handler, ServerOptions options, ConnectionQuotas quotas, TimeProvider time, ILogger logger)
     {
@@ -147,6 +148,16 @@ public sealed class Listener : IAsyncDisposable
 
     private void Serve(ITransportConnection accepted)
     {
+        if (accepted.UsesReservedDescriptor && !_quotas.IsProtected(Name))
+        {
+            if (_descriptorsLoggedAt is not { } loggedAt || _time.GetElapsedTime(loggedAt) > TimeSpan.FromMinutes(1))
+            {
+                _descriptorsLoggedAt = _time.GetTimestamp();
+                TransportLog.OutOfDescriptors(_logger, Name);
+            }
+            accepted.Abort("too many open files");
+            return;
+        }
         var address = accepted.RemoteEndPoint.Address;
         if (!_quotas.TryAdd(Name, address, out var limit))
         {

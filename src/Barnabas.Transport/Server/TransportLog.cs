@@ -35,4 +35,7 @@ internal static partial class TransportLog
 
     [LoggerMessage(1010, LogLevel.Warning, "Large requests on {Listener} are waiting for memory: the limit is {Limit} bytes (queued.max.request.bytes)")]
     public static partial void RequestMemoryExhausted(ILogger logger, string listener, long limit);
+
+    [LoggerMessage(1011, LogLevel.Error, "Rejecting connections on {Listener}: too many open files. Raise the limit (ulimit -n) or set max.connections.")]
+    public static partial void OutOfDescriptors(ILogger logger, string listener);
 }

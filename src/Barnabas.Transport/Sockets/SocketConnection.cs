@@ -40,6 +40,10 @@ internal sealed class SocketConnection : ITransportConnection
 
     public IPEndPoint LocalEndPoint { get; }
 
+    public bool UsesReservedDescriptor { get; init; }
+
+    bool ITransportConnection.UsesReservedDescriptor => UsesReservedDescriptor;
+
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         try

@@ -43,16 +43,11 @@ internal sealed class SocketListener(Socket socket, SocketOptions options, bool 
             {
                 throw new TransportException($"The listener on {LocalEndPoint} is closed", e);
             }
-            if (accepted.SafeHandle.DangerousGetHandle() >= options.DescriptorLimit)
-            {
-                accepted.Dispose();
-                throw new TransportException($"Too many open files: {options.DescriptorLimit} file descriptors are in use, and the rest is reserved. "
-                    + "Raise the limit (ulimit -n) or set max.connections.");
-            }
             try
             {
                 accepted.NoDelay = true;
-                return new SocketConnection(accepted, options.RequestThreads);
+                var isReserved = accepted.SafeHandle.DangerousGetHandle() >= options.DescriptorLimit;
+                return new SocketConnection(accepted, options.RequestThreads) { UsesReservedDescriptor = isReserved };
             }
             catch (SocketException)
             {

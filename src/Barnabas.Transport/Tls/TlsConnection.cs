@@ -43,6 +43,8 @@ public sealed class TlsConnection : ITransportConnection
     /// <inheritdoc/>
     public X509Certificate2? PeerCertificate { get; private set; }
 
+    bool ITransportConnection.UsesReservedDescriptor => _inner.UsesReservedDescriptor;
+
     /// <summary>Makes the client's side of a connection; the certificate is checked against the host.</summary>
     /// <exception cref="TransportException">The handshake failed.</exception>
     public static async ValueTask<TlsConnection> ConnectAsync(ITransportConnection inner, TlsContext context, string host, ILogger logger, CancellationToken cancellationToken)

@@ -14,7 +14,13 @@ public sealed class HungDirectoryTests
     private const string Segment = "/slow/hung-0/00000000000000000000.log";
     private const int Clients = 100;
 
-    private static readonly Dictionary<string, string> TwoDirectories = new() { ["log.dirs"] = "/data,/slow" };
+    private static readonly Dictionary<string, string> TwoDirectories = new()
+    {
+        ["log.dirs"] = "/data,/slow",
+        ["socket.request.max.bytes"] = "8388608",
+        ["queued.max.request.bytes"] = "8388608",
+        ["transaction.state.log.num.partitions"] = "1",
+    };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -35,6 +41,41 @@ public sealed class HungDirectoryTests
         node.Disk.Resume();
         ErrorCode[] retriable = [ErrorCode.KafkaStorageError, ErrorCode.NotLeaderOrFollower];
         Assert.All(await Task.WhenAll(waiting), response => Assert.Contains(response.ErrorCode, retriable));
+    }
+
+    [Fact]
+    public async Task Large_requests_for_a_hung_directory_leave_memory_to_the_others()
+    {
+        await using var node = await SingleNode.StartAsync();
+        var value = new string('x', 200_000);
+        var clients = await node.ConnectAsync(Clients + IoGate.ThreadsPerLog);
+        node.Disk.Hang((_, path) => path == Segment);
+        var waiting = clients.Select(client => client.ProduceAsync(Records.Batch(value))).ToList();
+        while (waiting.Count(response => response.IsCompleted) < Clients / 2) await Task.WhenAny(waiting.Where(response => !response.IsCompleted));
+
+        Assert.Equal(ErrorCode.None, (await node.Healthy.ProduceAsync(Records.Batch(value))).ErrorCode);
+        node.Disk.Resume();
+        var errors = (await Task.WhenAll(waiting)).Select(response => response.ErrorCode).ToList();
+        Assert.Equal([ErrorCode.None, ErrorCode.RequestTimedOut], errors.Distinct().Order());
+        Assert.Equal(errors.Count(error => error == ErrorCode.None), (await node.Hung.ListOffsetAsync(UnifiedLog.LatestTimestamp)).Offset);
+    }
+
+    [Fact]
+    public async Task A_marker_for_a_hung_directory_does_not_block_the_transaction_coordinator()
+    {
+        await using var node = await SingleNode.StartAsync();
+        await using var producer = new Client.Producer.Producer<string?, string?>(
+            new() { BootstrapServers = [node.Broker.BootstrapServers], TransactionalId = "blocked" },
+            environment: Client.ClientEnvironment.ForProgram() with { Transport = node.Broker.Transport });
+        await producer.InitTransactionsAsync(Token);
+        producer.BeginTransaction();
+        await producer.ProduceAsync(new("hung", null, "value"), Token);
+        node.Disk.Hang((_, path) => path == Segment);
+        await producer.CommitTransactionAsync(Token);
+        await node.Disk.WaitUntilBlockedAsync();
+
+        Assert.Equal("PrepareCommit", Assert.Single((await node.Healthy.Raw.CallAsync(new ListTransactionsRequest(), 0)).TransactionStates).TransactionState);
+        node.Disk.Resume();
     }
 
     [Fact]

@@ -95,14 +95,15 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
-    public async Task A_connection_does_not_get_a_reserved_file_descriptor()
+    public async Task Only_protected_listeners_use_the_reserved_file_descriptors()
     {
-        var transport = new Transport.Sockets.SocketTransport(new() { DescriptorLimit = 0 });
-        await using var listener = await transport.ListenAsync("127.0.0.1", 0);
-        await using var peer = await transport.ConnectAsync("127.0.0.1", listener.LocalEndPoint.Port, TestContext.Current.CancellationToken);
+        await using var server = await ServerFixture.StartAsync(sockets: true, descriptorLimit: 0);
+        await using var client = await server.ConnectAsync();
+        Assert.Null(await ServerFixture.ReceiveFrameAsync(client));
 
-        var error = await Assert.ThrowsAsync<TransportException>(() => listener.AcceptAsync(TestContext.Current.CancellationToken).AsTask());
-        Assert.Contains("ulimit -n", error.Message, StringComparison.Ordinal);
-        Assert.Null(await ServerFixture.ReceiveFrameAsync(peer));
+        server.Quotas.ProtectedListeners = new HashSet<string> { "PLAINTEXT" };
+        await using var node = await server.ConnectAsync();
+        await ServerFixture.SendAsync(node, ServerFixture.Frame(1));
+        await ServerFixture.AssertNextAsync(node, 1);
     }
 }

@@ -29,10 +29,12 @@ internal sealed class ServerFixture : IAsyncDisposable
 
     public ConnectionQuotas Quotas { get; }
 
-    public static async Task<ServerFixture> StartAsync(bool sockets, ServerOptions? options = null, ConnectionLimits? limits = null, TimeProvider? time = null)
+    public static async Task<ServerFixture> StartAsync(
+        bool sockets, ServerOptions? options = null, ConnectionLimits? limits = null, TimeProvider? time = null, int? descriptorLimit = null)
     {
         time ??= TimeProvider.System;
-        ITransport transport = sockets ? new SocketTransport(new SocketOptions().WithRequestThreads()) : new MemoryTransport(time);
+        var socketOptions = new SocketOptions { DescriptorLimit = descriptorLimit }.WithRequestThreads();
+        ITransport transport = sockets ? new SocketTransport(socketOptions) : new MemoryTransport(time);
         var handler = new EchoHandler();
         var log = new RecordingLogger();
         var quotas = new ConnectionQuotas(limits ?? new ConnectionLimits());

@@ -1,0 +1,49 @@
+using System.Buffers;
+using System.Numerics;
+using Barnabas.Protocol.Buffers;
+
+namespace Barnabas.Storage;
+
+/// <summary>
+/// Reuses arrays that are too large for <see cref="ByteArrayPool"/> until they are garbage collected. Otherwise, decompressing large batches allocates
+/// gigabytes between two collections. Thread-safe.
+/// </summary>
+internal sealed class LargeArrayRecycler : ArrayPool<byte>
+{
+    private const int LargestPooledBytes = 4 * 1024 * 1024;
+    private const int LargestRoundedBytes = 1 << 30;
+
+    private readonly List<WeakReference<byte[]>> _returned = [];
+
+    public override byte[] Rent(int minimumLength)
+    {
+        if (minimumLength <= LargestPooledBytes)
+            return ByteArrayPool.Instance.Rent(minimumLength);
+        var length = minimumLength > LargestRoundedBytes ? minimumLength : (int)BitOperations.RoundUpToPowerOf2((uint)minimumLength);
+        lock (_returned)
+        {
+            for (var i = _returned.Count - 1; i >= 0; i--)
+            {
+                if (_returned[i].TryGetTarget(out var array) && array.Length != length)
+                    continue;
+                _returned.RemoveAt(i);
+                if (array is not null)
+                    return array;
+            }
+        }
+        return GC.AllocateUninitializedArray<byte>(length);
+    }
+
+    public override void Return(byte[] array, bool clearArray = false)
+    {
+        if (array.Length <= LargestPooledBytes)
+        {
+            ByteArrayPool.Instance.Return(array, clearArray);
+            return;
+        }
+        if (clearArray)
+            Array.Clear(array);
+        lock (_returned)
+            _returned.Add(new(array));
+    }
+}

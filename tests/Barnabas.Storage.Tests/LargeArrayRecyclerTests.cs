@@ -1,0 +1,16 @@
+namespace Barnabas.Storage.Tests;
+
+public sealed class LargeArrayRecyclerTests
+{
+    [Fact]
+    public void A_returned_array_is_rented_once_for_a_size_of_its_class()
+    {
+        var pool = new LargeArrayRecycler();
+        var array = pool.Rent(5_000_000);
+        pool.Return(array);
+
+        Assert.Equal(16 << 20, pool.Rent(9_000_000).Length);
+        Assert.Same(array, pool.Rent(8_000_000));
+        Assert.NotSame(array, pool.Rent(8_000_000));
+    }
+}
