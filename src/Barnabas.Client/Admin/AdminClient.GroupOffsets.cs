@@ -30,7 +30,7 @@ public sealed partial class AdminClient
         string groupId, IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         OneThread.LeaveCallersContext();
-        OffsetRequests.ThrowIfInvalid(offsets);
+        offsets = OffsetRequests.ValidatedCopy(offsets);
         return await RunAsync("alterConsumerGroupOffsets", timeout, token => AtCoordinatorAsync(groupId, async (connection, inner) =>
         {
             var errors = await OffsetRequests.CommitAsync(connection, groupId, "", -1, null, offsets, topicIds: null, inner);

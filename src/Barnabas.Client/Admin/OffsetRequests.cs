@@ -37,14 +37,15 @@ internal static class OffsetRequests
 
     public static bool CanCommitByTopicId(NodeConnection connection) => connection.Versions.Supports(ApiKey.OffsetCommit, LowestById);
 
-    /// <summary>A broker accepts a negative offset, and the group then loses its position.</summary>
-    public static void ThrowIfInvalid(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets)
+    /// <summary>Copies offsets, which the caller may reuse. A broker would accept a negative one, and the group would lose its position.</summary>
+    public static Dictionary<TopicPartition, OffsetAndMetadata> ValidatedCopy(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets)
     {
         ArgumentNullException.ThrowIfNull(offsets);
         foreach (var (partition, offset) in offsets)
         {
             if (offset.Offset < 0) throw new ArgumentException($"Invalid negative offset {offset.Offset} for partition {partition}.", nameof(offsets));
         }
+        return new(offsets);
     }
 
     /// <summary>Commits by topic name or, if <paramref name="topicIds"/> is given, by topic ID. That requires <see cref="CanCommitByTopicId"/>.</summary>

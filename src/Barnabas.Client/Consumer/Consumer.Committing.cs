@@ -42,7 +42,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         OneThread.LeaveCallersContext();
         ThrowIfDisposed();
-        OffsetRequests.ThrowIfInvalid(offsets);
+        offsets = OffsetRequests.ValidatedCopy(offsets);
         RequireGroup();
         var remaining = Networking.Timeouts.Limit(timeout ?? _options.ApiTimeout);
         if (_membership!.Committer.Background.Last is { IsCompleted: false } earlier)
@@ -71,8 +71,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ThrowIfDisposed();
         RequireGroup();
-        if (offsets is not null) OffsetRequests.ThrowIfInvalid(offsets);
-        _ = CommitAndTellAsync(offsets ?? PositionsToCommit(), completed);
+        _ = CommitAndTellAsync(offsets is null ? PositionsToCommit() : OffsetRequests.ValidatedCopy(offsets), completed);
     }
 
     /// <summary>What the group committed for partitions; null where there is nothing.</summary>
@@ -118,7 +117,7 @@ public sealed partial class Consumer<TKey, TValue>
         {
             await _membership!.Committer.Background.AddAsync(offsets);
         }
-        catch (Exception error) when (error is KafkaException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
             failure = error;
             ConsumerLog.CommitFailed(_context.Logger, _options.GroupId!, error.Message);

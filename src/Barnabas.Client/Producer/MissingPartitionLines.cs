@@ -8,12 +8,13 @@ internal sealed class MissingPartitionLines
 
     public bool IsEmpty => Array.TrueForAll(_lines, static entry => entry.Line.IsEmpty);
 
-    public bool HasWaiters(int? partition)
+    /// <summary>Whether a send could overtake a waiting one. A send without a partition can go to any that exists.</summary>
+    public bool HasWaiters(int? partition, int partitionCount)
     {
         foreach (var entry in _lines)
         {
-            if (entry.Partition == partition)
-                return !entry.Line.IsEmpty;
+            if ((partition is null ? entry.Partition < partitionCount : entry.Partition == partition) && !entry.Line.IsEmpty)
+                return true;
         }
         return false;
     }
@@ -29,6 +30,7 @@ internal sealed class MissingPartitionLines
         }
     }
 
-    /// <summary>Completes when the sends that are waiting now have been enqueued or have failed.</summary>
-    public Task WhenThrough() => Task.WhenAll(_lines.Select(static entry => entry.Line.WhenThrough()));
+    /// <summary>Completes when the sends that are waiting now for a partition below the count have been enqueued or have failed.</summary>
+    public Task WhenThrough(int partitionCount = int.MaxValue) =>
+        Task.WhenAll(_lines.Where(entry => entry.Partition < partitionCount || partitionCount == int.MaxValue).Select(entry => entry.Line.WhenThrough()));
 }

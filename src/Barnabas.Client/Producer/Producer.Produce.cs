@@ -124,7 +124,7 @@ public sealed partial class Producer<TKey, TValue>
     {
         _transactions?.OnProduce();
         var (queues, now, reserved) = (_accumulator.Topic(name), _sender.NowMs, 0);
-        return !queues.MustWait(partition) && FindTopic(name, partition, queues, now) is { } topic
+        return FindTopicIfNoneWaits(name, partition, queues, now) is { } topic
             && Append(record, partition, topic, queues, now, ref reserved, out _) == EnqueueStatus.Taken;
     }
 
@@ -139,7 +139,7 @@ public sealed partial class Producer<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(record.Topic, nameof(record));
         var (queues, now, reserved) = (_accumulator.Topic(record.Topic), _sender.NowMs, 0);
-        if (queues.MustWait(record.Partition) || FindTopic(record.Topic, record.Partition, queues, now) is not { } topic)
+        if (FindTopicIfNoneWaits(record.Topic, record.Partition, queues, now) is not { } topic)
             return false;
         var scratch = SerializationScratch.Take();
         try
@@ -195,6 +195,8 @@ public sealed partial class Producer<TKey, TValue>
         var now = _sender.NowMs;
         if (FindTopic(record.Topic, record.Partition, queues, now) is not { } topic)
             return EnqueueStatus.NeedsMetadata;
+        if (record.Partition is null && queues.MissingPartitions.HasWaiters(null, topic.Partitions.Count))
+            return EnqueueStatus.NeedsTurn;
         var serialized = new SerializedRecord
         {
             Timestamp = record.Timestamp ?? _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -210,6 +212,11 @@ public sealed partial class Producer<TKey, TValue>
         RequireSize(serialized.UpperBoundBytes);
         return Append(serialized, record.Partition, topic, queues, now, ref reservedBytes, out neededBytes);
     }
+
+    private TopicMetadata? FindTopicIfNoneWaits(string name, int? partition, TopicQueues queues, long now) =>
+        queues.Line.IsEmpty && FindTopic(name, partition, queues, now) is { } topic && !queues.MissingPartitions.HasWaiters(partition, topic.Partitions.Count)
+            ? topic
+            : null;
 
     // Null while the topic, or the partition that is wanted, is not known.
     private TopicMetadata? FindTopic(string name, int? partition, TopicQueues queues, long now)
@@ -299,12 +306,12 @@ public sealed partial class Producer<TKey, TValue>
         var reserved = 0;
         try
         {
-            await WaitForTurnAsync(place, record, block);
+            await WaitForTurnAsync(place.Turn, record, block);
             if (record.Partition is { } partition && await MustWaitForPartitionAsync(record.Topic, partition, queues, block))
             {
                 partitionPlace = queues.MissingPartitions.Enter(partition);
                 place.Dispose();
-                await WaitForTurnAsync(partitionPlace, record, block);
+                await WaitForTurnAsync(partitionPlace.Turn, record, block);
             }
             while (true)
             {
@@ -315,6 +322,10 @@ public sealed partial class Producer<TKey, TValue>
                         return;
                     case EnqueueStatus.NeedsMetadata:
                         await WaitForPartitionAsync(record, block);
+                        break;
+                    case EnqueueStatus.NeedsTurn:
+                        var count = _cluster.Metadata.Current.Topics.GetValueOrDefault(record.Topic)?.Partitions.Count ?? 0;
+                        await WaitForTurnAsync(queues.MissingPartitions.WhenThrough(count), record, block);
                         break;
                     default:
                         await ReserveAsync(needed - reserved, block);
@@ -347,14 +358,14 @@ public sealed partial class Producer<TKey, TValue>
     private async ValueTask<bool> MustWaitForPartitionAsync(string name, int partition, TopicQueues queues, BlockingTime block)
     {
         var topic = FindTopic(name, null, queues, _sender.NowMs) ?? await WaitForTopicAsync(name, block);
-        return partition >= topic.Partitions.Count || queues.MissingPartitions.HasWaiters(partition);
+        return partition >= topic.Partitions.Count || queues.MissingPartitions.HasWaiters(partition, topic.Partitions.Count);
     }
 
-    private async Task WaitForTurnAsync(CallerLine.Place place, ProducerRecord<byte[]?, byte[]?> record, BlockingTime block)
+    private async Task WaitForTurnAsync(Task turn, ProducerRecord<byte[]?, byte[]?> record, BlockingTime block)
     {
         try
         {
-            await place.Turn.WaitAsync(block.Token);
+            await turn.WaitAsync(block.Token);
         }
         catch (OperationCanceledException) when (block.IsOver)
         {
@@ -417,6 +428,7 @@ public sealed partial class Producer<TKey, TValue>
     {
         Taken,
         NeedsMetadata,
+        NeedsTurn,
         NeedsMemory,
     }
 }

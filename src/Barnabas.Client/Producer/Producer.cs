@@ -63,6 +63,7 @@ public sealed partial class Producer<TKey, TValue> : IProducer<TKey, TValue>
     public async Task<IReadOnlyList<PartitionMetadata>> PartitionsForAsync(string topic, CancellationToken cancellationToken = default)
     {
         OneThread.LeaveCallersContext();
+        ObjectDisposedException.ThrowIf(Volatile.Read(ref _closed) != 0, this);
         using var block = new BlockingTime(_options.MaxBlock, _cluster.Time, cancellationToken, _closing.Token);
         return (await WaitForTopicAsync(topic, block)).Partitions;
     }

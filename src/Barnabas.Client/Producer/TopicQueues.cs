@@ -15,9 +15,6 @@ internal sealed class TopicQueues(string topic, RecordAccumulator accumulator, S
     /// <summary>A send enters one of these before it leaves <see cref="Line"/>, so they must be checked after it.</summary>
     public MissingPartitionLines MissingPartitions { get; } = new();
 
-    /// <summary>Whether a new send would overtake a waiting one.</summary>
-    public bool MustWait(int? partition) => !Line.IsEmpty || MissingPartitions.HasWaiters(partition);
-
     public CompressionRatio CompressionRatio { get; } = new();
 
     public StickyPartition Sticky { get; } = sticky;

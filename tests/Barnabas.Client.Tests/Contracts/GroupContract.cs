@@ -372,6 +372,59 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     }
 
     [Fact]
+    public async Task A_background_commit_of_a_missing_topic_fails_without_delaying_later_commits()
+    {
+        var address = await cluster.AddressAsync();
+        var partition = new TopicPartition(await address.NewTopicAsync(1), 0);
+        await using var consumer = address.NewConsumer(ClusterAddress.NewName("group"), options => options with { ApiTimeout = TimeSpan.FromMinutes(10) });
+        var failure = new TaskCompletionSource<Exception?>();
+        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [new(ClusterAddress.NewName("missing"), 0)] = new(1) };
+        consumer.CommitInBackground(offsets, (_, error) => failure.SetResult(error));
+
+        offsets = new() { [partition] = new(3) };
+        var committing = consumer.CommitAsync(offsets, cancellationToken: Until.TooLate);
+        offsets.Clear();
+        await committing;
+
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, Assert.IsAssignableFrom<KafkaException>(await failure.Task).ErrorCode);
+        Assert.Equal(3, (await consumer.CommittedAsync([partition], cancellationToken: Until.TooLate))[partition]?.Offset);
+    }
+
+    [Fact]
+    public async Task Disposal_waits_for_a_transaction_commit_in_progress()
+    {
+        var address = await cluster.AddressAsync();
+        var topic = await address.NewTopicAsync(1);
+        var options = new Client.Producer.ProducerOptions { BootstrapServers = [address.BootstrapServers], TransactionalId = ClusterAddress.NewName("id") };
+        await using var producer = new Client.Producer.Producer<string?, string?>(options, environment: address.Environment);
+        await producer.InitTransactionsAsync(Until.TooLate);
+        producer.BeginTransaction();
+        await producer.EnqueueAsync(new(topic, null, "value"), Until.TooLate);
+
+        var committing = producer.CommitTransactionAsync(Until.TooLate);
+        await producer.DisposeAsync();
+
+        Assert.Null(await Record.ExceptionAsync(() => committing));
+        Assert.Throws<ObjectDisposedException>(producer.BeginTransaction);
+    }
+
+    [Fact]
+    public async Task A_send_without_a_partition_does_not_overtake_sends_to_an_added_partition()
+    {
+        var address = await cluster.AddressAsync();
+        var topic = await address.NewTopicAsync(1);
+        await using var admin = address.NewAdmin();
+        var options = new Client.Producer.ProducerOptions { BootstrapServers = [address.BootstrapServers], RetryBackoff = TimeSpan.FromSeconds(1) };
+        await using var producer = new Client.Producer.Producer<string?, string?>(options, environment: address.Environment);
+        var first = producer.ProduceAsync(new(topic, null, "first") { Partition = 1 }, Until.TooLate);
+        Assert.True((await admin.CreatePartitionsAsync(new Dictionary<string, NewPartitions> { [topic] = new(2) }))[topic].IsSuccess);
+        while ((await producer.PartitionsForAsync(topic, Until.TooLate)).Count < 2) await producer.Cluster.Metadata.RefreshAsync(Until.TooLate);
+
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(key => producer.ProduceAsync(new(topic, $"{key}", "later"), Until.TooLate)));
+        Assert.Equal(0, (await first).Offset);
+    }
+
+    [Fact]
     public async Task Negative_offsets_are_not_committed()
     {
         var address = await cluster.AddressAsync();

@@ -14,21 +14,24 @@ internal sealed class BackgroundCommits(ConsumerContext context, OffsetCommitter
 
     private readonly Lock _gate = new();
     private Dictionary<TopicPartition, OffsetAndMetadata>? _next;
-    private volatile Task _last = Task.CompletedTask;
+    private volatile Task<List<TopicPartition>> _last = Task.FromResult<List<TopicPartition>>([]);
 
     /// <summary>The request of the latest commit. All earlier ones end before it.</summary>
     public Task Last => _last;
 
-    /// <summary>Returns the request that commits these offsets, or later ones of the same partitions.</summary>
-    public Task AddAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets)
+    /// <summary>Commits these offsets, or later ones of the same partitions. An unknown partition fails immediately, so that it delays no later commit.</summary>
+    public async Task AddAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets)
     {
+        OneThread.LeaveCallersContext();
+        Task<List<TopicPartition>> request;
         lock (_gate)
         {
             var isScheduled = _next is not null;
             _next ??= [];
             foreach (var (partition, offset) in offsets) _next[partition] = offset;
-            return isScheduled ? _last : _last = SendAfterAsync(_last);
+            request = isScheduled ? _last : _last = SendAfterAsync(_last);
         }
+        if ((await request).FindAll(offsets.ContainsKey) is [var unknown, ..]) throw OffsetCommitter.UnknownPartition(unknown);
     }
 
     /// <summary>Waits briefly for the commits, which would be rejected after the member rejoins or leaves. Never throws.</summary>
@@ -37,12 +40,12 @@ internal sealed class BackgroundCommits(ConsumerContext context, OffsetCommitter
         if (_last is { IsCompleted: false } last) await last.WaitAsync(MaxDrainTime, context.Time, cancellationToken).Ended();
     }
 
-    private async Task SendAfterAsync(Task previous)
+    private async Task<List<TopicPartition>> SendAfterAsync(Task previous)
     {
         OneThread.LeaveCallersContext();
         await previous.Ended();
         Dictionary<TopicPartition, OffsetAndMetadata> offsets;
         lock (_gate) (offsets, _next) = (_next!, null);
-        await committer.CommitAsync(offsets, context.Options.ApiTimeout, context.Stopping.Token);
+        return await committer.CommitExistingAsync(offsets, context.Options.ApiTimeout, context.Stopping.Token);
     }
 }

@@ -27,6 +27,19 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
     public Task CommitAsync(IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, TimeSpan timeout, CancellationToken cancellationToken) =>
         CommitAsync(offsets, topicIds: null, timeout, cancellationToken);
 
+    /// <summary>Does not retry the partitions that the coordinator does not know, such as those of a deleted topic, but returns them.</summary>
+    public async Task<List<TopicPartition>> CommitExistingAsync(
+        IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets, TimeSpan timeout, CancellationToken cancellationToken) => offsets.Count == 0
+        ? []
+        : await _retrier.RunAsync(
+            "commit",
+            timeout,
+            token => AtCoordinatorAsync(connection => CommitOnceAsync(connection, offsets, topicIds: null, token, skipsUnknown: true), token),
+            cancellationToken);
+
+    public static KafkaException UnknownPartition(TopicPartition partition) => ErrorCode.UnknownTopicOrPartition.ToException(
+        $"The offset of partition {partition} cannot be committed: {ErrorCodes.Message(ErrorCode.UnknownTopicOrPartition)}");
+
     /// <summary>Commits only the offsets whose topics still have the given IDs, and returns the partitions that were left out. A zero ID is unknown.</summary>
     public async Task<List<TopicPartition>> CommitAsync(
         IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets,
@@ -64,12 +77,13 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         return response.Topics.Where(topic => topic.ErrorCode != ErrorCode.UnknownTopicOrPartition).ToDictionary(topic => topic.Name!, topic => topic.TopicId);
     }
 
-    // Returns the partitions whose topic IDs do not exist.
+    // Returns the partitions whose topic IDs do not exist, and those that were skipped.
     private async Task<List<TopicPartition>> CommitOnceAsync(
         NodeConnection connection,
         IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets,
         IReadOnlyDictionary<TopicPartition, Uuid>? topicIds,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken,
+        bool skipsUnknown = false)
     {
         var now = generation();
         // A member of no generation may not commit what the group gave it.
@@ -88,6 +102,7 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
                 case ErrorCode.None:
                     break;
                 case ErrorCode.UnknownTopicId when topicIds is not null:
+                case ErrorCode.UnknownTopicOrPartition when skipsUnknown:
                     deleted.Add(partition);
                     break;
                 case ErrorCode.TopicAuthorizationFailed:
@@ -104,7 +119,7 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
                 case ErrorCode.FencedInstanceId:
                     throw error.ToException();
                 case ErrorCode.UnknownTopicOrPartition:
-                    throw error.ToException($"The offset of partition {partition} cannot be committed: {ErrorCodes.Message(error)}");
+                    throw UnknownPartition(partition);
                 default:
                     throw error.ToException();
             }

@@ -12,6 +12,9 @@ internal sealed partial class TransactionManager
     private const short LastVersionOfEndTxnWithoutEpochBump = 4;
     private const short FirstVersionOfInitWithEpoch = 3;
 
+    // Completes when no commit or abort is in progress. Created by a closing producer.
+    private TaskCompletionSource? _endCallsReturned;
+
     /// <summary>Gets the producer id, fencing who had the transactional id before.</summary>
     public async Task InitAsync(CancellationToken cancellationToken)
     {
@@ -76,8 +79,7 @@ internal sealed partial class TransactionManager
         }
         finally
         {
-            lock (_gate)
-                _endCalls--;
+            OnEndCallReturned();
         }
     }
 
@@ -108,17 +110,21 @@ internal sealed partial class TransactionManager
         }
         finally
         {
-            lock (_gate)
-                _endCalls--;
+            OnEndCallReturned();
         }
     }
 
     /// <summary>
-    /// Ends the open transaction of a closing producer, unless another call is doing so. It is aborted, unless the coordinator may have received its commit.
-    /// A failure is logged.
+    /// Ends the open transaction of a closing producer, after a commit or abort that is in progress. It is aborted, unless the coordinator may have received
+    /// its commit. A failure is logged.
     /// </summary>
     public async Task EndIfOpenAsync(CancellationToken cancellationToken)
     {
+        Task? ending;
+        lock (_gate)
+            ending = _endCalls > 0 ? (_endCallsReturned ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task : null;
+        if (ending is not null)
+            await ending.Joined().WaitAsync(cancellationToken).Ended();
         bool commits;
         lock (_gate)
         {
@@ -135,6 +141,15 @@ internal sealed partial class TransactionManager
         catch (Exception error) when (error is KafkaException or OperationCanceledException)
         {
             ProducerLog.EndAtCloseFailed(logger, _transactionalId, error.Message);
+        }
+    }
+
+    private void OnEndCallReturned()
+    {
+        lock (_gate)
+        {
+            if (--_endCalls == 0)
+                _endCallsReturned?.TrySetResult();
         }
     }
 
