@@ -60,6 +60,8 @@ public sealed class LogServices
 
     internal FetchMemory FetchMemory { get; init; } = new();
 
+    internal RejectedBatches RejectedBatches => LazyInitializer.EnsureInitialized(ref field, () => new(Time));
+
     internal LogFaultCounters Faults { get; } = new();
 
     internal long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();

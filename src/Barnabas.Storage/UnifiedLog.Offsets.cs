@@ -89,6 +89,13 @@ public sealed partial class UnifiedLog
         }
     }
 
+    /// <summary>Keeps a producer's later batches from overtaking one that has failed with a retriable error. Does not block.</summary>
+    internal void OnAppendRejected(ReadOnlySpan<byte> records)
+    {
+        if (records.Length >= BatchHeader.Size)
+            _services.RejectedBatches.Add(TopicPartition, new BatchHeader(records));
+    }
+
     /// <summary>Forgets producers that were idle longer than <c>producer.id.expiration.ms</c>.</summary>
     public void RemoveExpiredProducers()
     {

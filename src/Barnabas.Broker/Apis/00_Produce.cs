@@ -153,6 +153,8 @@ internal sealed partial class ProduceApi(
         catch (KafkaException e)
         {
             result.ErrorCode = e.ErrorCode;
+            if (ErrorCodes.IsRetriable(e.ErrorCode))
+                partition?.Log.OnAppendRejected(data.Records.GetValueOrDefault().Span);
         }
         catch (Exception e) when (partition is not null && e is not OperationCanceledException)
         {

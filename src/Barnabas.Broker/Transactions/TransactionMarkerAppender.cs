@@ -36,6 +36,23 @@ internal sealed class TransactionMarkerAppender(ReplicaManager replicas, GroupCo
     private async Task AppendToLogAsync(TopicPartition topicPartition, TransactionEnd end, CancellationToken cancellationToken)
     {
         var partition = replicas.GetLeader(topicPartition);
+        var timedOut = partition.Log.LogDirectory.TimedOutToken;
+        try
+        {
+            await WriteAsync(partition, end, cancellationToken).WaitAsync(timedOut);
+        }
+        catch (OperationCanceledException) when (timedOut.IsCancellationRequested)
+        {
+            // The write may never return, and the marker has to be sent to the next leader.
+            throw new KafkaException(ErrorCode.KafkaStorageError);
+        }
+    }
+
+    private async Task WriteAsync(Partition partition, TransactionEnd end, CancellationToken cancellationToken)
+    {
+        // The caller can be a coordinator shard, which must not block on the disk of another partition.
+        await Task.Yield();
+        var topicPartition = partition.TopicPartition;
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         var batch = new EndTransactionMarker(end.IsCommit, end.CoordinatorEpoch).BuildBatch(0, nowMs, -1, end.ProducerId, end.ProducerEpoch);
         var transaction = new TransactionAppend(null, end.TransactionVersion);

@@ -65,8 +65,6 @@ internal sealed class TransactionMarkerWriter(int localId, MetadataCache metadat
         }
         else if (leader == localId)
         {
-            // The caller is a coordinator shard, which must not block on the disk of another partition.
-            await Task.Yield();
             // Start all appends first, so that a partition with slow followers does not delay the markers of the others.
             foreach (var (partition, append) in partitions.ConvertAll(partition => (partition, appender.AppendAsync(partition, end, cancellationToken))))
                 answers.Add((partition, await append));

@@ -50,7 +50,7 @@ internal sealed class LogLoader(
         ListSegments();
         ReadMarkers();
         LoadEpochs();
-        _producers = new ProducerStateManager(partition, services.Time, () => services.Producers, OpenSnapshots());
+        _producers = new ProducerStateManager(partition, services.Time, () => services.Producers, OpenSnapshots()) { Rejected = services.RejectedBatches };
         var recovery = new LogRecovery(services, directory, partition, config, _options, _segments);
         var end = DropSegmentsBeforeStart(Recover(recovery));
         if (_segments.Count == 0)

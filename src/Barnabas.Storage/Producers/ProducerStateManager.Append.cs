@@ -8,6 +8,8 @@ internal sealed partial class ProducerStateManager
 {
     private const short FirstVersionWithEpochBump = 2;
 
+    public RejectedBatches? Rejected { get; init; }
+
     /// <summary>Checks epoch, sequence and transaction state of a batch against what is known, changing nothing.</summary>
     /// <exception cref="KafkaException">INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_TXN_STATE or TRANSACTION_COORDINATOR_FENCED.</exception>
     public void Check(BatchHeader batch, long offset, AppendOrigin origin, EndTransactionMarker? marker, in TransactionAppend transaction = default)
@@ -124,8 +126,17 @@ internal sealed partial class ProducerStateManager
 
     private void CheckSequence(ProducerStateEntry? entry, BatchHeader batch, long offset)
     {
-        // Unknown producer (all its records may have been deleted): any sequence begins its state.
-        if (entry is null || entry.ProducerEpoch == RecordBatchLayout.NoProducerEpoch)
+        var isUnknown = entry is null || entry.ProducerEpoch == RecordBatchLayout.NoProducerEpoch;
+        if (isUnknown && Rejected?.Precedes(_partition, batch) is true)
+        {
+            throw new KafkaException(
+                ErrorCode.OutOfOrderSequenceNumber,
+                $"Out of order sequence number for producer {batch.ProducerId} in partition {_partition}: a batch before {batch.BaseSequence} was rejected");
+        }
+
+        Rejected?.Remove(_partition, batch.ProducerId);
+        // The records of an unknown producer may have been deleted, so it can start at any sequence number.
+        if (entry is null || isUnknown)
             return;
         if (batch.ProducerEpoch != entry.ProducerEpoch)
         {

@@ -50,7 +50,7 @@ public sealed class HungDirectoryTests
         var value = new string('x', 200_000);
         var clients = await node.ConnectAsync(Clients + IoGate.ThreadsPerLog);
         node.Disk.Hang((_, path) => path == Segment);
-        var waiting = clients.Select(client => client.ProduceAsync(Records.Batch(value))).ToList();
+        var waiting = clients.Select((client, producerId) => client.ProduceAsync(Records.Idempotent(producerId, 0, 0, value))).ToList();
         while (waiting.Count(response => response.IsCompleted) < Clients / 2) await Task.WhenAny(waiting.Where(response => !response.IsCompleted));
 
         Assert.Equal(ErrorCode.None, (await node.Healthy.ProduceAsync(Records.Batch(value))).ErrorCode);
@@ -58,6 +58,24 @@ public sealed class HungDirectoryTests
         var errors = (await Task.WhenAll(waiting)).Select(response => response.ErrorCode).ToList();
         Assert.Equal([ErrorCode.None, ErrorCode.RequestTimedOut], errors.Distinct().Order());
         Assert.Equal(errors.Count(error => error == ErrorCode.None), (await node.Hung.ListOffsetAsync(UnifiedLog.LatestTimestamp)).Offset);
+
+        // The second batch of a producer must not overtake its rejected first one.
+        var rejected = errors.IndexOf(ErrorCode.RequestTimedOut);
+        foreach (var (sequence, expected) in ((int, ErrorCode)[])[(1, ErrorCode.OutOfOrderSequenceNumber), (0, ErrorCode.None), (1, ErrorCode.None)])
+            Assert.Equal(expected, (await node.Hung.ProduceAsync(Records.Idempotent(rejected, 0, sequence, "retry"))).ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_marker_that_is_blocked_in_a_hung_directory_fails_after_the_timeout()
+    {
+        await using var node = await SingleNode.StartAsync();
+        node.Disk.Hang((_, path) => path == Segment);
+        var request = new WriteTxnMarkersRequest { Markers = [new() { ProducerId = 1, Topics = [new() { Name = "hung", PartitionIndexes = [0] }] }] };
+        var writing = node.Hung.Raw.CallAsync(request, 1);
+        await node.Disk.WaitUntilBlockedAsync();
+
+        await node.Disk.TimeOutAsync();
+        Assert.Equal(ErrorCode.KafkaStorageError, (await writing).Markers[0].Topics[0].Partitions[0].ErrorCode);
     }
 
     [Fact]
