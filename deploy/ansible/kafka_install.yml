@@ -78,7 +78,13 @@
         - name: Stop
           ansible.builtin.command: "{{ home }}/bin/kafka-server-stop.sh"
         - name: Wait until it has ended
-          ansible.builtin.wait_for: { host: "{{ ansible_host }}", port: "{{ client_port }}", state: drained, timeout: 300 }
+          ansible.builtin.wait_for:
+            host: "{{ ansible_host }}"
+            port: "{{ client_port }}"
+            state: drained
+            # Closed connections stay in TIME_WAIT for a minute.
+            active_connection_states: [ESTABLISHED]
+            timeout: 300
         - &start
           name: Start
           ansible.builtin.command: "{{ home }}/bin/kafka-server-start.sh -daemon /etc/barnabas.properties"
