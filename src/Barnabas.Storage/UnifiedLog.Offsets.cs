@@ -1,3 +1,4 @@
+using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Indexes;
@@ -90,10 +91,10 @@ public sealed partial class UnifiedLog
     }
 
     /// <summary>Keeps a producer's later batches from overtaking one that has failed with a retriable error. Does not block.</summary>
-    internal void OnAppendRejected(ReadOnlySpan<byte> records)
+    internal void OnAppendRejected(ReadOnlySpan<byte> records, ErrorCode error)
     {
         if (records.Length >= BatchHeader.Size)
-            _services.RejectedBatches.Add(TopicPartition, new BatchHeader(records));
+            _services.RejectedBatches.Add(TopicPartition, new BatchHeader(records), error);
     }
 
     /// <summary>Forgets producers that were idle longer than <c>producer.id.expiration.ms</c>.</summary>

@@ -154,7 +154,7 @@ internal sealed partial class ProduceApi(
         {
             result.ErrorCode = e.ErrorCode;
             if (ErrorCodes.IsRetriable(e.ErrorCode))
-                partition?.Log.OnAppendRejected(data.Records.GetValueOrDefault().Span);
+                partition?.Log.OnAppendRejected(data.Records.GetValueOrDefault().Span, e.ErrorCode);
         }
         catch (Exception e) when (partition is not null && e is not OperationCanceledException)
         {

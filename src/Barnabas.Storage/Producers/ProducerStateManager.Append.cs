@@ -34,6 +34,7 @@ internal sealed partial class ProducerStateManager
         CheckEpoch(entry, batch.ProducerId, batch.ProducerEpoch, offset, origin);
         if (origin == AppendOrigin.Client)
         {
+            CheckNotOvertaking(entry, batch);
             CheckVerifiedSequence(entry, batch, offset);
             CheckSequence(entry, batch, offset);
         }
@@ -124,19 +125,24 @@ internal sealed partial class ProducerStateManager
             + $"which is not larger than the last seen epoch {entry.ProducerEpoch}, as transaction version {transactionVersion} demands of a marker");
     }
 
-    private void CheckSequence(ProducerStateEntry? entry, BatchHeader batch, long offset)
+    private void CheckNotOvertaking(ProducerStateEntry? entry, BatchHeader batch)
     {
-        var isUnknown = entry is null || entry.ProducerEpoch == RecordBatchLayout.NoProducerEpoch;
-        if (isUnknown && Rejected?.Precedes(_partition, batch) is true)
+        var isInSequence = entry is not null && entry.ProducerEpoch == batch.ProducerEpoch && batch.BaseSequence <= entry.LastSequence + 1L;
+        if (!isInSequence && Rejected?.ErrorOfEarlierBatch(_partition, batch) is { } error)
         {
+            // A broker that sheds load must not fail transactions, and librdkafka aborts one after OUT_OF_ORDER_SEQUENCE_NUMBER.
             throw new KafkaException(
-                ErrorCode.OutOfOrderSequenceNumber,
+                error == ErrorCode.RequestTimedOut ? error : ErrorCode.OutOfOrderSequenceNumber,
                 $"Out of order sequence number for producer {batch.ProducerId} in partition {_partition}: a batch before {batch.BaseSequence} was rejected");
         }
 
         Rejected?.Remove(_partition, batch.ProducerId);
+    }
+
+    private void CheckSequence(ProducerStateEntry? entry, BatchHeader batch, long offset)
+    {
         // The records of an unknown producer may have been deleted, so it can start at any sequence number.
-        if (entry is null || isUnknown)
+        if (entry is null || entry.ProducerEpoch == RecordBatchLayout.NoProducerEpoch)
             return;
         if (batch.ProducerEpoch != entry.ProducerEpoch)
         {

@@ -17,11 +17,11 @@ internal sealed class RejectedBatches(TimeProvider time)
     private readonly ConcurrentDictionary<(TopicPartition Partition, long ProducerId), Entry> _entries = new();
     private readonly Queue<KeyValuePair<(TopicPartition, long), Entry>> _byAge = new();
 
-    public void Add(TopicPartition partition, BatchHeader batch)
+    public void Add(TopicPartition partition, BatchHeader batch, ErrorCode error)
     {
-        if (batch.ProducerId < 0 || Precedes(partition, batch))
+        if (batch.ProducerId < 0 || ErrorOfEarlierBatch(partition, batch) is not null)
             return;
-        var (key, entry) = ((partition, batch.ProducerId), new Entry(batch.ProducerEpoch, batch.BaseSequence, time.GetTimestamp()));
+        var (key, entry) = ((partition, batch.ProducerId), new Entry(batch.ProducerEpoch, batch.BaseSequence, error, time.GetTimestamp()));
         lock (_byAge)
         {
             while (_byAge.TryPeek(out var oldest) && (_byAge.Count >= MaxEntries || IsExpired(oldest.Value)))
@@ -31,10 +31,10 @@ internal sealed class RejectedBatches(TimeProvider time)
         }
     }
 
-    /// <summary>Whether an earlier batch of the same producer has to be retried first.</summary>
-    public bool Precedes(TopicPartition partition, BatchHeader batch) =>
+    /// <summary>The error of an earlier batch of the same producer, which has to be retried first; null if there is none.</summary>
+    public ErrorCode? ErrorOfEarlierBatch(TopicPartition partition, BatchHeader batch) =>
         _entries.TryGetValue((partition, batch.ProducerId), out var entry)
-        && entry.Epoch == batch.ProducerEpoch && entry.Sequence < batch.BaseSequence && !IsExpired(entry);
+        && entry.Epoch == batch.ProducerEpoch && entry.Sequence < batch.BaseSequence && !IsExpired(entry) ? entry.Error : null;
 
     public void Remove(TopicPartition partition, long producerId)
     {
@@ -45,5 +45,5 @@ internal sealed class RejectedBatches(TimeProvider time)
 
     private bool IsExpired(Entry entry) => time.GetElapsedTime(entry.Timestamp) > Lifetime;
 
-    private readonly record struct Entry(short Epoch, int Sequence, long Timestamp);
+    private readonly record struct Entry(short Epoch, int Sequence, ErrorCode Error, long Timestamp);
 }

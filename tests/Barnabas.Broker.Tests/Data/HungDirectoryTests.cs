@@ -61,7 +61,7 @@ public sealed class HungDirectoryTests
 
         // The second batch of a producer must not overtake its rejected first one.
         var rejected = errors.IndexOf(ErrorCode.RequestTimedOut);
-        foreach (var (sequence, expected) in ((int, ErrorCode)[])[(1, ErrorCode.OutOfOrderSequenceNumber), (0, ErrorCode.None), (1, ErrorCode.None)])
+        foreach (var (sequence, expected) in ((int, ErrorCode)[])[(1, ErrorCode.RequestTimedOut), (0, ErrorCode.None), (1, ErrorCode.None)])
             Assert.Equal(expected, (await node.Hung.ProduceAsync(Records.Idempotent(rejected, 0, sequence, "retry"))).ErrorCode);
     }
 
