@@ -55,7 +55,7 @@ run() {
   wait "$child"
   echo $? > "$work/$1.status.new"; mv "$work/$1.status.new" "$work/$1.status"
 }
-executable() { echo "tests/$1/bin/Release/net10.0/$1"; }
+executable() { echo tests/*/"$1/bin/Release/net10.0/$1"; }
 report() {
   step "$1" "$(cat "$work/$1.begin")"
   code=$(cat "$work/$1.status" 2>/dev/null || echo 'that nobody knows')
@@ -96,7 +96,7 @@ await_packages() {
 
 # Two jobs run at a time. Projects that need no packages run while those are built. Interop.Tests take the longest and start next.
 projects=() early=() queue=() begun=0
-for project in tests/*.Tests; do
+for project in tests/*/*.Tests; do
   name=$(basename "$project")
   [ $# = 0 ] || { match=; for want in "$@"; do case $name in *"$want"*) match=1 ;; esac; done; [ -n "$match" ] || continue; }
   [ -x "$(executable "$name")" ] || { note fail "$name was not built"; continue; }

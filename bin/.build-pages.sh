@@ -2,7 +2,7 @@
 # for all who ask at the same time.
 pages=$home/.build/console
 pages_are_old() {
-  [ ! -e "$pages/stamp" ] || [ -n "$(find "$home/src/Barnabas.WebConsole.Pages" "$home/src/Barnabas.WebConsole/Contracts" "$home"/Directory.*.props \
+  [ ! -e "$pages/stamp" ] || [ -n "$(find "$home/src/console/Barnabas.WebConsole.Pages" "$home/src/console/Barnabas.WebConsole/Contracts" "$home"/Directory.*.props \
     \( -name bin -o -name obj \) -prune -o -type f -newer "$pages/stamp" -print -quit)" ]
 }
 if pages_are_old; then
@@ -17,7 +17,7 @@ if pages_are_old; then
   if pages_are_old; then
     echo "Building the console's pages; this happens on first use and after changes, and takes about a minute ..." >&2
     : > "$pages/begin"
-    if ! DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 dotnet publish "$home/src/Barnabas.WebConsole.Pages" -c Release -p:RunAnalyzers=false -v q -nologo \
+    if ! DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 dotnet publish "$home/src/console/Barnabas.WebConsole.Pages" -c Release -p:RunAnalyzers=false -v q -nologo \
         --artifacts-path "$pages/obj" -o "$pages/next" > "$pages/log" 2>&1; then
       grep -E 'error' "$pages/log" | sort -u | head -n 5 >&2
       echo "barnabas: the build failed; $pages/log has all of it" >&2

@@ -1,4 +1,4 @@
-# Sourced by bin/barnabas: publishes src/Barnabas.Cli with machine code into .build/cli, once for all who ask at the same time.
+# Sourced by bin/barnabas: publishes src/cli/Barnabas.Cli with machine code into .build/cli, once for all who ask at the same time.
 mkdir -p "$build" || exit 1
 until mkdir "$build/lock" 2>/dev/null; do
   owner=$(cat "$build/lock/pid" 2>/dev/null)
@@ -7,7 +7,7 @@ done
 echo $$ > "$build/lock/pid"
 trap 'rm -rf "$build/lock"' EXIT
 trap 'exit 130' INT TERM
-if [ ! -x "$exe" ] || [ ! -e "$build/stamp" ] || [ -n "$(find "$home/src" "$home/global.json" "$home"/Directory.*.props \
+if [ ! -x "$exe" ] || [ ! -e "$build/stamp" ] || [ -n "$(find "$home/src" "$home/samples/fms" "$home/global.json" "$home"/Directory.*.props \
     \( -name bin -o -name obj -o -name '.*' \) -prune -o -type f -newer "$build/stamp" -print -quit)" ]; then
   command -v dotnet > /dev/null || { echo "barnabas: the .NET 10 SDK is needed to build it (dotnet is not on the PATH)" >&2; exit 1; }
   case $(uname -s) in Darwin) os=osx ;; *) os=linux ;; esac
@@ -22,7 +22,7 @@ if [ ! -x "$exe" ] || [ ! -e "$build/stamp" ] || [ -n "$(find "$home/src" "$home
     alive=$!
     trap 'kill $alive 2>/dev/null; rm -rf "$build/lock"' EXIT
   fi
-  if ! DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 dotnet publish "$home/src/Barnabas.Cli" -c Release \
+  if ! DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 dotnet publish "$home/src/cli/Barnabas.Cli" -c Release \
       -r "$os-$cpu" --self-contained false -p:PublishReadyToRun=true -p:DebugType=none -p:RunAnalyzers=false -v q -nologo \
       --artifacts-path "$build/obj" -o "$next" > "$build/log" 2>&1; then
     grep -E 'error' "$build/log" | sort -u | head -n 5 >&2

@@ -52,9 +52,9 @@ if [ -n "${BARNABAS_PEERS:-}" ] && [ -d "$BARNABAS_PEERS/kafka" ]; then
       export BARNABAS_TEST_PYTHON=$work/venv/bin/python
     fi
   fi
-  if command -v npm >/dev/null; then (cd examples/sensors/clients && npm install --silent --no-audit --no-fund >"$work/npm.log" 2>&1) || tail -3 "$work/npm.log"; fi
+  if command -v npm >/dev/null; then (cd samples/sensors/clients && npm install --silent --no-audit --no-fund >"$work/npm.log" 2>&1) || tail -3 "$work/npm.log"; fi
   if [ -d "$BARNABAS_PEERS/nuget" ]; then
-    LIBRDKAFKA_SOURCE=$(readlink -f "$BARNABAS_PEERS/nuget") dotnet build examples/sensors/clients/confluent-dotnet -c Release -v q -nologo >"$work/confluent.log" 2>&1 || tail -3 "$work/confluent.log"
+    LIBRDKAFKA_SOURCE=$(readlink -f "$BARNABAS_PEERS/nuget") dotnet build samples/sensors/clients/confluent-dotnet -c Release -v q -nologo >"$work/confluent.log" 2>&1 || tail -3 "$work/confluent.log"
   fi
   data=$(readlink -f "${BARNABAS_SENSORS:-../shared/data/sensors}" 2>/dev/null); [ ! -d "$data" ] || export BARNABAS_SENSORS=$data
 else

@@ -39,7 +39,7 @@ licences() { # licences DEPS.JSON: whose work is in the program, and on which te
 
 # The assemblies: what plug-ins are built against, and what a worker with plug-ins runs on.
 add_assemblies() { # add_assemblies LIBEXEC
-  build publish src/Barnabas.Cli -r linux-x64 --self-contained false -p:UseAppHost=false -o "$work/managed"
+  build publish src/cli/Barnabas.Cli -r linux-x64 --self-contained false -p:UseAppHost=false -o "$work/managed"
   rm "$work"/managed/*.pdb
   cp "$work"/managed/* "$1/"
   # Plug-ins refer to it; where they run, the framework has it.
@@ -49,7 +49,7 @@ add_assemblies() { # add_assemblies LIBEXEC
 # The web console's pages; browsers unpack what is large.
 add_pages() { # add_pages LIBEXEC
   if [ ! -d "$work/pages" ]; then
-    build publish src/Barnabas.WebConsole.Pages -o "$work/pages"
+    build publish src/console/Barnabas.WebConsole.Pages -o "$work/pages"
     find "$work/pages" -name '*.pdb*' -delete
     find "$work/pages" -name '*.gz' ! -name '*.html.gz' | while read -r packed; do rm "${packed%.gz}"; done
   fi
@@ -65,7 +65,7 @@ linux_x64() { # the folder that linux-x64, deb and container are made of
   lay_out "$native"
   add_assemblies "$native/libexec"
   # The packages contain no debug symbols, and writing them takes minutes. Stack traces do not need them.
-  build publish src/Barnabas.Cli -r linux-x64 -p:Native=true -p:NativeDebugSymbols=false -o "$work/native"
+  build publish src/cli/Barnabas.Cli -r linux-x64 -p:Native=true -p:NativeDebugSymbols=false -o "$work/native"
   cp "$work/native/barnabas" "$native/libexec/"
   add_pages "$native/libexec"
   licences "$native/libexec/barnabas.deps.json" > "$native/NOTICE"
@@ -76,7 +76,7 @@ archive() { tar -C "$work" --owner=0 --group=0 -czf "$out/$1.tar.gz" "$1"; made 
 self_contained() { # self_contained RID
   local name=barnabas-$version-$1
   lay_out "$work/$name"
-  build publish src/Barnabas.Cli -r "$1" --self-contained true -p:PublishReadyToRun=true -o "$work/$name/libexec"
+  build publish src/cli/Barnabas.Cli -r "$1" --self-contained true -p:PublishReadyToRun=true -o "$work/$name/libexec"
   rm "$work/$name"/libexec/*.pdb
   add_pages "$work/$name/libexec"
   licences "$work/$name/libexec/barnabas.deps.json" > "$work/$name/NOTICE"
@@ -108,7 +108,7 @@ nuget() {
   rm -f "$out"/*.nupkg "$out"/*.snupkg
   for project in Barnabas.Client Barnabas.Streams Barnabas.Streams.RocksDb Barnabas.Hosting Barnabas.SchemaRegistry Barnabas.Confluent \
     Barnabas.Web Barnabas.Testing Barnabas.Connect Barnabas.Connect.Testing Barnabas.Cli; do
-    build pack "src/$project" -p:Packed="$project" -o "$out"
+    build pack src/*/"$project" -p:Packed="$project" -o "$out"
   done
   build pack templates/Barnabas.Templates.csproj -o "$out"
   for package in "$out"/*.nupkg; do made "${package##*/}"; done

@@ -6,7 +6,7 @@ import org.apache.kafka.common.*;
 
 /**
  * What Apache Kafka's own assignors decide, round after round, while members come, go, lag a generation behind and
- * change their topics. Prints tests/Barnabas.Client.Tests/Consumer/golden/assignments.txt, one line each:
+ * change their topics. Prints tests/clients/Barnabas.Client.Tests/Consumer/golden/assignments.txt, one line each:
  *   case ASSIGNOR | topic PARTITIONS | member ID INSTANCE GENERATION TOPICS OWNED USERDATA | given ID PARTITIONS
  * with '-' for what there is none of. Run: java -cp 'KAFKA/libs/*' GoldenAssignments.java > assignments.txt
  * With the argument "racks" it prints rack-assignments.txt: topics have the racks of each partition's replicas behind

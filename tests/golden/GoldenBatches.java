@@ -1,5 +1,5 @@
 // Writes record batches by Apache Kafka's own classes, and reads ours by them.
-//   java -cp 'KAFKA/libs/*' GoldenBatches.java write DIR    the files of tests/Barnabas.Protocol.Tests/Records/Golden
+//   java -cp 'KAFKA/libs/*' GoldenBatches.java write DIR    the files of tests/common/Barnabas.Protocol.Tests/Records/Golden
 //   java -cp 'KAFKA/libs/*' GoldenBatches.java verify DIR   every *.batch of DIR holds the records of record(i)
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

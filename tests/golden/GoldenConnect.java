@@ -12,7 +12,7 @@ import org.apache.kafka.connect.storage.StringConverter;
 import org.apache.kafka.connect.transforms.Transformation;
 
 /**
- * Answers the cases of tests/Barnabas.Connect.Tests/golden/cases.txt with Apache Kafka's own classes:
+ * Answers the cases of tests/connect/Barnabas.Connect.Tests/golden/cases.txt with Apache Kafka's own classes:
  * TZ=UTC java -cp 'libs/*' GoldenConnect.java < cases.txt > answers.txt
  * A case: kind, settings (k=v joined by |), input, parted by tabs. An answer: one line, or ! for a refusal.
  */

@@ -7,7 +7,7 @@ import org.apache.kafka.common.TopicPartition;
 
 /**
  * Fills __consumer_offsets of an Apache Kafka broker with every kind of group. Its one segment (offsets.topic.num.partitions=1)
- * is tests/Barnabas.Coordination.Tests/Golden/consumer-offsets.log. Run: java -cp 'KAFKA/libs/*' GroupLog.java localhost:9092
+ * is tests/server/Barnabas.Coordination.Tests/Golden/consumer-offsets.log. Run: java -cp 'KAFKA/libs/*' GroupLog.java localhost:9092
  */
 public class GroupLog {
     static Properties base(String server) {

@@ -1,0 +1,98 @@
+using System.Xml.Linq;
+
+namespace Barnabas.Architecture.Tests;
+
+/// <summary>Enforces the layering in ARCHITECTURE.md: a project may reference only lower layers.</summary>
+public sealed class LayeringTests
+{
+    /// <summary>The allowed direct references of each project. New projects must be added explicitly.</summary>
+    private static readonly Dictionary<string, string[]> Allowed = new()
+    {
+        ["Configuration"] = [],
+        ["Protocol.Generator"] = [],
+        ["Protocol"] = ["Protocol.Generator"],
+        ["Storage"] = ["Protocol"],
+        ["Transport"] = ["Protocol"],
+        ["Web"] = ["Transport"],
+        ["Raft"] = ["Storage", "Transport", "Protocol"],
+        ["Metadata"] = ["Raft", "Configuration", "Storage", "Protocol"],
+        ["Coordination"] = ["Metadata", "Raft", "Configuration", "Storage", "Protocol"],
+        ["Client"] = ["Transport", "Configuration", "Protocol"],
+        ["Hosting"] = ["Client"],
+        ["SchemaRegistry"] = ["Client"],
+        ["Connect"] = ["Client", "Web", "Configuration", "Protocol"],
+        ["Connect.File"] = ["Connect"],
+        ["Connect.Http"] = ["Connect"],
+        ["Connect.Jdbc"] = ["Connect"],
+        ["Connect.Mqtt"] = ["Connect"],
+        ["Connect.MongoDb"] = ["Connect"],
+        ["Connect.Storage"] = ["Connect"],
+        ["Confluent"] = ["Client"],
+        ["Fms"] = ["Client"],
+        ["Streams"] = ["Client"],
+        ["Streams.RocksDb"] = ["Streams"],
+        ["WebConsole"] = ["Client", "Web"],
+        ["WebConsole.Pages"] = [],
+        ["Broker"] = ["Coordination", "Client", "Web", "Metadata", "Raft", "Configuration", "Storage", "Transport", "Protocol"],
+        ["Testing"] = ["Broker", "Streams", "Client", "Configuration", "Storage", "Transport", "Protocol"],
+        ["Connect.Testing"] = ["Connect", "Testing"],
+        ["Cli"] =
+        [
+            "Broker",
+            "Client",
+            "Connect",
+            "Connect.File",
+            "Connect.Http",
+            "Connect.Jdbc",
+            "Connect.MongoDb",
+            "Connect.Mqtt",
+            "Connect.Storage",
+            "Fms",
+            "Streams",
+            "WebConsole",
+            "Metadata",
+            "Storage",
+            "Configuration",
+            "Transport",
+            "Protocol",
+        ],
+    };
+
+    public static TheoryData<string> Projects()
+    {
+        var data = new TheoryData<string>();
+        foreach (var file in Repository.ProductFiles("*.csproj"))
+            data.Add(Path.GetFileNameWithoutExtension(file)["Barnabas.".Length..]);
+        return data;
+    }
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void A_project_refers_only_to_layers_below_it(string project)
+    {
+        Assert.True(
+            Allowed.TryGetValue(project, out var allowed),
+            $"Barnabas.{project} is not assigned to a layer; add it to LayeringTests and ARCHITECTURE.md"
+        );
+        var file = Repository.ProductFiles($"Barnabas.{project}.csproj").Single();
+        var references = XDocument
+            .Load(file)
+            .Descendants("ProjectReference")
+            .Select(reference => Path.GetFileNameWithoutExtension(reference.Attribute("Include")!.Value)["Barnabas.".Length..]);
+        Assert.Empty(references.Except(allowed));
+    }
+
+    [Fact]
+    public void Every_project_is_in_the_solution()
+    {
+        var solution = XDocument
+            .Load(Path.Combine(Repository.Root, "Barnabas.slnx"))
+            .Descendants("Project")
+            .Select(p => p.Attribute("Path")!.Value)
+            .ToHashSet();
+        var projects = new[] { "src", "samples", "tests" }
+            .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.csproj", SearchOption.AllDirectories))
+            .Select(file => Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'));
+        Assert.Empty(projects.Except(solution));
+    }
+}
