@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Barnabas.Client.Producer;
-using Barnabas.Interop.Tests;
+using Barnabas.Tests.Support.Processes;
 
 namespace Barnabas.Tests.Support;
 
@@ -8,7 +8,7 @@ namespace Barnabas.Tests.Support;
 /// Runs Connect workers as processes, and takes their connectors through a rebalance, a server outage and a worker kill while records flow. Every task is
 /// moved gracefully once and killed once. A failed connector or task fails the test. Not thread-safe.
 /// </summary>
-internal sealed class FaultScenario(ServerProcess broker) : IAsyncDisposable
+public sealed class FaultScenario(ServerProcess broker) : IAsyncDisposable
 {
     private static readonly string[] FastTakeover =
     [
@@ -147,7 +147,7 @@ internal sealed class FaultScenario(ServerProcess broker) : IAsyncDisposable
 }
 
 /// <summary>Writes records 0, 1, 2 and so on in the background, about ten per second.</summary>
-internal sealed class RecordFlow
+public sealed class RecordFlow
 {
     private readonly Func<int, Task<bool>> _isDelivered;
     private readonly Task _writing;

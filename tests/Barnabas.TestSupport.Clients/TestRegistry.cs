@@ -2,17 +2,18 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Avro;
+using Barnabas.SchemaRegistry;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
-namespace Barnabas.SchemaRegistry.Tests.Support;
+namespace Barnabas.Tests.Support;
 
 /// <summary>
 /// An in-memory schema registry on a free port that follows Confluent's REST API reference. Enforces BACKWARD compatibility for Avro, and treats all other
 /// schemas as compatible.
 /// </summary>
-internal sealed class TestRegistry : IAsyncDisposable
+public sealed class TestRegistry : IAsyncDisposable
 {
     private readonly Lock _gate = new();
     private readonly List<JsonObject> _schemas = [];

@@ -1,7 +1,7 @@
 namespace Barnabas.Tests.Support;
 
 /// <summary>The servers and readers that tests/setup.sh installs from conda-forge. Each member skips the calling test if they are missing.</summary>
-internal static class DataTools
+public static class DataTools
 {
     /// <summary>A Python with pyarrow, pymongo, fastavro and PySpark.</summary>
     public static string Python => Path.Combine(Root, "python", "bin", "python3");

@@ -8,7 +8,7 @@ namespace Barnabas.Tests.Support;
 /// Allocates ports for processes that tests start. The ports are below the ephemeral range and above those of Apache Kafka's suites, and each test process has
 /// a separate range, so nothing takes a port before it is bound.
 /// </summary>
-internal static class FreePorts
+public static class FreePorts
 {
     private const int First = 28_000;
     private const int RangeSize = 200;

@@ -7,7 +7,7 @@ namespace Barnabas.Tests.Support;
 /// Provides a fuzzer's seeds: BARNABAS_FUZZ_SEED if set; otherwise the committed seeds, followed by new ones for BARNABAS_FUZZ_SECONDS. <c>tests/fuzz.sh</c>
 /// uses this to run all fuzzers.
 /// </summary>
-internal static class FuzzSeeds
+public static class FuzzSeeds
 {
     public static IEnumerable<int> From(params int[] committed)
     {

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Barnabas.Tests.Support;
 
 /// <summary>Reads the files that tests/golden/GoldenPrincipals.java wrote. A result is "=" and the name, or "!" if Java failed.</summary>
-internal static partial class GoldenPrincipals
+public static partial class GoldenPrincipals
 {
     /// <summary>Asserts that the last field of every row equals what is computed from the row.</summary>
     public static void Compare(string file, Func<string[], string> compute)

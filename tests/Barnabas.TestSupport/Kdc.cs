@@ -5,7 +5,7 @@ using System.Net.Sockets;
 namespace Barnabas.Tests.Support;
 
 /// <summary>A KDC from Debian's krb5-kdc with a private realm, directory and port. Disposal stops it.</summary>
-internal sealed class Kdc : IAsyncDisposable
+public sealed class Kdc : IAsyncDisposable
 {
     public const string Realm = "BARNABAS.TEST";
     private const string Program = "/usr/sbin/krb5kdc";

@@ -1,7 +1,7 @@
 namespace Barnabas.Tests.Support;
 
 /// <summary>Mutates bytes for fuzzing: flips bits, inserts boundary values, and removes, duplicates or moves ranges.</summary>
-internal sealed class Mutator(int seed)
+public sealed class Mutator(int seed)
 {
     private static readonly byte[][] Breaking =
     [

@@ -3,7 +3,7 @@ using Barnabas.Storage;
 namespace Barnabas.Tests.Support;
 
 /// <summary>Reports each operation, with its name and path, before the inner disk performs it and outside that disk's lock.</summary>
-internal sealed class ObservedDisk(IDisk inner) : IDisk
+public sealed class ObservedDisk(IDisk inner) : IDisk
 {
     public Action<string, string>? Before { get; set; }
 

@@ -1,7 +1,7 @@
-namespace Barnabas.Architecture.Tests;
+namespace Barnabas.Tests.Support;
 
 /// <summary>The checkout that the tests were built from.</summary>
-internal static class Repository
+public static class Repository
 {
     public static string Root { get; } = Find();
 

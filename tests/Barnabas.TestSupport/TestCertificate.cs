@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Barnabas.Tests.Support;
 
 /// <summary>A certificate with its key and issuer, and the <c>ssl.</c> settings that use it.</summary>
-internal sealed class TestCertificate
+public sealed class TestCertificate
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
 

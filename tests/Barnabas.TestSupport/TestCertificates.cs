@@ -2,10 +2,10 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Barnabas.Interop.Tests.Security;
+namespace Barnabas.Tests.Support;
 
 /// <summary>A certificate authority with a server's and a client's certificate, as PEM files and as PKCS#12, in a folder.</summary>
-internal sealed class TestCertificates
+public sealed class TestCertificates
 {
     public const string Password = "store-secret";
 

@@ -2,8 +2,6 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Xunit.v3;
 
-[assembly: Barnabas.Tests.Support.TestLimit]
-
 namespace Barnabas.Tests.Support;
 
 /// <summary>

@@ -1,14 +1,14 @@
 using System.Collections;
 using System.Text;
-using Barnabas.Broker.Tests.Support;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Barnabas.Protocol.Records;
 using static Barnabas.Protocol.ErrorCode;
 
-namespace Barnabas.Broker.Tests.Security;
+namespace Barnabas.Tests.Support;
 
 /// <summary>For each API, a request for existing resources from a principal without ACLs, and the expected error codes.</summary>
-internal static class UnauthorizedRequests
+public static class UnauthorizedRequests
 {
     public const string Topic = "secret-topic";
     public const string Group = "secret-group";
@@ -31,7 +31,7 @@ internal static class UnauthorizedRequests
             {
                 Acks = -1,
                 TimeoutMs = 100,
-                TopicData = [new() { TopicId = id, PartitionData = [new() { Records = Records.Batch("x") }] }],
+                TopicData = [new() { TopicId = id, PartitionData = [new() { Records = CreateBatch() }] }],
             },
             [TopicAuthorizationFailed]
         ),
@@ -435,6 +435,13 @@ internal static class UnauthorizedRequests
                 Assert.All(metadata.Topics, topic => Assert.Empty(topic.Partitions));
                 break;
         }
+    }
+
+    private static byte[] CreateBatch()
+    {
+        using var builder = new RecordBatchBuilder(new RecordBatchOptions());
+        builder.Append(1_750_000_000_000, "key"u8.ToArray(), "x"u8.ToArray());
+        return builder.Build().ToArray();
     }
 
     private static void Collect(object message, SortedSet<ErrorCode> codes)

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 
-namespace Barnabas.Interop.Tests;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>The output and exit code of a command.</summary>
-internal sealed record CommandResult(string CommandLine, int ExitCode, string Output, string Error)
+public sealed record CommandResult(string CommandLine, int ExitCode, string Output, string Error)
 {
     public CommandResult EnsureSuccess()
     {
@@ -17,7 +17,7 @@ internal sealed record CommandResult(string CommandLine, int ExitCode, string Ou
 }
 
 /// <summary>Runs a command to completion, killing its process tree on timeout.</summary>
-internal static class Command
+public static class Command
 {
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(90);
 

@@ -2,12 +2,11 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
-using Barnabas.Tests.Support;
 
-namespace Barnabas.Interop.Tests;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>A Barnabas or Java distributed Connect worker process, controlled through its REST API. Killed on disposal.</summary>
-internal sealed class ConnectWorker : IAsyncDisposable
+public sealed class ConnectWorker : IAsyncDisposable
 {
     private const string BasicAuthentication = "org.apache.kafka.connect.rest.basic.auth.extension.";
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(120);

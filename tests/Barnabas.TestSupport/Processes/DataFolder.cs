@@ -1,9 +1,7 @@
-using Barnabas.Tests.Support;
-
-namespace Barnabas.Interop.Tests;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>A temporary folder with server.properties, the node's log directory and its console output. Deleted when disposed.</summary>
-internal sealed class DataFolder : IDisposable
+public sealed class DataFolder : IDisposable
 {
     public DataFolder(params string[] settings)
     {

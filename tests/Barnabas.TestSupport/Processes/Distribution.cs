@@ -1,10 +1,10 @@
-namespace Barnabas.Interop.Tests;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>An installation with <c>bin/kafka-*.sh</c>: this checkout, a Barnabas package or Apache Kafka.</summary>
-internal sealed record Distribution(string Home)
+public sealed record Distribution(string Home)
 {
     /// <summary>The root of the source checkout.</summary>
-    public static string Checkout { get; } = FindCheckout();
+    public static string Checkout => Repository.Root;
 
     /// <summary>The installation under test: BARNABAS_DISTRIBUTION if set, otherwise this checkout.</summary>
     public static Distribution Barnabas { get; } =
@@ -21,12 +21,4 @@ internal sealed record Distribution(string Home)
     public string Tool(string name) => Path.Combine(Home, "bin", name + ".sh");
 
     public Task<CommandResult> RunAsync(string tool, params string[] arguments) => Command.RunAsync(Tool(tool), arguments);
-
-    private static string FindCheckout()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-            if (File.Exists(Path.Combine(folder.FullName, "Barnabas.slnx")))
-                return folder.FullName;
-        throw new InvalidOperationException($"No Barnabas.slnx above {AppContext.BaseDirectory}");
-    }
 }

@@ -1,7 +1,7 @@
-namespace Barnabas.Interop.Tests;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>JVM options for short-lived programs, which do not benefit from the optimizing compiler or a concurrent GC.</summary>
-internal static class JavaTools
+public static class JavaTools
 {
     public const string Options = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData";
 

@@ -1,7 +1,7 @@
-namespace Barnabas.Interop.Tests;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>Locates the reference implementations in BARNABAS_PEERS. Tests that need a missing one are skipped.</summary>
-internal static class Peers
+public static class Peers
 {
     public static string Folder()
     {

@@ -2,10 +2,10 @@ using System.Diagnostics;
 using System.Text;
 using System.Threading.Channels;
 
-namespace Barnabas.Interop.Tests;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>A background process and its captured output lines. Killed on disposal.</summary>
-internal sealed class PrintingProcess : IDisposable
+public sealed class PrintingProcess : IDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private readonly Process _process;

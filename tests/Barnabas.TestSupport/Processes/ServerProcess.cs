@@ -3,10 +3,10 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Barnabas.Interop.Tests;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>A node process started with a distribution's scripts, with a dedicated directory and ports. Killed on disposal.</summary>
-internal sealed class ServerProcess : IAsyncDisposable
+public sealed class ServerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
     private readonly Process process;

@@ -2,7 +2,6 @@ using Avro;
 using Avro.Generic;
 using Barnabas.Confluent.Tests.Support;
 using Barnabas.SchemaRegistry;
-using Barnabas.SchemaRegistry.Tests.Support;
 using Confluent.Kafka;
 using Programs;
 

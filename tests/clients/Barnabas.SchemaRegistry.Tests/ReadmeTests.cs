@@ -1,4 +1,3 @@
-using Barnabas.Architecture.Tests;
 using Barnabas.Client;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;

@@ -2,7 +2,6 @@ using System.Net;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Tests.Support;
 using Barnabas.Connect.Worker;
-using Barnabas.Interop.Tests.Security;
 using Barnabas.Testing;
 using Barnabas.Tests.Support;
 

@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Barnabas.Configuration;
 using Barnabas.Connect.Tests.Support;
-using Barnabas.Interop.Tests.Security;
 using Barnabas.Testing;
 
 namespace Barnabas.Connect.Tests;

@@ -33,9 +33,9 @@ public sealed class DirectoryExchangeTests : IDisposable
     {
         ApacheKafka.Require(compiler: true);
         Directory.CreateDirectory(Node);
-        await ApacheKafka.RunNodeAsync(Node, "write", kill: true);
+        await KafkaExchange.RunAsync(Node, "write", kill: true);
         var killed = Copy("killed");
-        await ApacheKafka.RunNodeAsync(Node, "read", kill: false);
+        await KafkaExchange.RunAsync(Node, "read", kill: false);
         var clean = Copy("clean");
 
         // Each side opens the directory after the other was killed.
@@ -107,7 +107,7 @@ public sealed class DirectoryExchangeTests : IDisposable
     {
         Directory.Delete(Logs, recursive: true);
         Directory.Move(directory, Logs);
-        var read = await ApacheKafka.RunNodeAsync(Node, "read", kill: false);
+        var read = await KafkaExchange.RunAsync(Node, "read", kill: false);
         foreach (var codec in Codecs)
             Assert.Contains($"READ codec-{CompressionTypes.Name(codec)}-0 350\n", read, StringComparison.Ordinal);
         Assert.Contains("READ segments-0 400\n", read, StringComparison.Ordinal);

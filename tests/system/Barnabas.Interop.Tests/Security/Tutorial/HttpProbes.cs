@@ -1,7 +1,6 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.RegularExpressions;
-using Barnabas.Broker.Tests.Security;
 
 namespace Barnabas.Interop.Tests.Security.Tutorial;
 

@@ -1,4 +1,3 @@
-using Barnabas.Broker.Tests.Security;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Barnabas.Broker.Tests.Security;
 using Barnabas.Protocol;
 
 namespace Barnabas.Interop.Tests.Security.Tutorial;
