@@ -1,3 +1,4 @@
+using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Simulation;
@@ -72,10 +73,10 @@ public sealed class LogServices
 
     internal void CountBackgroundFailure() => Interlocked.Increment(ref _backgroundFailures);
 
-    internal void ReportFailure(string job, UnifiedLog log, Exception cause)
+    internal void ReportFailure(string job, TopicPartition partition, LogDirectoryState directory, Exception cause)
     {
         CountBackgroundFailure();
-        MaintenanceLogMessages.PartitionJobFailed(Logger, job, log.TopicPartition, log.LogDirectory.Path, cause);
+        MaintenanceLogMessages.PartitionJobFailed(Logger, job, partition, directory.Path, cause);
     }
 
     /// <summary>Runs a background job on one log. A failure is logged and counted, and does not reach the caller.</summary>
@@ -91,7 +92,7 @@ public sealed class LogServices
         }
         catch (Exception e) when (e is not SimulatedCrashException)
         {
-            ReportFailure(job, log, e);
+            ReportFailure(job, log.TopicPartition, log.LogDirectory, e);
         }
     }
 

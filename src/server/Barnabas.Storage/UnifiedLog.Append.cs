@@ -13,15 +13,13 @@ public sealed partial class UnifiedLog
     private const long OffsetsToSearch = 10_000;
     private const int BytesToSearch = 4 * 1024 * 1024;
 
-    private int _fencedBefore = -1;
-
     /// <summary>Rejects all future leader and follower appends with an epoch below the given leader epoch.</summary>
     public void FenceBefore(int leaderEpoch)
     {
         // An offline log accepts no appends anyway.
-        if (!LogDirectory.TryEnter(_lock))
+        if (!LogDirectory.TryEnter(_appendLock))
             return;
-        using (new HeldLock(_lock))
+        using (new HeldLock(_appendLock))
             _fencedBefore = leaderEpoch;
     }
 
@@ -52,13 +50,13 @@ public sealed partial class UnifiedLog
         var nowMs = _services.NowMs;
         var validated = LogValidator.Validate(records, TopicPartition, config, origin, nowMs, _services.Decompression);
         var bytes = validated.Records.Span;
-        using (EnterLock())
+        using (_local.EnterLock())
         {
             EnsureUsable();
             EnsureNotFenced(leaderEpoch);
             if (origin == AppendOrigin.Client && FindDuplicate(new BatchHeader(bytes)) is { } duplicate)
                 return Duplicate(duplicate);
-            RecordBatchMutator.SetBaseOffset(bytes, _logEndOffset);
+            RecordBatchMutator.SetBaseOffset(bytes, LogEndOffset);
             RecordBatchMutator.SetPartitionLeaderEpoch(bytes, leaderEpoch);
             return Write(validated.Records, origin, config, nowMs, validated.LogAppendTimeMs, transaction);
         }
@@ -80,7 +78,7 @@ public sealed partial class UnifiedLog
             && TryRestartAtFirstBatch(records[..valid], leaderEpoch, nowMs) is { } restarted
         )
             return restarted;
-        using (EnterLock())
+        using (_local.EnterLock())
         {
             EnsureUsable();
             if (origin == AppendOrigin.Replication && leaderEpoch >= 0)
@@ -88,12 +86,12 @@ public sealed partial class UnifiedLog
             if (valid == 0)
                 return EmptyAppendInfo();
             var first = new BatchHeader(records.Span);
-            if (first.BaseOffset < _logEndOffset)
+            if (first.BaseOffset < LogEndOffset)
             {
                 throw new KafkaException(
                     ErrorCode.OffsetOutOfRange,
                     $"Unexpected offset in append to {TopicPartition}. "
-                        + $"First offset {first.BaseOffset} is less than the next offset {_logEndOffset}. Log start offset = {_logStartOffset}"
+                        + $"First offset {first.BaseOffset} is less than the next offset {LogEndOffset}. Log start offset = {_logStartOffset}"
                 );
             }
 
@@ -167,9 +165,9 @@ public sealed partial class UnifiedLog
         var summary = Summarize(records, origin, transaction);
         try
         {
-            if (Active.ShouldRoll(config, bytes.Length, summary.MaxTimestamp, summary.LastOffset, nowMs))
+            if (_local.Active.ShouldRoll(config, bytes.Length, summary.MaxTimestamp, summary.LastOffset, nowMs))
                 RollUnderLock(BaseOffsetFor(summary.FirstOffset, summary.LastOffset));
-            var segment = Active;
+            var segment = _local.Active;
             var position = segment.Size;
             segment.Append(bytes, config.IndexIntervalBytes, nowMs, config.FlushMessages < MaxFlushMessagesToReserve ? config.SegmentBytes : 0);
             _tail.Append(bytes, summary.FirstOffset, summary.LastOffset + 1, segment.BaseOffset, position);
@@ -177,13 +175,13 @@ public sealed partial class UnifiedLog
         }
         catch (IOException e)
         {
-            throw Failed("appending records to", e);
+            throw _local.Failed("appending records to", e);
         }
 
         LogDirectory.CountAppended(bytes.Length);
         _bytesAppended += bytes.Length;
         _recordsAppended += summary.LastOffset - summary.FirstOffset + 1;
-        Volatile.Write(ref _logEndOffset, summary.LastOffset + 1);
+        _local.LogEndOffset = summary.LastOffset + 1;
         UpdateFirstUnstableOffset();
         return new LogAppendInfo(
             summary.FirstOffset,
@@ -195,8 +193,8 @@ public sealed partial class UnifiedLog
             bytes.Length,
             summary.BatchCount,
             IsDuplicate: false,
-            RequiresFlush: _logEndOffset - FlushedOffset >= config.FlushMessages,
-            _logEndOffset
+            RequiresFlush: LogEndOffset - FlushedOffset >= config.FlushMessages,
+            LogEndOffset
         );
     }
 
@@ -315,11 +313,11 @@ public sealed partial class UnifiedLog
             0,
             0,
             IsDuplicate: true,
-            RequiresFlush: _logEndOffset - FlushedOffset >= Config.FlushMessages,
-            _logEndOffset
+            RequiresFlush: LogEndOffset - FlushedOffset >= Config.FlushMessages,
+            LogEndOffset
         );
 
-    private LogAppendInfo EmptyAppendInfo() => new(-1, -1, -1, -1, -1, _logStartOffset, 0, 0, IsDuplicate: false, RequiresFlush: false, _logEndOffset);
+    private LogAppendInfo EmptyAppendInfo() => new(-1, -1, -1, -1, -1, _logStartOffset, 0, 0, IsDuplicate: false, RequiresFlush: false, LogEndOffset);
 
     private readonly record struct AppendSummary(long FirstOffset, long LastOffset, int LastEpoch, long MaxTimestamp, int BatchCount);
 }

@@ -7,35 +7,34 @@ public sealed partial class UnifiedLog
     public void Close()
     {
         using var maintenance = Maintenance.EnterAbortingCompaction();
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
-            lock (_lock)
+            lock (_appendLock)
             {
                 if (_isClosed)
                     return;
                 LogDirectory.EnsureOnline();
             }
 
-            FlushNow(completely: false);
-            lock (_lock)
+            _flusher.Flush(completely: false);
+            lock (_appendLock)
             {
                 _isClosed = true;
                 _tail.Clear();
-                OnDisk("closing", CloseUnderLock);
+                _local.OnDisk("closing", CloseUnderLock);
             }
         }
     }
 
     private void CloseUnderLock()
     {
-        _producers.MapEndOffset = _logEndOffset;
+        _producers.MapEndOffset = LogEndOffset;
         _producers.TakeSnapshot(flush: true);
-        Active.CloseCleanly();
-        foreach (var segment in _segments.AsSpan(0, _segments.Length - 1))
+        _local.Active.CloseCleanly();
+        foreach (var segment in Segments.AsSpan(0, Segments.Length - 1))
             segment.Dispose();
         _epochs.Flush();
         _services.Disk.FlushDirectory(Directory);
-        Volatile.Write(ref _flushedOffset, _logEndOffset);
-        Volatile.Write(ref _recoveryPoint, _logEndOffset);
+        _flusher.OnClosedCleanly();
     }
 }

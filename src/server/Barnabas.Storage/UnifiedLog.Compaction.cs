@@ -5,26 +5,6 @@ namespace Barnabas.Storage;
 
 public sealed partial class UnifiedLog
 {
-    private long _cleanerOffset;
-    private long _uncleanableSinceMs = -1;
-
-    /// <summary>
-    /// The offset below which this log is compacted, for <c>cleaner-offset-checkpoint</c>. Truncation lowers it under every cleanup policy.
-    /// Set under the maintenance lock.
-    /// </summary>
-    internal long CleanerOffset
-    {
-        get => Volatile.Read(ref _cleanerOffset);
-        set => Volatile.Write(ref _cleanerOffset, value);
-    }
-
-    /// <summary>When compaction last failed, in Unix epoch milliseconds; null if the log is not marked as uncleanable.</summary>
-    internal long? UncleanableSinceMs
-    {
-        get => Volatile.Read(ref _uncleanableSinceMs) is >= 0 and var since ? since : null;
-        set => Volatile.Write(ref _uncleanableSinceMs, value ?? -1);
-    }
-
     /// <summary>Creates the segment object for a compaction output, without creating its files.</summary>
     internal LogSegment NewCleanedSegment(long baseOffset) =>
         new(_services.Disk, Directory, baseOffset, Config, 0, _services.NowMs, LogFileNames.CleanedSuffix);
@@ -32,7 +12,7 @@ public sealed partial class UnifiedLog
     /// <summary>The batches that compaction must keep to preserve producer state.</summary>
     internal Dictionary<long, LastRecord> LastRecordsOfProducers()
     {
-        lock (_lock)
+        lock (_appendLock)
             return _producers.Producers.ToDictionary(p => p.ProducerId, p => new LastRecord(p.LastDataOffset, p.ProducerEpoch));
     }
 
@@ -65,12 +45,12 @@ public sealed partial class UnifiedLog
         cleaned.ChangeSuffix(LogFileNames.SwapSuffix);
         _services.Disk.FlushDirectory(Directory);
         cleaned.IsFullyFlushed = true;
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
-            ChangeFiles(() =>
+            _local.ChangeFiles(() =>
             {
-                var first = Array.IndexOf(_segments, sources[0]);
-                Volatile.Write(ref _segments, [.. _segments.AsSpan(0, first), cleaned, .. _segments.AsSpan(first + sources.Count)]);
+                var first = Array.IndexOf(Segments, sources[0]);
+                _local.Segments = [.. Segments.AsSpan(0, first), cleaned, .. Segments.AsSpan(first + sources.Count)];
                 _tail.Clear();
             });
         }
@@ -85,7 +65,7 @@ public sealed partial class UnifiedLog
                 _services.Disk.FlushDirectory(Directory);
         }
 
-        ChangeFiles(() => cleaned.ChangeSuffix(""));
+        _local.ChangeFiles(() => cleaned.ChangeSuffix(""));
         _services.Disk.FlushDirectory(Directory);
     }
 }

@@ -13,18 +13,18 @@ public sealed partial class UnifiedLog
     {
         LogAppendInfo info;
         using var maintenance = Maintenance.EnterAbortingCompaction();
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
-            lock (_lock)
+            lock (_appendLock)
             {
                 EnsureUsable();
                 if (leaderEpoch >= 0)
                     EnsureNotFenced(leaderEpoch);
                 var first = new BatchHeader(records.Span);
                 var (start, baseOffset) = (_logStartOffset, first.BaseOffset);
-                if (_logEndOffset != start || baseOffset >= start || first.LastOffset < start)
+                if (LogEndOffset != start || baseOffset >= start || first.LastOffset < start)
                     return null;
-                OnDisk("truncating", () => ChangeFiles(() => TruncateFullyUnderLock(baseOffset, baseOffset)));
+                _local.OnDisk("truncating", () => _local.ChangeFiles(() => TruncateFullyUnderLock(baseOffset, baseOffset)));
                 info = WriteAssigned(records, AppendOrigin.Replication, nowMs);
                 IncrementLogStartOffset(start, "the leader's log starts inside a batch");
                 info = info with { LogStartOffset = start };
@@ -43,8 +43,8 @@ public sealed partial class UnifiedLog
         while (true)
         {
             var length = LengthForOneSegment(records.Span, config.SegmentBytes, out var hasGap);
-            if (hasGap && !_hasOffsetGaps)
-                OnDisk("flushing", NoteFirstOffsetGap);
+            if (hasGap && !_flusher.HasOffsetGaps)
+                _local.OnDisk("flushing", _flusher.FlushBeforeFirstOffsetGap);
             var info = Write(records[..length], origin, config, nowMs, -1, default);
             total = total is not { } before
                 ? info
@@ -65,11 +65,11 @@ public sealed partial class UnifiedLog
     private int LengthForOneSegment(ReadOnlySpan<byte> bytes, int segmentBytes, out bool hasGap)
     {
         hasGap = false;
-        var (length, next) = (0, _logEndOffset);
+        var (length, next) = (0, LogEndOffset);
         while (length < bytes.Length)
         {
             var header = new BatchHeader(bytes[length..]);
-            if (length > 0 && (header.SizeInBytes > segmentBytes - length || header.LastOffset - _logEndOffset > int.MaxValue))
+            if (length > 0 && (header.SizeInBytes > segmentBytes - length || header.LastOffset - LogEndOffset > int.MaxValue))
                 break;
             hasGap |= header.LeavesGapAfter(next);
             next = header.NextOffset;

@@ -2,9 +2,6 @@ namespace Barnabas.Storage;
 
 public sealed partial class UnifiedLog
 {
-    /// <summary>Whether this process has begun to copy into this future log. Guarded by the maintenance lock of the source log.</summary>
-    internal bool HasCopyBegun { get; set; }
-
     /// <summary>
     /// Runs the action that replaces this log with its future log, while nothing is appended, flushed or maintained. Afterwards this log is
     /// closed: a waiting append fails and must look up the new log.
@@ -12,9 +9,9 @@ public sealed partial class UnifiedLog
     internal void HandOver(Action replace)
     {
         using var maintenance = Maintenance.EnterAbortingCompaction();
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
-            lock (_lock)
+            lock (_appendLock)
             {
                 EnsureUsable();
                 replace();
@@ -27,14 +24,14 @@ public sealed partial class UnifiedLog
     internal void CloseAs(string directory)
     {
         using var maintenance = Maintenance.EnterAbortingCompaction();
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
-            lock (_lock)
+            lock (_appendLock)
             {
                 try
                 {
                     LogDirectory.EnsureOnline();
-                    OnDisk("renaming", () => ChangeFiles(() => RenameUnderLock(directory)));
+                    _local.OnDisk("renaming", () => _local.ChangeFiles(() => RenameUnderLock(directory)));
                 }
                 finally
                 {
@@ -48,11 +45,11 @@ public sealed partial class UnifiedLog
     internal void RenameDirectory(string directory)
     {
         using var maintenance = Maintenance.EnterAbortingCompaction();
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
-            OnDisk("renaming", () =>
+            _local.OnDisk("renaming", () =>
             {
-                ChangeFiles(() => RenameUnderLock(directory));
+                _local.ChangeFiles(() => RenameUnderLock(directory));
                 _services.Disk.FlushDirectory(LogDirectory.Path);
             });
         }
@@ -60,10 +57,7 @@ public sealed partial class UnifiedLog
 
     private void RenameUnderLock(string directory)
     {
-        _services.Disk.Rename(Directory, directory);
-        Directory = directory;
-        foreach (var segment in _segments)
-            segment.MovedTo(directory);
+        _local.RenameDirectory(directory);
         _producers.Snapshots.MovedTo(directory);
         _epochs.MovedTo(directory);
     }

@@ -61,7 +61,7 @@ public sealed partial class UnifiedLog
         }
         catch (IOException e)
         {
-            throw Failed("looking up a timestamp in", e);
+            throw _local.Failed("looking up a timestamp in", e);
         }
     }
 
@@ -86,7 +86,7 @@ public sealed partial class UnifiedLog
     /// <summary>The producers known to the log.</summary>
     public IReadOnlyList<ActiveProducer> ActiveProducers()
     {
-        using (EnterLock())
+        using (_local.EnterLock())
         {
             return _producers
                 .Producers.Select(static p => new ActiveProducer(
@@ -111,7 +111,7 @@ public sealed partial class UnifiedLog
     /// <summary>Removes producers that have been idle for longer than <c>producer.id.expiration.ms</c>.</summary>
     public void RemoveExpiredProducers()
     {
-        using (EnterLock())
+        using (_local.EnterLock())
             _producers.RemoveExpired(_services.NowMs);
     }
 

@@ -57,7 +57,7 @@ public sealed partial class UnifiedLog
         ArgumentOutOfRangeException.ThrowIfNegative(maxBytes);
         while (true)
         {
-            var version = BeginRead();
+            var version = _local.BeginRead();
             var logEndOffset = LogEndOffset;
             var logStartOffset = LogStartOffset;
             if (offset > logEndOffset)
@@ -87,7 +87,7 @@ public sealed partial class UnifiedLog
                 if (data is not null && isolation == FetchIsolation.TransactionCommitted)
                     data.AbortedTransactions = AbortedTransactionsIn(offset, data.NextOffset);
                 // The records and their aborted transactions must come from the same segments.
-                if (!FilesChangedSince(version))
+                if (!_local.FilesChangedSince(version))
                 {
                     if (mayBeInFile)
                         data?.CountIn(_services.FetchMemory);
@@ -95,7 +95,7 @@ public sealed partial class UnifiedLog
                 }
                 data?.Dispose();
             }
-            catch (Exception) when (FilesChangedSince(version))
+            catch (Exception) when (_local.FilesChangedSince(version))
             {
                 // A segment was removed, truncated or renamed during the read.
             }
@@ -105,7 +105,7 @@ public sealed partial class UnifiedLog
             }
             catch (IOException e)
             {
-                throw Failed("reading", e);
+                throw _local.Failed("reading", e);
             }
             catch (ObjectDisposedException)
             {

@@ -32,7 +32,7 @@ public sealed partial class UnifiedLog
     internal void BeginRepair(LogSegment segment)
     {
         if (segment.TryBeginRepair())
-            Workers.Run(() => OnDisk("repairing", () => Repair(segment)));
+            _local.Workers.Run(() => _local.OnDisk("repairing", () => Repair(segment)));
     }
 
     private SegmentRead? ReadSegment(LogSegment segment, long offset, long upperOffset, int maxBytes, bool minOneMessage, bool mayBeInFile)
@@ -53,22 +53,22 @@ public sealed partial class UnifiedLog
 
     private void Repair(LogSegment segment)
     {
-        var version = BeginRead();
-        var truncations = Volatile.Read(ref _truncations);
+        var version = _local.BeginRead();
+        var truncations = _local.TruncationCount;
         var isCorrupt = false;
         try
         {
             // Batches that are appended meanwhile get no index entries, which only lengthens the search for them.
             var verified = segment.Verify(0, segment.BaseOffset, Config.IndexIntervalBytes);
             using var maintenance = Maintenance.Enter();
-            lock (_lock)
+            lock (_appendLock)
             {
                 if (IsStale())
                     return;
                 // A read that races with an append or a truncation can suspect an intact segment.
                 if (verified.FirstDamage is null && segment.IsOffsetIndexValid())
                     return;
-                segment.ReplaceOffsetIndex(verified.Index, isActive: segment == Active);
+                segment.ReplaceOffsetIndex(verified.Index, isActive: segment == _local.Active);
                 if (verified.FirstDamage is not { } damage)
                 {
                     _services.Faults.CountIndexRebuild();
@@ -82,7 +82,7 @@ public sealed partial class UnifiedLog
                 new RecoveryMarker(damage.Offset + 1, 0).Write(_services.Disk, Path.Combine(Directory, RecoveryMarker.CorruptionDetected));
             }
         }
-        catch (Exception e) when (e is ObjectDisposedException or IOException && (FilesChangedSince(version) || IsStale()))
+        catch (Exception e) when (e is ObjectDisposedException or IOException && (_local.FilesChangedSince(version) || IsStale()))
         {
             // The segment was truncated, deleted or closed during the verification. A later read finds any damage that remains.
         }
@@ -93,6 +93,6 @@ public sealed partial class UnifiedLog
         }
 
         // Takes no lock, because the exception filter runs while a file's lock may still be held.
-        bool IsStale() => !IsOpen || truncations != Volatile.Read(ref _truncations) || !Segments.Contains(segment);
+        bool IsStale() => !IsOpen || truncations != _local.TruncationCount || !Segments.Contains(segment);
     }
 }

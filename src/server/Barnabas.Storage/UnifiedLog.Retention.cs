@@ -1,15 +1,9 @@
 using Barnabas.Protocol;
-using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage;
 
 public sealed partial class UnifiedLog
 {
-    // Smaller differences are ordinary clock skew between producers and the broker.
-    private const long FutureTimestampToleranceMs = 60_000;
-
-    private long _futureTimestampSegment = -1;
-
     /// <summary>
     /// Advances the log start offset for DeleteRecords or retention, or to follow the leader. Segments entirely below it are deleted by the next
     /// <see cref="DeleteOldSegments"/>.
@@ -18,7 +12,7 @@ public sealed partial class UnifiedLog
     /// <exception cref="KafkaException">OFFSET_OUT_OF_RANGE: the offset is above the high watermark.</exception>
     public bool MaybeIncrementLogStartOffset(long newLogStartOffset, string reason = "client delete records request")
     {
-        using (EnterLock())
+        using (_local.EnterLock())
         {
             EnsureUsable();
             if (newLogStartOffset > _highWatermark)
@@ -61,16 +55,16 @@ public sealed partial class UnifiedLog
         EnsureUsable();
         if (Maintenance.TryDeferRetention())
             return false;
-        lock (_lock)
+        lock (_appendLock)
         {
-            var (count, reason) = CountExpired(applyLimits);
+            var (count, reason) = _retention.CountExpired(Config, _logStartOffset, _highWatermark, applyLimits);
             // On a full disk, the other segments must be deleted before there is space for a new one.
-            if (count == _segments.Length && !OnDisk("rolling", () => WriteUnlessDiskFull(() => RollUnderLock(_logEndOffset))))
+            if (count == Segments.Length && !_local.OnDisk("rolling", () => _local.WriteUnlessDiskFull(() => RollUnderLock(LogEndOffset))))
                 count--;
             if (count == 0)
                 return false;
-            StorageLogMessages.DeletingSegments(_services.Logger, TopicPartition, count, _segments[count].BaseOffset, reason);
-            IncrementLogStartOffset(_segments[count].BaseOffset, "segment deletion");
+            StorageLogMessages.DeletingSegments(_services.Logger, TopicPartition, count, Segments[count].BaseOffset, reason);
+            IncrementLogStartOffset(Segments[count].BaseOffset, "segment deletion");
             return true;
         }
     }
@@ -86,15 +80,15 @@ public sealed partial class UnifiedLog
         EnsureUsable();
         if (Segments is not [var first, var next, ..] || next.BaseOffset > LogStartOffset || Maintenance.TryDeferRetention())
             return false;
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
             // The next segment and its producer snapshot must be durable first, or a crash could reset the log's offsets.
             if (!first.IsFullyFlushed)
-                FlushNow(completely: false);
-            ChangeFiles(() => Volatile.Write(ref _segments, _segments[1..]));
+                _flusher.Flush(completely: false);
+            _local.ChangeFiles(() => _local.Segments = Segments[1..]);
         }
 
-        OnDisk("deleting segments of", () =>
+        _local.OnDisk("deleting segments of", () =>
         {
             RemoveFiles(first);
             RemoveSnapshot(first.BaseOffset);
@@ -102,49 +96,6 @@ public sealed partial class UnifiedLog
         });
         return true;
     }
-
-    private (int Count, string Reason) CountExpired(bool applyLimits)
-    {
-        var config = Config;
-        var belowStart = Math.Max(0, IndexOfFloor(_segments, _logStartOffset));
-        var count = belowStart;
-        if (applyLimits && config.Delete && config.RetentionBytes >= 0)
-        {
-            var excess = _segments.Skip(count).Sum(static segment => (long)segment.Size) - config.RetentionBytes;
-            while (IsDeletable(count) && excess >= _segments[count].Size)
-                excess -= _segments[count++].Size;
-        }
-
-        var beyondSize = count;
-        if (applyLimits && config.Delete && config.RetentionMs >= 0)
-        {
-            var nowMs = _services.NowMs;
-            while (IsDeletable(count) && nowMs - _segments[count].LargestTimestamp > config.RetentionMs)
-                count++;
-            if (IsDeletable(count))
-                WarnAboutFutureTimestamp(_segments[count], nowMs);
-        }
-
-        var reason =
-            count > beyondSize ? "retention.ms is exceeded"
-            : count > belowStart ? "retention.bytes is exceeded"
-            : "they are below the log start offset";
-        return (count, reason);
-    }
-
-    private void WarnAboutFutureTimestamp(LogSegment segment, long nowMs)
-    {
-        if (segment.LargestTimestamp - nowMs <= FutureTimestampToleranceMs || segment.BaseOffset == _futureTimestampSegment)
-            return;
-        _futureTimestampSegment = segment.BaseOffset;
-        MaintenanceLogMessages.FutureTimestamp(_services.Logger, segment.BaseOffset, TopicPartition, segment.LargestTimestamp);
-    }
-
-    // Never delete uncommitted records or an empty active segment.
-    private bool IsDeletable(int index) =>
-        index + 1 < _segments.Length
-            ? _segments[index + 1].BaseOffset <= _highWatermark
-            : index < _segments.Length && Active.Size > 0 && _logEndOffset <= _highWatermark;
 
     private bool IncrementLogStartOffset(long newLogStartOffset, string reason)
     {

@@ -5,7 +5,7 @@ public sealed partial class UnifiedLog
     /// <summary>Whether the producer has an open transaction in this partition.</summary>
     public bool HasOngoingTransaction(long producerId, short producerEpoch)
     {
-        using (EnterLock())
+        using (_local.EnterLock())
             return _producers.HasOngoingTransaction(producerId, producerEpoch);
     }
 
@@ -17,7 +17,7 @@ public sealed partial class UnifiedLog
     /// <returns>The guard to pass to the append after the coordinator confirms the transaction, or null if no verification is needed.</returns>
     public VerificationGuard? MaybeStartTransactionVerification(long producerId, int sequence, short producerEpoch, bool supportsEpochBump)
     {
-        using (EnterLock())
+        using (_local.EnterLock())
             return _producers.MaybeStartVerification(producerId, sequence, producerEpoch, supportsEpochBump);
     }
 }

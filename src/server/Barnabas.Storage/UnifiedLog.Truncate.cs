@@ -4,9 +4,6 @@ namespace Barnabas.Storage;
 
 public sealed partial class UnifiedLog
 {
-    /// <summary>Raised after a truncation, outside the append lock, so that the checkpointed offsets are lowered too.</summary>
-    internal Action<UnifiedLog>? Truncated { get; set; }
-
     /// <summary>Durably removes all records at or above the offset. Only whole batches are removed, so the log may end below the offset.</summary>
     /// <returns>False when the log ends at or before the offset already.</returns>
     /// <exception cref="KafkaStorageException">The disk failed.</exception>
@@ -14,18 +11,18 @@ public sealed partial class UnifiedLog
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
         using var maintenance = Maintenance.EnterAbortingCompaction();
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
-            lock (_lock)
+            lock (_appendLock)
             {
                 EnsureUsable();
-                if (offset >= _logEndOffset)
+                if (offset >= LogEndOffset)
                 {
-                    OnDisk("truncating", () => _epochs.TruncateFromEnd(_logEndOffset));
+                    _local.OnDisk("truncating", () => _epochs.TruncateFromEnd(LogEndOffset));
                     return false;
                 }
 
-                OnDisk("truncating", () => ChangeFiles(() => TruncateUnderLock(offset)));
+                _local.OnDisk("truncating", () => _local.ChangeFiles(() => TruncateUnderLock(offset)));
             }
         }
 
@@ -41,12 +38,12 @@ public sealed partial class UnifiedLog
     {
         ArgumentOutOfRangeException.ThrowIfNegative(newOffset);
         using var maintenance = Maintenance.EnterAbortingCompaction();
-        lock (_flushLock)
+        lock (_flusher.FlushLock)
         {
-            lock (_lock)
+            lock (_appendLock)
             {
                 EnsureUsable();
-                OnDisk("truncating", () => ChangeFiles(() => TruncateFullyUnderLock(newOffset, logStartOffset ?? newOffset)));
+                _local.OnDisk("truncating", () => _local.ChangeFiles(() => TruncateFullyUnderLock(newOffset, logStartOffset ?? newOffset)));
             }
         }
 
@@ -55,31 +52,31 @@ public sealed partial class UnifiedLog
 
     private void TruncateUnderLock(long offset)
     {
-        if (offset < _segments[0].BaseOffset)
+        if (offset < Segments[0].BaseOffset)
         {
             TruncateFullyUnderLock(offset, Math.Min(offset, _logStartOffset));
             return;
         }
 
         _tail.Clear();
-        _truncations++;
+        _local.CountTruncation();
         // Delete durably in reverse order, so that a crash cannot leave a gap in the log.
-        while (_segments.Length > 1 && _segments[^1].BaseOffset >= offset)
+        while (Segments.Length > 1 && Segments[^1].BaseOffset >= offset)
         {
-            var last = _segments[^1];
-            Volatile.Write(ref _segments, _segments[..^1]);
+            var last = Segments[^1];
+            _local.Segments = Segments[..^1];
             RemoveFiles(last);
             _services.Disk.FlushDirectory(Directory);
         }
 
-        var active = Active;
+        var active = _local.Active;
         active.TruncateTo(offset, Config);
         active.Offsets.BecomeActive(Config.SegmentIndexBytes);
         active.Times.BecomeActive(Config.SegmentIndexBytes);
         active.IsFullyFlushed = false;
         SetEnd(active.ReadNextOffset());
-        _epochs.TruncateFromEnd(_logEndOffset);
-        _producers.TruncateAndReload(_segments[0].BaseOffset, _logEndOffset);
+        _epochs.TruncateFromEnd(LogEndOffset);
+        _producers.TruncateAndReload(Segments[0].BaseOffset, LogEndOffset);
         Replay();
         _services.Disk.FlushDirectory(Directory);
         FinishTruncation();
@@ -88,25 +85,25 @@ public sealed partial class UnifiedLog
     private void TruncateFullyUnderLock(long newOffset, long logStartOffset)
     {
         _tail.Clear();
-        _truncations++;
+        _local.CountTruncation();
         // Make the segment with the new base offset durable before deleting the others.
-        var old = _segments;
+        var old = Segments;
         if (Array.Find(old, segment => segment.BaseOffset == newOffset) is { } kept)
         {
             kept.TruncateTo(newOffset, Config);
             kept.Offsets.BecomeActive(Config.SegmentIndexBytes);
             kept.Times.BecomeActive(Config.SegmentIndexBytes);
-            Volatile.Write(ref _segments, [kept]);
+            _local.Segments = [kept];
         }
         else
         {
-            Volatile.Write(ref _segments, [NewSegment(newOffset)]);
+            _local.Segments = [_local.NewSegment(newOffset, Config)];
             _services.Disk.FlushDirectory(Directory);
         }
 
         for (var i = old.Length - 1; i >= 0; i--)
         {
-            if (ReferenceEquals(old[i], _segments[0]))
+            if (ReferenceEquals(old[i], Segments[0]))
                 continue;
             RemoveFiles(old[i]);
             _services.Disk.FlushDirectory(Directory);
@@ -122,26 +119,24 @@ public sealed partial class UnifiedLog
 
     private void SetEnd(long logEndOffset)
     {
-        Volatile.Write(ref _logEndOffset, logEndOffset);
-        Volatile.Write(ref _flushedOffset, Math.Min(_flushedOffset, logEndOffset));
-        // The active segment and its indexes were truncated, so recovery must start at its base offset.
-        Volatile.Write(ref _recoveryPoint, Math.Min(_recoveryPoint, Active.BaseOffset));
+        _local.LogEndOffset = logEndOffset;
+        _flusher.OnTruncated();
         Volatile.Write(ref _logStartOffset, Math.Min(_logStartOffset, logEndOffset));
         CleanerOffset = Math.Min(CleanerOffset, logEndOffset);
     }
 
     private void FinishTruncation()
     {
-        SetHighWatermark(Math.Min(_highWatermark, _logEndOffset));
-        StorageLogMessages.Truncated(_services.Logger, TopicPartition, _logEndOffset);
+        SetHighWatermark(Math.Min(_highWatermark, LogEndOffset));
+        StorageLogMessages.Truncated(_services.Logger, TopicPartition, LogEndOffset);
     }
 
     /// <summary>Rebuilds the producer state by replaying the log from the latest snapshot.</summary>
     private void Replay()
     {
-        foreach (var segment in _segments)
+        foreach (var segment in Segments)
         {
-            if (segment != Active && _segments[Array.IndexOf(_segments, segment) + 1].BaseOffset <= _producers.MapEndOffset)
+            if (segment != _local.Active && Segments[Array.IndexOf(Segments, segment) + 1].BaseOffset <= _producers.MapEndOffset)
                 continue;
             using var scanner = segment.Scan(segment.PositionOf(_producers.MapEndOffset));
             while (scanner.MoveNext())
@@ -151,6 +146,6 @@ public sealed partial class UnifiedLog
             }
         }
 
-        _producers.MapEndOffset = _logEndOffset;
+        _producers.MapEndOffset = LogEndOffset;
     }
 }

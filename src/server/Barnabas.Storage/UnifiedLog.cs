@@ -16,40 +16,40 @@ namespace Barnabas.Storage;
 public sealed partial class UnifiedLog : IDisposable
 {
     private readonly LogServices _services;
-    private readonly Lock _lock = new();
+    private readonly Lock _appendLock = new();
+    private readonly LocalLog _local;
+    private readonly LogFlusher _flusher;
+    private readonly GroupCommit _groupCommit;
+    private readonly RetentionPolicy _retention;
     private readonly LeaderEpochFileCache _epochs;
     private readonly ProducerStateManager _producers;
     private readonly TailCache _tail;
     private readonly IoGate _readGate;
-    private LogSegment[] _segments;
     private LogConfig _config;
     private long _logStartOffset;
-    private long _logEndOffset;
     private long _highWatermark;
     private long _firstUnstableOffset = -1;
     private long _bytesAppended;
     private long _recordsAppended;
+    private long _cleanerOffset;
+    private long _uncleanableSinceMs = -1;
+
+    private int _fencedBefore = -1;
     private bool _isClosed;
 
     internal UnifiedLog(LogServices services, LogDirectoryState logDirectory, string directory, LoadedLog loaded, LogConfig config)
     {
         _services = services;
-        LogDirectory = logDirectory;
-        Directory = directory;
-        TopicPartition = loaded.Partition;
+        _local = new LocalLog(services, logDirectory, directory, loaded, _appendLock);
+        _flusher = new LogFlusher(services, _local, loaded, _appendLock);
+        _groupCommit = new GroupCommit(services, _local, _flusher);
+        _retention = new RetentionPolicy(services, _local);
         TopicId = loaded.TopicId;
         _config = config;
-        _segments = loaded.Segments;
         _epochs = loaded.Epochs;
         _producers = loaded.Producers;
         _logStartOffset = loaded.LogStartOffset;
-        _logEndOffset = loaded.LogEndOffset;
         _highWatermark = loaded.LogStartOffset;
-        _recoveryPoint = loaded.RecoveryPoint;
-        _flushedOffset = loaded.RecoveryPoint;
-        _lastFlushMs = services.NowMs;
-        _directoryVersion = 1;
-        _hasOffsetGaps = loaded.HasOffsetGaps;
         _tail = new TailCache(services.TailCache);
         _readGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.ReadGate);
         AppendGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.AppendGate);
@@ -57,16 +57,16 @@ public sealed partial class UnifiedLog : IDisposable
     }
 
     /// <summary>The partition.</summary>
-    public TopicPartition TopicPartition { get; }
+    public TopicPartition TopicPartition => _local.TopicPartition;
 
     /// <summary>The topic's id; zero when the topic has none.</summary>
     public Uuid TopicId { get; private set; }
 
     /// <summary>The log directory the log is in.</summary>
-    public LogDirectoryState LogDirectory { get; }
+    public LogDirectoryState LogDirectory => _local.LogDirectory;
 
     /// <summary>The path of the partition directory.</summary>
-    public string Directory { get; private set; }
+    public string Directory => _local.Directory;
 
     /// <summary>The current log configuration.</summary>
     public LogConfig Config => Volatile.Read(ref _config);
@@ -75,7 +75,7 @@ public sealed partial class UnifiedLog : IDisposable
     public long LogStartOffset => Volatile.Read(ref _logStartOffset);
 
     /// <summary>The offset the next record gets.</summary>
-    public long LogEndOffset => Volatile.Read(ref _logEndOffset);
+    public long LogEndOffset => _local.LogEndOffset;
 
     /// <summary>The offset after the last committed record.</summary>
     public long HighWatermark => Volatile.Read(ref _highWatermark);
@@ -136,13 +136,37 @@ public sealed partial class UnifiedLog : IDisposable
     /// <summary>The last leader epoch in the checkpoint of a possible leader, read before loading drops an epoch without records.</summary>
     internal Epochs.EpochEntry? CheckpointedEpoch { get; set; }
 
-    internal LogSegment[] Segments => Volatile.Read(ref _segments);
+    /// <summary>
+    /// The offset below which this log is compacted, for <c>cleaner-offset-checkpoint</c>. Truncation lowers it under every cleanup policy.
+    /// Set under the maintenance lock.
+    /// </summary>
+    internal long CleanerOffset
+    {
+        get => Volatile.Read(ref _cleanerOffset);
+        set => Volatile.Write(ref _cleanerOffset, value);
+    }
+
+    /// <summary>When compaction last failed, in Unix epoch milliseconds; null if the log is not marked as uncleanable.</summary>
+    internal long? UncleanableSinceMs
+    {
+        get => Volatile.Read(ref _uncleanableSinceMs) is >= 0 and var since ? since : null;
+        set => Volatile.Write(ref _uncleanableSinceMs, value ?? -1);
+    }
+
+    /// <summary>Whether this process has begun to copy into this future log. Guarded by the maintenance lock of the source log.</summary>
+    internal bool HasCopyBegun { get; set; }
+
+    /// <summary>Raised after a truncation, outside the append lock, so that the checkpointed offsets are lowered too.</summary>
+    internal Action<UnifiedLog>? Truncated { get; set; }
+
+    internal MaintenanceLock Maintenance { get; } = new();
+
+    /// <summary>False once the log is closed or its directory is offline.</summary>
+    internal bool IsOpen => !Volatile.Read(ref _isClosed) && !LogDirectory.IsOffline;
+
+    internal LogSegment[] Segments => _local.Segments;
 
     internal ProducerStateManager ProducerState => _producers;
-
-    private StorageWorkers Workers => _services.Workers.For(LogDirectory);
-
-    private LogSegment Active => _segments[^1];
 
     /// <summary>
     /// Opens or creates a partition directory. Removes temporary files, verifies unflushed segments, truncates torn writes and rebuilds invalid indexes.
@@ -198,7 +222,7 @@ public sealed partial class UnifiedLog : IDisposable
     /// <exception cref="KafkaException">INCONSISTENT_TOPIC_ID: the log already has a different id.</exception>
     public void AssignTopicId(Uuid topicId)
     {
-        lock (_lock)
+        lock (_appendLock)
         {
             if (TopicId == topicId)
                 return;
@@ -207,7 +231,7 @@ public sealed partial class UnifiedLog : IDisposable
                     ErrorCode.InconsistentTopicId,
                     $"Tried to assign topic ID {topicId} to log for topic partition {TopicPartition}, but log already contained topic ID {TopicId}"
                 );
-            OnDisk("writing partition.metadata", () => PartitionMetadataFile.Write(_services.Disk, Directory, topicId));
+            _local.OnDisk("writing partition.metadata", () => PartitionMetadataFile.Write(_services.Disk, Directory, topicId));
             TopicId = topicId;
         }
     }
@@ -216,53 +240,53 @@ public sealed partial class UnifiedLog : IDisposable
     /// <returns>The new high watermark.</returns>
     public long UpdateHighWatermark(long offset)
     {
-        lock (_lock)
+        lock (_appendLock)
             return SetHighWatermark(offset);
     }
 
     /// <summary>Advances the high watermark to the offset. Returns false if it is already at or above it.</summary>
     public bool MaybeIncrementHighWatermark(long offset)
     {
-        if (offset <= HighWatermark || !LogDirectory.TryEnter(_lock))
+        if (offset <= HighWatermark || !LogDirectory.TryEnter(_appendLock))
             return false;
-        using (new HeldLock(_lock))
+        using (new HeldLock(_appendLock))
             return offset > _highWatermark && SetHighWatermark(offset) > 0;
     }
 
     /// <summary>Like <see cref="MaybeIncrementHighWatermark"/>, but returns null if the append lock is not free within the timeout.</summary>
     internal bool? TryIncrementHighWatermark(long offset, TimeSpan timeout)
     {
-        if (!_lock.TryEnter(timeout))
+        if (!_appendLock.TryEnter(timeout))
             return null;
-        using (new HeldLock(_lock))
+        using (new HeldLock(_appendLock))
             return MaybeIncrementHighWatermark(offset);
     }
 
     /// <summary>Blocks until the append lock is free, or the directory has timed out.</summary>
     internal void WaitForAppend()
     {
-        if (LogDirectory.TryEnter(_lock))
-            _lock.Exit();
+        if (LogDirectory.TryEnter(_appendLock))
+            _appendLock.Exit();
     }
 
     /// <summary>Closes the files as they are, without flushing (after a failure or for a simulated crash).</summary>
     public void Dispose()
     {
         using var maintenance = Maintenance.EnterAbortingCompaction();
-        lock (_lock)
+        lock (_appendLock)
         {
             if (_isClosed)
                 return;
             _isClosed = true;
             _tail.Clear();
-            foreach (var segment in _segments)
+            foreach (var segment in Segments)
                 segment.Dispose();
         }
     }
 
     private long SetHighWatermark(long offset)
     {
-        var bounded = Math.Clamp(offset, _logStartOffset, Math.Max(_logStartOffset, _logEndOffset));
+        var bounded = Math.Clamp(offset, _logStartOffset, Math.Max(_logStartOffset, LogEndOffset));
         Volatile.Write(ref _highWatermark, bounded);
         _producers.OnHighWatermarkUpdated(bounded);
         UpdateFirstUnstableOffset();
@@ -275,40 +299,10 @@ public sealed partial class UnifiedLog : IDisposable
         Volatile.Write(ref _firstUnstableOffset, first < 0 ? -1 : Math.Max(first, _logStartOffset));
     }
 
-    /// <summary>Takes the append lock on behalf of a request.</summary>
-    /// <exception cref="KafkaStorageException">The directory has timed out, and the lock may never be released.</exception>
-    private HeldLock EnterLock() => LogDirectory.TryEnter(_lock) ? new(_lock) : throw new KafkaStorageException(LogDirectory.Failure!.Message);
-
     private void EnsureUsable()
     {
         LogDirectory.EnsureOnline();
         if (_isClosed)
             throw new KafkaStorageException($"The log {TopicPartition} in {Directory} is closed");
-    }
-
-    private void OnDisk(string what, Action action) => OnDisk(what, () =>
-        {
-            action();
-            return true;
-        });
-
-    private T OnDisk<T>(string what, Func<T> action)
-    {
-        try
-        {
-            return action();
-        }
-        catch (IOException e)
-        {
-            throw Failed(what, e);
-        }
-    }
-
-    private KafkaStorageException Failed(string what, IOException cause) =>
-        LogDirectory.Fail($"Error while {what} {TopicPartition} in dir {LogDirectory.Path}", cause);
-
-    private readonly ref struct HeldLock(Lock held)
-    {
-        public void Dispose() => held.Exit();
     }
 }

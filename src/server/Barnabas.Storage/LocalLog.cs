@@ -1,0 +1,157 @@
+using Barnabas.Protocol;
+using Barnabas.Storage.Loading;
+using Barnabas.Storage.Segments;
+
+namespace Barnabas.Storage;
+
+/// <summary>
+/// The directory and segments of one <see cref="UnifiedLog"/>. They change only under the append lock. A reader takes no lock: it calls
+/// <see cref="BeginRead"/> first, and reads again if the files have changed by the end, whether the read failed or not.
+/// </summary>
+internal sealed class LocalLog(LogServices services, LogDirectoryState logDirectory, string directory, LoadedLog loaded, Lock appendLock)
+{
+    private LogSegment[] _segments = loaded.Segments;
+    private long _logEndOffset = loaded.LogEndOffset;
+    private int _truncationCount;
+
+    // Odd while a change is in progress.
+    private int _filesVersion;
+
+    public TopicPartition TopicPartition { get; } = loaded.Partition;
+
+    public LogDirectoryState LogDirectory { get; } = logDirectory;
+
+    /// <summary>The path of the partition directory.</summary>
+    public string Directory { get; private set; } = directory;
+
+    /// <summary>The segments in offset order; never empty. The array is replaced, never modified.</summary>
+    public LogSegment[] Segments
+    {
+        get => Volatile.Read(ref _segments);
+        set => Volatile.Write(ref _segments, value);
+    }
+
+    public LogSegment Active => Segments[^1];
+
+    /// <summary>The offset of the next record. An append advances it only after its records are readable.</summary>
+    public long LogEndOffset
+    {
+        get => Volatile.Read(ref _logEndOffset);
+        set => Volatile.Write(ref _logEndOffset, value);
+    }
+
+    /// <summary>Incremented for each new segment. Starts at 1, so that the first flush includes the directory.</summary>
+    public int DirectoryVersion { get; private set; } = 1;
+
+    /// <summary>Lets a flush or repair detect that the log was truncated while it ran without the append lock.</summary>
+    public int TruncationCount => Volatile.Read(ref _truncationCount);
+
+    public StorageWorkers Workers => services.Workers.For(LogDirectory);
+
+    public void CountTruncation() => _truncationCount++;
+
+    /// <summary>Takes the append lock on behalf of a request.</summary>
+    /// <exception cref="KafkaStorageException">The directory has timed out, and the lock may never be released.</exception>
+    public HeldLock EnterLock() => LogDirectory.TryEnter(appendLock) ? new(appendLock) : throw new KafkaStorageException(LogDirectory.Failure!.Message);
+
+    /// <summary>The version of the files, after waiting for a change in progress.</summary>
+    public int BeginRead()
+    {
+        var version = Volatile.Read(ref _filesVersion);
+        if (int.IsEvenInteger(version))
+            return version;
+        using (EnterLock())
+            return _filesVersion;
+    }
+
+    /// <summary>Never blocks, because exception filters call it while the reader may still hold a file's lock.</summary>
+    public bool FilesChangedSince(int version) => Volatile.Read(ref _filesVersion) != version;
+
+    /// <summary>Removes, truncates or renames segments under the append lock. The caller holds the maintenance lock. Not re-entrant.</summary>
+    public void ChangeFiles(Action change)
+    {
+        lock (appendLock)
+        {
+            Interlocked.Increment(ref _filesVersion);
+            try
+            {
+                change();
+            }
+            finally
+            {
+                Interlocked.Increment(ref _filesVersion);
+            }
+        }
+    }
+
+    /// <summary>Creates the files of a segment. The caller adds it to <see cref="Segments"/>.</summary>
+    public LogSegment NewSegment(long baseOffset, LogConfig config)
+    {
+        var segment = new LogSegment(services.Disk, Directory, baseOffset, config, services.NextJitterMs(config), services.NowMs);
+        try
+        {
+            segment.Create(config.Preallocate, config.SegmentBytes);
+        }
+        catch (IOException e) when (e.IsDiskFull())
+        {
+            // After a restart, a leftover file would be mistaken for the next segment.
+            segment.Delete();
+            throw;
+        }
+
+        DirectoryVersion++;
+        return segment;
+    }
+
+    /// <summary>Renames the partition directory. The caller flushes the log directory.</summary>
+    public void RenameDirectory(string path)
+    {
+        services.Disk.Rename(Directory, path);
+        Directory = path;
+        foreach (var segment in _segments)
+            segment.MovedTo(path);
+    }
+
+    /// <summary>Runs a disk operation. An I/O error marks the log directory as full or offline.</summary>
+    public void OnDisk(string operation, Action action) => OnDisk(operation, () =>
+        {
+            action();
+            return true;
+        });
+
+    public T OnDisk<T>(string operation, Func<T> action)
+    {
+        try
+        {
+            return action();
+        }
+        catch (IOException e)
+        {
+            throw Failed(operation, e);
+        }
+    }
+
+    /// <summary>Writes derived data that recovery can rebuild from the records. Returns false if the disk is full.</summary>
+    public bool WriteUnlessDiskFull(Action write)
+    {
+        try
+        {
+            write();
+            return true;
+        }
+        catch (IOException e) when (e.IsDiskFull())
+        {
+            LogDirectory.MarkFull(e.Message);
+            return false;
+        }
+    }
+
+    public KafkaStorageException Failed(string operation, IOException cause) =>
+        LogDirectory.Fail($"Error while {operation} {TopicPartition} in dir {LogDirectory.Path}", cause);
+}
+
+/// <summary>Releases a lock that the caller has already entered.</summary>
+internal readonly ref struct HeldLock(Lock held)
+{
+    public void Dispose() => held.Exit();
+}

@@ -1,0 +1,163 @@
+using Barnabas.Storage.Epochs;
+using Barnabas.Storage.Loading;
+using Barnabas.Storage.Producers;
+using Barnabas.Storage.Segments;
+
+namespace Barnabas.Storage;
+
+/// <summary>
+/// Makes one log durable in the order that recovery relies on, and tracks its flushed offset and recovery point. <see cref="Flush"/> is thread-safe and
+/// lets appends continue during its fsyncs. The other methods require the append lock.
+/// </summary>
+internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog loaded, Lock appendLock)
+{
+    private readonly LeaderEpochFileCache _epochs = loaded.Epochs;
+    private readonly ProducerSnapshots _snapshots = loaded.Producers.Snapshots;
+    private long _flushedOffset = loaded.RecoveryPoint;
+    private long _recoveryPoint = loaded.RecoveryPoint;
+    private long _lastFlushMs = services.NowMs;
+    private int _flushedDirectoryVersion;
+
+    /// <summary>Held during a flush, and by operations that must exclude one. Taken after the maintenance lock and before the append lock.</summary>
+    public Lock FlushLock { get; } = new();
+
+    /// <inheritdoc cref="UnifiedLog.FlushedOffset"/>
+    public long FlushedOffset => Volatile.Read(ref _flushedOffset);
+
+    /// <inheritdoc cref="UnifiedLog.RecoveryPoint"/>
+    public long RecoveryPoint => Volatile.Read(ref _recoveryPoint);
+
+    /// <summary>When the log was last flushed or opened, in Unix epoch milliseconds.</summary>
+    public long LastFlushMs => Volatile.Read(ref _lastFlushMs);
+
+    /// <summary>
+    /// Whether the log is compacted or has gaps within its segments. In any other log, recovery treats a gap between two unflushed segments as lost writes.
+    /// A log with gaps must therefore flush each segment before it creates the next.
+    /// </summary>
+    public bool HasOffsetGaps { get; private set; } = loaded.HasOffsetGaps;
+
+    /// <summary>Flushes the records and leader epochs. If <paramref name="completely"/> is true, also flushes the active segment's indexes.</summary>
+    public void Flush(bool completely)
+    {
+        lock (FlushLock)
+        {
+            try
+            {
+                var startTimestamp = services.Time.GetTimestamp();
+                FlushUnderFlushLock(completely);
+                services.LoneFlusher.RecordFlushTime(services.Time.GetElapsedTime(startTimestamp));
+            }
+            catch (IOException e)
+            {
+                throw log.Failed("flushing", e);
+            }
+        }
+    }
+
+    /// <summary>Flushes the inactive segments before the first batch that leaves an offset gap is written.</summary>
+    public void FlushBeforeFirstOffsetGap()
+    {
+        FlushSegments(log.Segments.Length - 1);
+        HasOffsetGaps = true;
+    }
+
+    /// <summary>Flushes all segments if the log may have offset gaps.</summary>
+    public void MaybeFlushBeforeRoll(bool isCompacted)
+    {
+        HasOffsetGaps |= isCompacted;
+        if (HasOffsetGaps)
+            FlushSegments(log.Segments.Length);
+    }
+
+    /// <summary>Lowers the offsets after the log end offset was reset.</summary>
+    public void OnTruncated()
+    {
+        Volatile.Write(ref _flushedOffset, Math.Min(_flushedOffset, log.LogEndOffset));
+        // The active segment and its indexes were truncated, so recovery must start at its base offset.
+        Volatile.Write(ref _recoveryPoint, Math.Min(_recoveryPoint, log.Active.BaseOffset));
+    }
+
+    /// <summary>Records that the whole log is durable and needs no recovery.</summary>
+    public void OnClosedCleanly()
+    {
+        Volatile.Write(ref _flushedOffset, log.LogEndOffset);
+        Volatile.Write(ref _recoveryPoint, log.LogEndOffset);
+    }
+
+    private void FlushUnderFlushLock(bool completely)
+    {
+        LogSegment[] segments;
+        long end;
+        int directoryVersion,
+            truncations;
+        lock (appendLock)
+        {
+            segments = log.Segments;
+            end = log.LogEndOffset;
+            directoryVersion = log.DirectoryVersion;
+            truncations = log.TruncationCount;
+        }
+
+        var active = segments[^1];
+        var areInactiveSegmentsFlushed = true;
+        for (var i = 0; i < segments.Length - 1; i++)
+        {
+            if (!segments[i].IsFullyFlushed)
+                areInactiveSegmentsFlushed &= FlushInactive(segments[i], segments[i + 1].BaseOffset);
+        }
+
+        if (completely)
+            active.FlushAll();
+        else
+            active.FlushLog();
+        // Persist the epochs first, because recovery does not scan below the recovery point.
+        var recoveryPoint = completely ? end : active.BaseOffset;
+        if (recoveryPoint > RecoveryPoint && !(areInactiveSegmentsFlushed && log.WriteUnlessDiskFull(_epochs.Flush)))
+            recoveryPoint = RecoveryPoint;
+        if (directoryVersion != _flushedDirectoryVersion)
+            services.Disk.FlushDirectory(log.Directory);
+        lock (appendLock)
+        {
+            _flushedDirectoryVersion = directoryVersion;
+            _lastFlushMs = services.NowMs;
+            if (truncations != log.TruncationCount)
+                return;
+            Volatile.Write(ref _flushedOffset, Math.Max(_flushedOffset, end));
+            Volatile.Write(ref _recoveryPoint, Math.Max(_recoveryPoint, recoveryPoint));
+        }
+    }
+
+    /// <returns>False if the records are durable but their indexes could not be written.</returns>
+    private bool FlushInactive(LogSegment segment, long nextBaseOffset)
+    {
+        try
+        {
+            if (!log.WriteUnlessDiskFull(segment.FlushAll))
+                return false;
+            IDiskFile? snapshot;
+            lock (appendLock)
+                snapshot = _snapshots.TryOpen(nextBaseOffset);
+            using (snapshot)
+                snapshot?.Flush();
+            segment.IsFullyFlushed = true;
+        }
+        catch (Exception e) when (e is ObjectDisposedException or FileNotFoundException && !log.Segments.Contains(segment))
+        {
+            // Retention deleted it meanwhile.
+        }
+
+        return true;
+    }
+
+    private void FlushSegments(int count)
+    {
+        foreach (var segment in log.Segments.AsSpan(0, count))
+        {
+            if (!segment.IsFullyFlushed)
+                segment.FlushLog();
+        }
+
+        if (count > 0 && log.DirectoryVersion != _flushedDirectoryVersion)
+            services.Disk.FlushDirectory(log.Directory);
+    }
+}

@@ -1,0 +1,55 @@
+using Barnabas.Storage.Segments;
+
+namespace Barnabas.Storage;
+
+/// <summary>Selects the segments of one log that retention deletes, by log start offset, size and age. The caller holds the append lock.</summary>
+internal sealed class RetentionPolicy(LogServices services, LocalLog log)
+{
+    // Smaller differences are ordinary clock skew between producers and the broker.
+    private const long FutureTimestampToleranceMs = 60_000;
+
+    private long _futureTimestampSegment = -1;
+
+    /// <summary>Returns the number of leading segments to delete, and the reason to log.</summary>
+    public (int Count, string Reason) CountExpired(LogConfig config, long logStartOffset, long highWatermark, bool applyLimits)
+    {
+        var belowStart = Math.Max(0, UnifiedLog.IndexOfFloor(log.Segments, logStartOffset));
+        var count = belowStart;
+        if (applyLimits && config.Delete && config.RetentionBytes >= 0)
+        {
+            var excess = log.Segments.Skip(count).Sum(static segment => (long)segment.Size) - config.RetentionBytes;
+            while (IsDeletable(count, highWatermark) && excess >= log.Segments[count].Size)
+                excess -= log.Segments[count++].Size;
+        }
+
+        var beyondSize = count;
+        if (applyLimits && config.Delete && config.RetentionMs >= 0)
+        {
+            var nowMs = services.NowMs;
+            while (IsDeletable(count, highWatermark) && nowMs - log.Segments[count].LargestTimestamp > config.RetentionMs)
+                count++;
+            if (IsDeletable(count, highWatermark))
+                WarnAboutFutureTimestamp(log.Segments[count], nowMs);
+        }
+
+        var reason =
+            count > beyondSize ? "retention.ms is exceeded"
+            : count > belowStart ? "retention.bytes is exceeded"
+            : "they are below the log start offset";
+        return (count, reason);
+    }
+
+    private void WarnAboutFutureTimestamp(LogSegment segment, long nowMs)
+    {
+        if (segment.LargestTimestamp - nowMs <= FutureTimestampToleranceMs || segment.BaseOffset == _futureTimestampSegment)
+            return;
+        _futureTimestampSegment = segment.BaseOffset;
+        MaintenanceLogMessages.FutureTimestamp(services.Logger, segment.BaseOffset, log.TopicPartition, segment.LargestTimestamp);
+    }
+
+    // Never delete uncommitted records or an empty active segment.
+    private bool IsDeletable(int index, long highWatermark) =>
+        index + 1 < log.Segments.Length
+            ? log.Segments[index + 1].BaseOffset <= highWatermark
+            : index < log.Segments.Length && log.Active.Size > 0 && log.LogEndOffset <= highWatermark;
+}
