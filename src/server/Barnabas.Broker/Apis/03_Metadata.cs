@@ -24,13 +24,10 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
     // Small requests do not wait behind large ones, because clients need them to start and to fail over.
     private const int MaxPartitionsOfSmallRequest = 500;
 
-    public override bool IsCpuIntensive(IRequest request)
+    internal override bool IsCpuIntensive(RequestContext context, IRequest request)
     {
-        var (topics, requested) = (metadata.Image.Topics, ((MetadataRequest)request).Topics);
         var partitions = 0;
-        foreach (
-            var topic in requested?.Select(one => one.TopicId == Uuid.Zero ? topics.Find(one.Name ?? "") : topics.Find(one.TopicId)) ?? topics.ByName.Values
-        )
+        foreach (var topic in RequestedTopics(context, (MetadataRequest)request))
         {
             partitions += topic?.PartitionCount ?? 1;
             if (partitions > MaxPartitionsOfSmallRequest)
@@ -41,7 +38,7 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
 
     protected override async ValueTask<MetadataResponse?> HandleAsync(RequestContext context, MetadataRequest request)
     {
-        var isAll = request.Topics is null || (context.ApiVersion < FirstVersionWithNullForAll && request.Topics.Count == 0);
+        var isAll = IsAllTopics(context, request);
         var created = isAll ? null : await CreateMissingAsync(context, request);
         var image = metadata.Image;
         var response = new MetadataResponse { ClusterId = identity.ClusterId, ControllerId = ControllerId(image, context.ListenerName) };
@@ -87,6 +84,18 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
         foreach (var topic in request.Topics ?? [])
             response.Topics.Add(Failed(topic.Name, topic.TopicId, error.ErrorCode, context));
         return response;
+    }
+
+    private static bool IsAllTopics(RequestContext context, MetadataRequest request) =>
+        request.Topics is null || (context.ApiVersion < FirstVersionWithNullForAll && request.Topics.Count == 0);
+
+    /// <summary>The topics that the response will describe, with null for each one that does not exist.</summary>
+    private IEnumerable<TopicImage?> RequestedTopics(RequestContext context, MetadataRequest request)
+    {
+        var topics = metadata.Image.Topics;
+        if (IsAllTopics(context, request))
+            return topics.ByName.Values;
+        return request.Topics!.Select(topic => topic.TopicId == Uuid.Zero ? topics.Find(topic.Name ?? "") : topics.Find(topic.TopicId));
     }
 
     private async ValueTask<IReadOnlyDictionary<string, ErrorCode>> CreateMissingAsync(RequestContext context, MetadataRequest request)

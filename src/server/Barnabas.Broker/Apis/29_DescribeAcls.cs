@@ -11,7 +11,7 @@ namespace Barnabas.Broker.Apis;
 internal sealed class DescribeAclsApi(MetadataCache metadata, StandardAuthorizer? authorizer)
     : ApiHandler<DescribeAclsRequest, DescribeAclsResponse>(ApiKey.DescribeAcls, ListenerKind.Any)
 {
-    public override bool IsCpuIntensive(IRequest request) => true;
+    internal override bool IsCpuIntensive(RequestContext context, IRequest request) => true;
 
     public override AclOperation? ClusterOperation => AclOperation.Describe;
 

@@ -17,7 +17,7 @@ namespace Barnabas.Broker.Apis;
 internal sealed class DescribeConfigsApi(BrokerIdentity identity, MetadataCache metadata, DynamicBrokerConfig config, RuntimeLoggerManager loggers)
     : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>(ApiKey.DescribeConfigs, ListenerKind.Any)
 {
-    public override bool IsCpuIntensive(IRequest request) => true;
+    internal override bool IsCpuIntensive(RequestContext context, IRequest request) => true;
 
     protected override ValueTask<DescribeConfigsResponse?> HandleAsync(RequestContext context, DescribeConfigsRequest request)
     {

@@ -11,7 +11,7 @@ namespace Barnabas.Broker.Apis;
 internal sealed class DescribeTopicPartitionsApi(MetadataCache metadata, int maxPartitionsPerResponse)
     : ApiHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(ApiKey.DescribeTopicPartitions)
 {
-    public override bool IsCpuIntensive(IRequest request) => true;
+    internal override bool IsCpuIntensive(RequestContext context, IRequest request) => true;
 
     protected override ValueTask<DescribeTopicPartitionsResponse?> HandleAsync(RequestContext context, DescribeTopicPartitionsRequest request)
     {

@@ -41,7 +41,7 @@ public abstract class ApiHandler
     public virtual bool IsPipelined => false;
 
     /// <summary>Whether the request can compute for long, and must wait for a CPU permit. Only for handlers that are not pipelined and use no log.</summary>
-    public virtual bool IsCpuIntensive(IRequest request) => false;
+    internal virtual bool IsCpuIntensive(RequestContext context, IRequest request) => false;
 
     internal ApiDescriptor Descriptor { get; }
 

@@ -25,7 +25,8 @@ internal sealed class RequestDispatcher(
 {
     private const int FixedHeaderBytes = 8;
 
-    private readonly CpuGate _intensiveRequests = new();
+    /// <summary>The permits for CPU-intensive requests.</summary>
+    internal SemaphoreSlim CpuPermits { get; } = new CpuGate();
 
     public event Action<ServerConnection>? ConnectionClosed;
 
@@ -48,7 +49,7 @@ internal sealed class RequestDispatcher(
             throw;
         }
         context.Arrived = time.GetTimestamp();
-        return handler.IsCpuIntensive(request)
+        return handler.IsCpuIntensive(context, request)
             ? DispatchThroughGateAsync(context, handler, request)
             : DispatchAsync(context, handler, request, context.Arrived);
     }
@@ -58,7 +59,7 @@ internal sealed class RequestDispatcher(
     {
         try
         {
-            await _intensiveRequests.WaitAsync(context.Cancellation);
+            await CpuPermits.WaitAsync(context.Cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -72,7 +73,7 @@ internal sealed class RequestDispatcher(
         }
         finally
         {
-            _intensiveRequests.Release();
+            CpuPermits.Release();
         }
         return await response;
     }
