@@ -10,14 +10,13 @@ namespace Barnabas.Storage;
 /// </summary>
 internal sealed class LargeArrayRecycler : ArrayPool<byte>
 {
-    private const int LargestPooledBytes = 4 * 1024 * 1024;
     private const int LargestRoundedBytes = 1 << 30;
 
     private readonly List<WeakReference<byte[]>> _returned = [];
 
     public override byte[] Rent(int minimumLength)
     {
-        if (minimumLength <= LargestPooledBytes)
+        if (minimumLength <= ByteArrayPool.LargestBytes)
             return ByteArrayPool.Instance.Rent(minimumLength);
         var length = minimumLength > LargestRoundedBytes ? minimumLength : (int)BitOperations.RoundUpToPowerOf2((uint)minimumLength);
         lock (_returned)
@@ -36,7 +35,7 @@ internal sealed class LargeArrayRecycler : ArrayPool<byte>
 
     public override void Return(byte[] array, bool clearArray = false)
     {
-        if (array.Length <= LargestPooledBytes)
+        if (array.Length <= ByteArrayPool.LargestBytes)
         {
             ByteArrayPool.Instance.Return(array, clearArray);
             return;

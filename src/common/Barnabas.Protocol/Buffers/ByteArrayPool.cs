@@ -9,7 +9,7 @@ namespace Barnabas.Protocol.Buffers;
 public sealed class ByteArrayPool : ArrayPool<byte>
 {
     private const int LargestSharedBytes = 64 * 1024;
-    private const int LargestBytes = 4 * 1024 * 1024;
+    internal const int LargestBytes = 4 * 1024 * 1024;
     private const int ArraysOfASizePerProcessor = 8;
 
     private ArrayPool<byte> _large = NewLarge();

@@ -8,9 +8,6 @@ namespace Barnabas.Transport.Server;
 /// </summary>
 internal sealed class FrameBuffer
 {
-    // The pool retains dozens of arrays per size, so a few large requests would retain hundreds of MB.
-    private const int LargestPooledBytes = 4 * 1024 * 1024;
-
     private readonly NativeBlock? _block;
     private int _references = 1;
     private byte[] _array = [];
@@ -18,7 +15,8 @@ internal sealed class FrameBuffer
 
     public FrameBuffer(int minimumBytes)
     {
-        if (minimumBytes <= LargestPooledBytes)
+        // The pool retains dozens of arrays per size, so a few large requests would retain hundreds of MB.
+        if (minimumBytes <= ByteArrayPool.LargestBytes)
         {
             Memory = _array = ByteArrayPool.Instance.Rent(minimumBytes);
         }

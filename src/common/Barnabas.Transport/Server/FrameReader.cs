@@ -12,7 +12,7 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
 {
     private const int PrefixBytes = sizeof(int);
     private const int MinReceiveBytes = 4 * 1024;
-    private const int MaxReceiveBytes = 64 * 1024;
+    private const int MaxReceiveBytes = RequestMemory.LargestExemptBytes;
     private const int MinGrowthBytes = 16 * 1024;
     private const int GrowthFactor = 4;
     private const long NotReserved = long.MinValue;

@@ -7,6 +7,9 @@ namespace Barnabas.Transport.Server;
 /// </summary>
 internal sealed class RequestMemory(long maxBytes)
 {
+    /// <summary>Requests up to this size fit in a connection's receive buffer and do not count toward the limit.</summary>
+    internal const int LargestExemptBytes = 64 * 1024;
+
     private readonly Lock _lock = new();
     private readonly List<Waiter> _waiters = [];
     private long _reservedBytes;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
+using Barnabas.Transport.Server;
 
 namespace Barnabas.Broker.Replication;
 
@@ -13,9 +14,6 @@ namespace Barnabas.Broker.Replication;
 /// <param name="time">The clock.</param>
 internal sealed class AppendAdmission(long maxBytes, TimeProvider time)
 {
-    // Smaller requests do not count toward queued.max.request.bytes.
-    private const int LargestExemptBytes = 64 * 1024;
-
     private const int MaxExcessWaitMs = 1000;
 
     private readonly ConcurrentDictionary<LogDirectoryState, Backlog> _backlogs = new();
@@ -29,7 +27,7 @@ internal sealed class AppendAdmission(long maxBytes, TimeProvider time)
         ReadOnlySpan<byte> batch,
         CancellationToken cancellationToken
     ) =>
-        requestBytes <= LargestExemptBytes || request.Acks == 0 || maxBytes == long.MaxValue
+        requestBytes <= RequestMemory.LargestExemptBytes || request.Acks == 0 || maxBytes == long.MaxValue
             ? log.AppendGate.EnterAsync(cancellationToken)
             : EnterCountedAsync(log, requestBytes, MaxWaitMs(request, batch), cancellationToken);
 

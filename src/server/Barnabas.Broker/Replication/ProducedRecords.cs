@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
+using static Barnabas.Protocol.Records.RecordBatchLayout;
 
 namespace Barnabas.Broker.Replication;
 
@@ -10,12 +11,6 @@ internal static class ProducedRecords
 {
     private const short FirstVersionWithFormat2 = 3;
     private const short FirstVersionWithZstd = 7;
-    private const sbyte CurrentMagic = 2;
-    private const int SizeOffset = 8;
-    private const int PrefixBytes = 12;
-    private const int AttributesOffset = 21;
-    private const int ProducerIdOffset = 43;
-    private const short TransactionalFlag = 1 << 4;
 
     /// <summary>Whether the first batch has a producer ID.</summary>
     public static bool IsIdempotent(ReadOnlySpan<byte> records) =>
@@ -41,13 +36,14 @@ internal static class ProducedRecords
         {
             if ((BinaryPrimitives.ReadInt16BigEndian(rest[AttributesOffset..]) & TransactionalFlag) != 0)
                 return true;
-            var sizeInBytes = (long)PrefixBytes + BinaryPrimitives.ReadInt32BigEndian(rest[SizeOffset..]);
-            if (sizeInBytes <= PrefixBytes || sizeInBytes >= rest.Length)
+            var sizeInBytes = (long)LogOverheadBytes + BinaryPrimitives.ReadInt32BigEndian(rest[LengthOffset..]);
+            if (sizeInBytes <= LogOverheadBytes || sizeInBytes >= rest.Length)
                 return false;
             rest = rest[(int)sizeInBytes..];
         }
         return false;
     }
 
-    private static bool UsesZstd(ReadOnlyMemory<byte> bytes) => bytes.Length > 22 && (bytes.Span[22] & 7) == (int)CompressionType.Zstd;
+    private static bool UsesZstd(ReadOnlyMemory<byte> bytes) =>
+        bytes.Length > AttributesOffset + 1 && (bytes.Span[AttributesOffset + 1] & CompressionMask) == (int)CompressionType.Zstd;
 }
