@@ -16,12 +16,13 @@ namespace Barnabas.Broker.Node;
 /// </summary>
 internal sealed partial class BrokerLifecycle(
     BrokerRegistrationRequest registration,
+    BrokerEpoch epoch,
     BrokerConfig config,
     ControllerChannel controller,
     MetadataLoader loader,
     MetadataCache metadata,
     LogManager logs,
-    Func<long?> publishingOffset,
+    BrokerMetadataPublisher publisher,
     TimeProvider time,
     ILogger logger
 )
@@ -41,12 +42,8 @@ internal sealed partial class BrokerLifecycle(
     private bool _hasLoggedRegistrationFailure;
     private bool _hasLoggedLostRegistration;
     private Task _running = Task.CompletedTask;
-    private long _epoch = -1;
     private volatile bool _isReady;
     private volatile bool _wantsShutDown;
-
-    /// <summary>The broker epoch, or -1 before registration.</summary>
-    public long BrokerEpoch => Interlocked.Read(ref _epoch);
 
     /// <summary>Completes, with the reason, when the broker must stop because of failed log directories.</summary>
     public Task<Exception> Failed => _failed.Task.Joined();
@@ -55,10 +52,10 @@ internal sealed partial class BrokerLifecycle(
     /// <exception cref="KafkaException">The controller rejects the broker, or initial.broker.registration.timeout.ms has elapsed.</exception>
     public async Task RegisterAsync()
     {
-        Interlocked.Exchange(ref _epoch, await RegisterWithRetriesAsync());
+        epoch.Update(await RegisterWithRetriesAsync());
         logs.DirectoryFailed += OnDirectoryFailed;
         _running = BackgroundLoop.RunAsync("broker-heartbeat", RunAsync, time, logger, _stopping.Token);
-        await metadata.WaitAsync(image => image.Provenance.LastContainedOffset >= BrokerEpoch, Timeout.InfiniteTimeSpan, time);
+        await metadata.WaitAsync(image => image.Provenance.LastContainedOffset >= epoch.Value, Timeout.InfiniteTimeSpan, time);
     }
 
     /// <summary>Requests unfencing after the logs are loaded, and waits until the controller unfences the broker.</summary>
@@ -219,7 +216,7 @@ internal sealed partial class BrokerLifecycle(
             var response = await controller.SendAsync(registration, _stopping.Token, _heartbeatInterval);
             if (response.ErrorCode != ErrorCode.None)
                 throw new KafkaException(response.ErrorCode);
-            Interlocked.Exchange(ref _epoch, response.BrokerEpoch);
+            epoch.Update(response.BrokerEpoch);
             _hasRegisteredAgain = true;
         }
         catch (KafkaException e)
@@ -233,7 +230,7 @@ internal sealed partial class BrokerLifecycle(
     private void FailIfDirectoriesRequireIt()
     {
         var reason = _directoryFailures.FindReasonToStop(logs.Directories.Count(d => d.State.IsOffline))
-            ?? (logs.Directories.Any(d => d.State.HasTimedOut) ? _directoryFailures.FindBlockedPublisher(publishingOffset()) : null);
+            ?? (logs.Directories.Any(d => d.State.HasTimedOut) ? _directoryFailures.FindBlockedPublisher(publisher.PublishingOffset) : null);
         if (_failed.Task.IsCompleted || reason is null)
             return;
         var paths = string.Join(", ", logs.Directories.Where(directory => directory.State.IsOffline).Select(directory => directory.Path));
@@ -250,7 +247,7 @@ internal sealed partial class BrokerLifecycle(
         var request = new BrokerHeartbeatRequest
         {
             BrokerId = registration.BrokerId,
-            BrokerEpoch = BrokerEpoch,
+            BrokerEpoch = epoch.Value,
             CurrentMetadataOffset = loader.LastAppliedOffset,
             WantFence = !_isReady,
             WantShutDown = wantsShutDown,

@@ -103,7 +103,7 @@ public sealed class BrokerNode : IAsyncDisposable
             BrokerLogMessages.Starting(logger, config.NodeId, clusterId, string.Join(",", config.LogDirs));
             health.MarkStarting("loading the metadata log");
             var core = await NodeCore.OpenAsync(config, clusterId, environment, parts, cancellation);
-            var broker = await BrokerServer.StartAsync(core, parts, health, cancellation);
+            var broker = await new BrokerStartup(core, parts, health, cancellation).RunAsync();
             broker.Listeners.StartBroker();
             health.MarkServing(core, broker.Metrics, broker.Replicas);
             BrokerLogMessages.Started(logger, config.NodeId, (long)time.GetElapsedTime(began).TotalMilliseconds);

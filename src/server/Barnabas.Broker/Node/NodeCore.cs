@@ -45,6 +45,8 @@ internal sealed class NodeCore
     // Per log directory.
     private const int StorageThreads = 4;
 
+    private BrokerEpoch? _cleanShutdownEpoch;
+
     private NodeCore(
         BrokerConfig config,
         string clusterId,
@@ -127,8 +129,8 @@ internal sealed class NodeCore
     /// <summary>Completes, with the reason, when the node has to stop.</summary>
     public Task<Exception> Failed { get; }
 
-    /// <summary>Provides the broker epoch for the clean shutdown marker. Null until the broker serves clients, and on controller-only nodes.</summary>
-    public Func<long>? CleanShutdownEpoch { get; set; }
+    /// <summary>Makes the shutdown write the clean shutdown marker. Called once the broker can serve clients, and never on controller-only nodes.</summary>
+    public void EnableCleanShutdownMarker(BrokerEpoch epoch) => _cleanShutdownEpoch = epoch;
 
     /// <summary>Opens the log directories, then starts loading the metadata log and participating in the quorum on background threads.</summary>
     public static async Task<NodeCore> OpenAsync(
@@ -160,8 +162,8 @@ internal sealed class NodeCore
         NodeCore? core = null;
         parts.Add(() =>
         {
-            if (core?.CleanShutdownEpoch is { } epoch)
-                logs.Shutdown(epoch());
+            if (core?._cleanShutdownEpoch is { } epoch)
+                logs.Shutdown(epoch.Value);
             else
                 logs.Dispose();
             return ValueTask.CompletedTask;

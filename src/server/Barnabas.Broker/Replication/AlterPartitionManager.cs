@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Barnabas.Broker.Cluster;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
@@ -14,7 +13,7 @@ namespace Barnabas.Broker.Replication;
 /// </summary>
 internal sealed class AlterPartitionManager(
     int localId,
-    Func<long> brokerEpoch,
+    BrokerEpoch brokerEpoch,
     ReplicaManager replicas,
     ReplicationContext rules,
     UnreachableLeaderCheck reachability,
@@ -25,18 +24,10 @@ internal sealed class AlterPartitionManager(
 {
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(50);
 
-    private readonly ConcurrentQueue<Partition> _queuedPartitions = new();
-    private readonly Signal _wake = new(time);
+    private readonly IsrChangeQueue _queue = rules.ProposedIsrChanges;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private bool _hasWarned;
-
-    /// <summary>Queues a partition that has a pending ISR change.</summary>
-    public void Add(Partition partition)
-    {
-        _queuedPartitions.Enqueue(partition);
-        _wake.Set();
-    }
 
     /// <summary>Starts the loop. Call after the broker is registered.</summary>
     public void Start() => _running = BackgroundLoop.RunAsync("ISR updates", RunAsync, time, logger, _stopping.Token);
@@ -61,8 +52,8 @@ internal sealed class AlterPartitionManager(
                     partition.MaybeShrinkIsr();
                 (lookedAt, passed) = (time.GetTimestamp(), TimeSpan.Zero);
             }
-            if (_queuedPartitions.IsEmpty)
-                await _wake.PauseAsync(interval - passed, _stopping.Token);
+            if (_queue.IsEmpty)
+                await _queue.WaitAsync(interval - passed, _stopping.Token);
             else
                 await SendAsync();
         }
@@ -100,17 +91,17 @@ internal sealed class AlterPartitionManager(
         {
             // A partition proposes no other change while one is pending, so none may be lost, whatever the failure.
             foreach (var (partition, _) in unresolved.Values)
-                _queuedPartitions.Enqueue(partition);
+                _queue.Requeue(partition);
         }
         if (unresolved.Count > 0)
-            await _wake.PauseAsync(RetryBackoff, _stopping.Token);
+            await _queue.WaitAsync(RetryBackoff, _stopping.Token);
     }
 
     private AlterPartitionRequest BuildRequest(Dictionary<(Uuid TopicId, int Index), (Partition Partition, IsrChange Change)> sent)
     {
-        var request = new AlterPartitionRequest { BrokerId = localId, BrokerEpoch = brokerEpoch() };
+        var request = new AlterPartitionRequest { BrokerId = localId, BrokerEpoch = brokerEpoch.Value };
         var topics = new Dictionary<Uuid, AlterPartitionRequest.TopicData>();
-        while (_queuedPartitions.TryDequeue(out var partition))
+        while (_queue.TryDequeue(out var partition))
         {
             var key = (partition.TopicId, partition.TopicPartition.Partition);
             if (partition.PendingIsrChange() is not var (leaderEpoch, change) || !sent.TryAdd(key, (partition, change)))

@@ -11,7 +11,7 @@ namespace Barnabas.Broker.Replication;
 /// Reports to the controller which log directory holds each replica of this broker (KIP-858). The latest assignment of a replica wins.
 /// Thread-safe. Runs one loop, from <see cref="Start"/> to <see cref="StopAsync"/>.
 /// </summary>
-internal sealed class AssignmentsManager(int brokerId, ControllerChannel controller, TimeProvider time, ILogger logger)
+internal sealed class AssignmentsManager(int brokerId, BrokerEpoch epoch, ControllerChannel controller, TimeProvider time, ILogger logger)
 {
     private const int MaxPerRequest = 2250;
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(50);
@@ -98,8 +98,7 @@ internal sealed class AssignmentsManager(int brokerId, ControllerChannel control
         _wake.Set();
     }
 
-    public void Start(Func<long> brokerEpoch) =>
-        _running = BackgroundLoop.RunAsync("directory-assignments", () => RunAsync(brokerEpoch), time, logger, _stopping.Token);
+    public void Start() => _running = BackgroundLoop.RunAsync("directory-assignments", RunAsync, time, logger, _stopping.Token);
 
     public async Task StopAsync()
     {
@@ -107,7 +106,7 @@ internal sealed class AssignmentsManager(int brokerId, ControllerChannel control
         await _running;
     }
 
-    private async Task RunAsync(Func<long> brokerEpoch)
+    private async Task RunAsync()
     {
         var backoff = InitialBackoff;
         while (!_stopping.IsCancellationRequested)
@@ -116,7 +115,7 @@ internal sealed class AssignmentsManager(int brokerId, ControllerChannel control
             {
                 if (Take() is { Count: > 0 } batch)
                 {
-                    await SendAsync(brokerEpoch(), batch);
+                    await SendAsync(epoch.Value, batch);
                     backoff = InitialBackoff;
                     continue;
                 }

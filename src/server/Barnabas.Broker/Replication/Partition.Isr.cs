@@ -26,7 +26,7 @@ internal sealed partial class Partition
         }
         AdvanceHighWatermarkWithoutBlocking();
         if (hasChange)
-            _rules.IsrChangeProposed?.Invoke(this);
+            _rules.ProposedIsrChanges.Add(this);
         return true;
     }
 
@@ -47,7 +47,7 @@ internal sealed partial class Partition
             if (_followers?.TryShrink(_log.LogEndOffset, _rules.MaxLagMs, _rules.NowMs) != true)
                 return;
         }
-        _rules.IsrChangeProposed?.Invoke(this);
+        _rules.ProposedIsrChanges.Add(this);
     }
 
     /// <summary>The live followers of this leader, if none of its followers has fetched for the given time. Otherwise empty.</summary>

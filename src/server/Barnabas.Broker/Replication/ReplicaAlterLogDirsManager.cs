@@ -15,6 +15,7 @@ namespace Barnabas.Broker.Replication;
 /// <remarks>Lock order: the manager's lock, then a move's lock, then the locks of the storage layer.</remarks>
 internal sealed class ReplicaAlterLogDirsManager(
     ReplicaManager replicas,
+    ReplicaFetchers fetchers,
     LogManager logs,
     StorageWorkers workers,
     AssignmentsManager assignments,
@@ -39,9 +40,6 @@ internal sealed class ReplicaAlterLogDirsManager(
         ),
         time
     );
-
-    /// <summary>Called when a replica's log is in its new directory.</summary>
-    public Action<Partition>? Moved { get; init; }
 
     /// <summary>Starts a move or changes its destination. Specifying the replica's current directory cancels the move.</summary>
     /// <returns>The error code for the AlterReplicaLogDirs response.</returns>
@@ -178,7 +176,7 @@ internal sealed class ReplicaAlterLogDirsManager(
             if (!logs.ReplaceWithFuture(topicPartition, move.Partition.ReplaceLog))
                 return ThrottledPause;
             End(move);
-            Moved?.Invoke(move.Partition);
+            fetchers.OnMoved(move.Partition);
             return null;
         }
         // Repeated until it is accepted, because the controller can reject it and a later assignment can replace it.

@@ -213,7 +213,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         var config = _context.Config.Current;
         var request = new FetchRequest
         {
-            ReplicaState = new() { ReplicaId = _context.LocalId, ReplicaEpoch = _context.BrokerEpoch() },
+            ReplicaState = new() { ReplicaId = _context.LocalId, ReplicaEpoch = _context.BrokerEpoch.Value },
             MaxWaitMs = Math.Min(config.GetInt("replica.fetch.wait.max.ms"), WaitLimitMs(nextDue)),
             MinBytes = config.GetInt("replica.fetch.min.bytes"),
             MaxBytes = config.GetInt("replica.fetch.response.max.bytes"),

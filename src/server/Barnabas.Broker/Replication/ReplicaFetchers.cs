@@ -18,7 +18,7 @@ namespace Barnabas.Broker.Replication;
 /// <param name="Logger">The log.</param>
 internal sealed record ReplicaFetcherContext(
     int LocalId,
-    Func<long> BrokerEpoch,
+    BrokerEpoch BrokerEpoch,
     BrokerNetwork Network,
     ReplicationQuota Quota,
     Action<Partition> OnTiered,
@@ -43,15 +43,20 @@ internal sealed class ReplicaFetchers(ReplicaFetcherContext context) : IAsyncDis
     public static int? ReceiveBufferBytes(BrokerConfig config) =>
         config.IsSet("replica.socket.receive.buffer.bytes") && config.GetInt("replica.socket.receive.buffer.bytes") is > 0 and var bytes ? bytes : null;
 
-    /// <summary>Follows the replica's leader, or stops fetching if the replica is the leader, has no leader or was removed.</summary>
-    public void Update(Partition partition, bool isHere)
+    /// <summary>Follows the replica's leader, or stops fetching if the replica is the leader or has no leader.</summary>
+    public void Update(Partition partition) => Assign(partition, isOnline: true);
+
+    /// <summary>Stops fetching for a replica that was deleted or taken offline.</summary>
+    public void Remove(Partition partition) => Assign(partition, isOnline: false);
+
+    private void Assign(Partition partition, bool isOnline)
     {
         lock (_lock)
         {
             if (_isDisposed)
                 return;
             var leader = partition.Registration.Leader;
-            var fetcher = isHere && leader >= 0 && leader != context.LocalId ? FetcherOf(partition, leader) : null;
+            var fetcher = isOnline && leader >= 0 && leader != context.LocalId ? FetcherOf(partition, leader) : null;
             if (_assignments.TryGetValue(partition, out var current))
             {
                 if (current.Fetcher == fetcher && current.Followed.LeaderEpoch == partition.LeaderEpoch)
@@ -73,7 +78,7 @@ internal sealed class ReplicaFetchers(ReplicaFetcherContext context) : IAsyncDis
         lock (_lock)
         {
             if (_assignments.ContainsKey(partition))
-                Update(partition, isHere: true);
+                Update(partition);
         }
     }
 
@@ -87,7 +92,7 @@ internal sealed class ReplicaFetchers(ReplicaFetcherContext context) : IAsyncDis
                 return;
             _fetchersPerLeader = count;
             foreach (var partition in _assignments.Keys.ToArray())
-                Update(partition, isHere: true);
+                Update(partition);
         }
     }
 

@@ -16,6 +16,7 @@ namespace Barnabas.Broker.Replication;
 /// </summary>
 internal sealed class ReplicaLogComparison(
     int localId,
+    BrokerEpoch epoch,
     LogManager logs,
     AssignmentsManager assignments,
     ReplicaLogEnds logEnds,
@@ -48,8 +49,7 @@ internal sealed class ReplicaLogComparison(
         _wake.Set();
     }
 
-    public void Start(Func<long> brokerEpoch) =>
-        _running = BackgroundLoop.RunAsync("replica-log-comparison", () => RunAsync(brokerEpoch), time, logger, _stopping.Token);
+    public void Start() => _running = BackgroundLoop.RunAsync("replica-log-comparison", RunAsync, time, logger, _stopping.Token);
 
     public async ValueTask DisposeAsync()
     {
@@ -57,14 +57,14 @@ internal sealed class ReplicaLogComparison(
         await _running;
     }
 
-    private async Task RunAsync(Func<long> brokerEpoch)
+    private async Task RunAsync()
     {
         while (!_stopping.IsCancellationRequested)
         {
             if (TakeUndecided() is { Count: > 0 } undecided)
             {
                 var needsNomination = undecided.ToLookup(partition => !IsNeeded(partition.Id, partition.Registration));
-                await nominator.NominateAsync([.. needsNomination[true]], brokerEpoch(), _stopping.Token);
+                await nominator.NominateAsync([.. needsNomination[true]], epoch.Value, _stopping.Token);
                 await CompareAsync([.. needsNomination[false]]);
                 await Task.Delay(needsNomination.Contains(true) ? NominationInterval : Interval, time, _stopping.Token);
             }

@@ -1,3 +1,4 @@
+using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Storage;
 
@@ -77,7 +78,8 @@ internal sealed partial class ReplicaManager
         // An offline log no longer follows its topic's settings, so it must not expire or compact anything.
         foreach (var log in new[] { logs.GetLog(topicPartition), logs.GetFutureLog(topicPartition) })
             log?.UpdateConfig(log.Config with { Delete = false, Compact = false });
-        ReplicaSuspended?.Invoke(new TopicIdPartition(topicId, topicPartition.Topic, topicPartition.Partition));
+        // A replica that is reported as lost cannot be elected.
+        assignments.Assign(new TopicIdPartition(topicId, topicPartition.Topic, topicPartition.Partition), DirectoryId.Lost);
     }
 
     private void TakeOffline(TopicPartition topicPartition, Uuid topicId)

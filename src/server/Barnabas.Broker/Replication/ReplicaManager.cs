@@ -12,7 +12,14 @@ namespace Barnabas.Broker.Replication;
 /// The replicas of this broker. Changed under one lock, almost always by the metadata publisher's thread; read from any thread without it.
 /// A failed replica is taken offline without affecting the others.
 /// </summary>
-internal sealed partial class ReplicaManager(ReplicationContext rules, LogManager logs, MetadataCache metadata, DynamicBrokerConfig config, ILogger logger)
+internal sealed partial class ReplicaManager(
+    ReplicationContext rules,
+    LogManager logs,
+    AssignmentsManager assignments,
+    MetadataCache metadata,
+    DynamicBrokerConfig config,
+    ILogger logger
+)
 {
     private const long RetryIntervalMs = 30_000;
     private const long FailureLogIntervalMs = 60_000;
@@ -55,17 +62,21 @@ internal sealed partial class ReplicaManager(ReplicationContext rules, LogManage
     /// <summary>The replicas that are offline only for lack of disk space, with their topic ids. They are opened when space is available.</summary>
     public IEnumerable<KeyValuePair<TopicPartition, Uuid>> AwaitingDiskSpace => _awaitingDiskSpace;
 
-    /// <summary>Called on the publisher's thread for each newly loaded or created replica.</summary>
-    public Action<Partition>? ReplicaCreated { get; set; }
+    /// <summary>Raised under the lock, on the publisher's thread, for each newly loaded or created replica.</summary>
+    public event Action<Partition>? ReplicaCreated;
 
-    /// <summary>Called on the publisher's thread for each replica that was removed or whose leader or epoch may have changed.</summary>
-    public Action<Partition, bool>? RoleChanged { get; set; }
+    /// <summary>Raised under the lock, on the publisher's thread, for each replica that is new or whose leader or epoch may have changed.</summary>
+    public event Action<Partition>? RoleChanged;
 
-    /// <summary>Called with each replica that is taken offline although its directory is healthy, so that the controller does not elect it.</summary>
-    public Action<TopicIdPartition>? ReplicaSuspended { get; set; }
+    /// <summary>Raised under the lock, on any thread, for each replica that is deleted or taken offline.</summary>
+    public event Action<Partition>? ReplicaStopped;
 
     /// <summary>Returns the local leader or follower replica of a partition.</summary>
     public Partition? Find(TopicPartition topicPartition) => _partitions.GetValueOrDefault(topicPartition);
+
+    /// <summary>Whether a replica of the partition is outside the ISR. Also true if this broker has no online replica.</summary>
+    public bool HasLaggingReplica(TopicPartition topicPartition) =>
+        Find(topicPartition)?.Registration is not { } registration || registration.Isr.Length < registration.Replicas.Length;
 
     /// <summary>Whether the partition is assigned to this broker but its replica is offline.</summary>
     public bool IsOffline(TopicPartition topicPartition) => _offline.ContainsKey(topicPartition);
@@ -219,7 +230,7 @@ internal sealed partial class ReplicaManager(ReplicationContext rules, LogManage
         if (registration.LeaderEpoch != partition.LeaderEpoch || registration.Replicas.Length > partition.Registration.Replicas.Length)
             NoteFollowers(registration);
         partition.Update(registration);
-        RoleChanged?.Invoke(partition, true);
+        RoleChanged?.Invoke(partition);
     }
 
     private void Open(TopicPartition topicPartition, Uuid topicId, PartitionRegistration registration, ReplicaSettings settings)
@@ -234,7 +245,7 @@ internal sealed partial class ReplicaManager(ReplicationContext rules, LogManage
         _offline.TryRemove(topicPartition, out _);
         _awaitingDiskSpace.TryRemove(topicPartition, out _);
         ReplicaCreated?.Invoke(partition);
-        RoleChanged?.Invoke(partition, true);
+        RoleChanged?.Invoke(partition);
     }
 
     private void NoteFollowers(PartitionRegistration registration)
@@ -278,7 +289,7 @@ internal sealed partial class ReplicaManager(ReplicationContext rules, LogManage
         if (!_partitions.TryRemove(topicPartition, out var partition))
             return;
         partition.MarkRemoved();
-        RoleChanged?.Invoke(partition, false);
+        ReplicaStopped?.Invoke(partition);
     }
 
     private IEnumerable<TopicImage> ReconfiguredTopics(ConfigsDelta? configs, MetadataImage image)

@@ -3,7 +3,7 @@ using Barnabas.Broker.Configuration;
 
 namespace Barnabas.Broker.Replication;
 
-/// <summary>The settings, counters and callbacks shared by this broker's replicas.</summary>
+/// <summary>The settings, counters and ISR change queue shared by this broker's replicas.</summary>
 internal sealed class ReplicationContext(int localId, MetadataCache metadata, DynamicBrokerConfig config, TimeProvider time)
 {
     public int LocalId => localId;
@@ -30,8 +30,7 @@ internal sealed class ReplicationContext(int localId, MetadataCache metadata, Dy
             Interlocked.Add(ref _isrExpands, change);
     }
 
-    /// <summary>Called on any thread when a partition's leader proposes an ISR change.</summary>
-    public Action<Partition>? IsrChangeProposed { get; set; }
+    public IsrChangeQueue ProposedIsrChanges { get; } = new(time);
 
     /// <summary>Monotonic time in milliseconds, so that wall clock adjustments do not affect follower lag.</summary>
     public long NowMs => (long)time.GetElapsedTime(_startTimestamp).TotalMilliseconds;

@@ -5,7 +5,7 @@ using Barnabas.Protocol.Messages;
 namespace Barnabas.Broker.Transactions;
 
 /// <summary>Allocates producer ids from the blocks that the controller assigns to this broker. Thread-safe.</summary>
-internal sealed class ProducerIdManager(int brokerId, Func<long> brokerEpoch, ControllerChannel controller)
+internal sealed class ProducerIdManager(int brokerId, BrokerEpoch brokerEpoch, ControllerChannel controller)
 {
     private readonly Lock _lock = new();
     private Task _refill = Task.CompletedTask;
@@ -33,7 +33,7 @@ internal sealed class ProducerIdManager(int brokerId, Func<long> brokerEpoch, Co
     {
         if (_next != _end)
             return;
-        var block = await controller.SendAsync(new AllocateProducerIdsRequest { BrokerId = brokerId, BrokerEpoch = brokerEpoch() }, CancellationToken.None);
+        var block = await controller.SendAsync(new AllocateProducerIdsRequest { BrokerId = brokerId, BrokerEpoch = brokerEpoch.Value }, CancellationToken.None);
         if (block.ErrorCode != ErrorCode.None)
             throw new KafkaException(
                 ErrorCode.CoordinatorLoadInProgress,

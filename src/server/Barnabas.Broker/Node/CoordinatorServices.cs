@@ -1,0 +1,94 @@
+using Barnabas.Broker.Cache;
+using Barnabas.Broker.Cluster;
+using Barnabas.Broker.Configuration;
+using Barnabas.Broker.Coordination;
+using Barnabas.Broker.Replication;
+using Barnabas.Broker.Topics;
+using Barnabas.Broker.Transactions;
+using Barnabas.Coordination.Groups;
+using Barnabas.Coordination.Transactions;
+using Barnabas.Protocol.Threading;
+
+namespace Barnabas.Broker.Node;
+
+/// <summary>Creates a broker's share, group and transaction coordinators, which stop in the reverse order.</summary>
+internal sealed class CoordinatorServices
+{
+    private readonly NodeCore _core;
+
+    public CoordinatorServices(NodeCore core, BrokerEpoch epoch, BrokerNetwork brokers, ReplicaManager replicas, ShutdownStack shutdown)
+    {
+        _core = core;
+        var (config, metadata, dynamicConfig) = (core.Config, core.Metadata, core.DynamicConfig);
+        var (environment, time, loggers) = (core.Environment, core.Environment.Time, core.Environment.Loggers);
+        AutoTopicCreation = new AutoTopicCreation(core.Controller, metadata, dynamicConfig, time, core.Logger);
+        Sharing = new ShareGroupServices(config, replicas, metadata, dynamicConfig, AutoTopicCreation, brokers, time, environment.NewRandom(), loggers);
+        shutdown.Add(Sharing);
+        Groups = CreateGroupCoordinator(replicas);
+        shutdown.Add(Groups);
+        ProducerIds = new ProducerIdManager(config.NodeId, epoch, core.Controller);
+        TransactionMarkers = new TransactionMarkerAppender(replicas, Groups, MinInSyncReplicasOf, time);
+        Transactions = CreateTransactionCoordinator(replicas, brokers, ProducerIds, TransactionMarkers);
+        shutdown.Add(Transactions);
+    }
+
+    public AutoTopicCreation AutoTopicCreation { get; }
+
+    public ShareGroupServices Sharing { get; }
+
+    public GroupCoordinatorService Groups { get; }
+
+    public ProducerIdManager ProducerIds { get; }
+
+    public TransactionMarkerAppender TransactionMarkers { get; }
+
+    public TransactionCoordinatorService Transactions { get; }
+
+    /// <summary>Starts the coordinators. Call after the metadata cache lists this broker as unfenced.</summary>
+    public void Start()
+    {
+        var (config, metadata) = (_core.Config, _core.Metadata);
+        Sharing.Coordinator.Start(metadata.Image, config.GetInt("share.coordinator.state.topic.num.partitions"));
+        Groups.Start(metadata.Image, config.GetInt("offsets.topic.num.partitions"));
+        Transactions.Start(metadata.Image, config.GetInt("transaction.state.log.num.partitions"));
+    }
+
+    private GroupCoordinatorService CreateGroupCoordinator(ReplicaManager replicas) =>
+        new(
+            CoordinatorConfigs.Groups(_core.Config),
+            CoordinatorConfigs.GroupRuntime(_core.Config),
+            new CoordinatorLogs(replicas, static () => 0),
+            _core.Environment.Time,
+            _core.Environment.NewRandom(),
+            OneThread.Scheduler,
+            _core.Environment.Loggers.CreateLogger("Barnabas.GroupCoordinator")
+        )
+        {
+            ResolveSetting = CoordinatorConfigs.GroupSettings(_core.DynamicConfig),
+        };
+
+    private TransactionCoordinatorService CreateTransactionCoordinator(
+        ReplicaManager replicas,
+        BrokerNetwork brokers,
+        ProducerIdManager producerIds,
+        TransactionMarkerAppender markers
+    )
+    {
+        var (config, metadata, environment) = (_core.Config, _core.Metadata, _core.Environment);
+        var logger = environment.Loggers.CreateLogger("Barnabas.TransactionCoordinator");
+        return new TransactionCoordinatorService(
+            CoordinatorConfigs.Transactions(config),
+            CoordinatorConfigs.TransactionRuntime(config),
+            new CoordinatorLogs(replicas, () => MinInSyncReplicasOf(TopicNames.TransactionState)),
+            new TransactionMarkerWriter(config.NodeId, metadata, markers, brokers, environment.Time, logger),
+            producerIds.NextAsync,
+            () => TransactionVersions.Of(metadata),
+            environment.Time,
+            environment.NewRandom(),
+            OneThread.Scheduler,
+            logger
+        );
+    }
+
+    private int MinInSyncReplicasOf(string topic) => MinInSyncReplicas.Of(_core.Metadata.Image, topic, _core.DynamicConfig.Current);
+}

@@ -1,0 +1,56 @@
+using Barnabas.Broker.Cluster;
+using Barnabas.Broker.Quotas;
+using Barnabas.Broker.Replication;
+
+namespace Barnabas.Broker.Node;
+
+/// <summary>Creates and connects a broker's replication components. <see cref="BrokerStartup"/> starts their loops after the broker has registered.</summary>
+internal sealed class ReplicationServices
+{
+    public ReplicationServices(NodeCore core, BrokerEpoch epoch, BrokerNetwork brokers, ShutdownStack shutdown)
+    {
+        var (nodeId, logs, metadata, config) = (core.Config.NodeId, core.Logs, core.Metadata, core.DynamicConfig);
+        var (time, logger) = (core.Environment.Time, core.Logger);
+        var context = new ReplicationContext(nodeId, metadata, config, time);
+        Assignments = new AssignmentsManager(nodeId, epoch, core.Controller, time, logger);
+        Replicas = new ReplicaManager(context, logs, Assignments, metadata, config, logger);
+
+        var quota = new ReplicationQuota(ThrottleSides.Follower, config, time);
+        var fetchers = new ReplicaFetchers(new ReplicaFetcherContext(nodeId, epoch, brokers, quota, Replicas.SuspendTiered, config, time, logger));
+        shutdown.Add(fetchers.DisposeAsync);
+
+        var reachability = new UnreachableLeaderCheck(context, logs, Assignments, metadata, config, logger);
+        IsrUpdates = new AlterPartitionManager(nodeId, epoch, Replicas, context, reachability, core.Controller, time, logger);
+        Moves = new ReplicaAlterLogDirsManager(Replicas, fetchers, logs, core.Services.Workers, Assignments, metadata, config, time, logger);
+
+        var logEnds = new ReplicaLogEnds(nodeId, brokers, logger);
+        var nominator = new LeaderNominator(nodeId, logs, logEnds, core.Controller, metadata, time, logger);
+        LogComparison = new ReplicaLogComparison(nodeId, epoch, logs, Assignments, logEnds, nominator, metadata, time, logger);
+        Directories = new ReplicaDirectories(nodeId, logs, Replicas, Assignments, Moves, LogComparison, metadata, logger);
+        Subscribe(core, fetchers, new DiskFullHandler(nodeId, Replicas, context, Assignments, metadata));
+    }
+
+    public AssignmentsManager Assignments { get; }
+
+    public ReplicaManager Replicas { get; }
+
+    public AlterPartitionManager IsrUpdates { get; }
+
+    public ReplicaAlterLogDirsManager Moves { get; }
+
+    public ReplicaLogComparison LogComparison { get; }
+
+    public ReplicaDirectories Directories { get; }
+
+    // Each subscriber depends on the component that notifies it, so it cannot be a constructor argument of that component.
+    private void Subscribe(NodeCore core, ReplicaFetchers fetchers, DiskFullHandler diskFull)
+    {
+        Replicas.ReplicaCreated += Directories.OnCreated;
+        Replicas.RoleChanged += fetchers.Update;
+        Replicas.ReplicaStopped += fetchers.Remove;
+        Replicas.ReplicaStopped += Moves.Remove;
+        core.DynamicConfig.Changed += fetchers.Reconfigure;
+        core.Logs.RoomChecked += diskFull.CheckDirectory;
+        core.Logs.Cleaner.HasLaggingReplica = Replicas.HasLaggingReplica;
+    }
+}
