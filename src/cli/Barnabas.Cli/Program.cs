@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Jvm;
-using Barnabas.Cli.Verbs.Connect;
+using Barnabas.Cli.Verbs.Server.Connect;
+using Barnabas.Server.Jvm;
 
 JvmOptions.Current = JvmOptions.Parse(args.Length > 0 ? args[0] : "", Environment.GetEnvironmentVariable, File.ReadAllText);
 foreach (var property in JvmSecurityProperties.ToExport(JvmOptions.Current))

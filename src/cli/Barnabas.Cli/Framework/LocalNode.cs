@@ -1,4 +1,5 @@
 using System.Globalization;
+using Barnabas.Server;
 using Barnabas.Transport;
 using Barnabas.Transport.Sockets;
 
@@ -46,7 +47,7 @@ internal sealed class LocalNode : ITransport
     public async ValueTask<ITransportConnection> ConnectAsync(string host, int port, CancellationToken cancellationToken)
     {
         var began = _context.Time.GetTimestamp();
-        var isStarting = new Lazy<bool>(() => _address == DefaultAddress && Server.RunningNodes.Find(_context).Exists(node => !node.IsZooKeeper));
+        var isStarting = new Lazy<bool>(() => _address == DefaultAddress && RunningNodes.Find(_context).Exists(node => !node.IsZooKeeper));
         while (true)
         {
             try

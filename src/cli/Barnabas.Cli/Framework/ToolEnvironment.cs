@@ -1,5 +1,5 @@
-using Barnabas.Cli.Logging;
 using Barnabas.Client;
+using Barnabas.Server.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Framework;

@@ -1,35 +1,20 @@
 using System.Text;
+using Barnabas.Server;
 using Microsoft.Win32.SafeHandles;
 
 namespace Barnabas.Cli.Framework;
 
 /// <summary>The execution environment of a command. Its writers are flushed when the command completes.</summary>
-internal sealed class VerbContext
+internal sealed class VerbContext : HostContext
 {
     /// <summary>The standard input.</summary>
     public required Stream Input { get; init; }
 
-    /// <summary>The standard output.</summary>
-    public required TextWriter Out { get; init; }
-
-    /// <summary>The stream underlying <see cref="Out"/>. Flush <see cref="Out"/> before writing to it.</summary>
+    /// <summary>The stream underlying <see cref="HostContext.Out"/>. Flush <see cref="HostContext.Out"/> before writing to it.</summary>
     public required Stream OutputStream { get; init; }
 
     /// <summary>The standard error.</summary>
     public required TextWriter Error { get; init; }
-
-    /// <summary>The installation directory.</summary>
-    public required string Home { get; init; }
-
-    /// <summary>The directory for application logs.</summary>
-    public required string LogDirectory { get; init; }
-
-    /// <summary>The path of the launcher script or executable.</summary>
-    public string Launcher
-    {
-        get => field ?? Path.Combine(Home, "bin", OperatingSystem.IsWindows() ? @"windows\barnabas.bat" : "barnabas");
-        init;
-    }
 
     /// <summary>The command that runs this program from the current directory.</summary>
     public string Program
@@ -43,20 +28,11 @@ internal sealed class VerbContext
         }
     }
 
-    /// <summary>True if the output is an interactive terminal, which enables colour and progress output.</summary>
-    public required bool IsTerminal { get; init; }
-
-    /// <summary>Cancelled when shutdown is requested.</summary>
-    public required CancellationToken Stop { get; init; }
-
-    /// <summary>Receives rows instead of <see cref="Out"/> if <c>--json</c> was specified; otherwise null.</summary>
+    /// <summary>Receives rows instead of <see cref="HostContext.Out"/> if <c>--json</c> was specified; otherwise null.</summary>
     public JsonListing? Listing { get; set; }
 
     /// <summary>The transport for a localhost node, or null to use the default transport.</summary>
     public LocalNode? Node { get; set; }
-
-    /// <summary>The clock.</summary>
-    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>The context of this process.</summary>
     public static VerbContext OfProcess(CancellationToken stop)

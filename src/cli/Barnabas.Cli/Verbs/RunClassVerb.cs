@@ -1,5 +1,5 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Verbs.Streams;
+using Barnabas.Cli.Verbs.Clients.Streams;
 
 namespace Barnabas.Cli.Verbs;
 

@@ -1,4 +1,3 @@
-using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 
 namespace Barnabas.Cli.Verbs;

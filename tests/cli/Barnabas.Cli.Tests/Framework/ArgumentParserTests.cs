@@ -1,4 +1,3 @@
-using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 
 namespace Barnabas.Cli.Tests.Framework;

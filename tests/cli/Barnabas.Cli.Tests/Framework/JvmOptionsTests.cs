@@ -1,6 +1,6 @@
-using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Jvm;
 using Barnabas.Cli.Tests.Support;
+using Barnabas.Server;
+using Barnabas.Server.Jvm;
 
 namespace Barnabas.Cli.Tests.Framework;
 
@@ -38,7 +38,7 @@ public sealed class JvmOptionsTests
         using var file = new TemporaryFile("# -Da=comment\n-Db='x y'\n");
         var options = Jvm.With($"@{file.Path}");
         Assert.Equal((null, "x y"), (options["a"], options["b"]));
-        Assert.Throws<VerbException>(() => JvmSecurityProperties.Check(Jvm.With($"@{file.Path}.missing"), null));
+        Assert.Throws<HostException>(() => JvmSecurityProperties.Check(Jvm.With($"@{file.Path}.missing"), null));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class JvmOptionsTests
     public void An_unsupported_security_property_fails_startup_unless_it_is_ignored(string name)
     {
         var options = Jvm.With($"-D{name}=marker");
-        var message = Assert.Throws<VerbException>(() => JvmSecurityProperties.Check(options, "other")).Message;
+        var message = Assert.Throws<HostException>(() => JvmSecurityProperties.Check(options, "other")).Message;
         Assert.Contains($"BARNABAS_IGNORE_JVM_PROPERTIES=other,{name}", message, StringComparison.Ordinal);
         Assert.DoesNotContain("marker", message, StringComparison.Ordinal);
         JvmSecurityProperties.Check(options, $"other, {name}");

@@ -1,4 +1,4 @@
-using Barnabas.Cli.Logging;
+using Barnabas.Server.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Tests.Logging;

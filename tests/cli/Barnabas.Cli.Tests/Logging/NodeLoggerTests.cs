@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Barnabas.Cli.Logging;
 using Barnabas.Cli.Tests.Support;
+using Barnabas.Server.Logging;
 using Barnabas.Testing;
 using Microsoft.Extensions.Logging;
 

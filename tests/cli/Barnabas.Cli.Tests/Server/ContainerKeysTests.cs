@@ -1,4 +1,4 @@
-using Barnabas.Cli.Server;
+using Barnabas.Server.Container;
 
 namespace Barnabas.Cli.Tests.Server;
 

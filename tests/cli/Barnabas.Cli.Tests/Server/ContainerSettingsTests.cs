@@ -1,7 +1,7 @@
-using Barnabas.Cli.Framework;
-using Barnabas.Cli.Server.Container;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Configuration;
+using Barnabas.Server;
+using Barnabas.Server.Container;
 
 namespace Barnabas.Cli.Tests.Server;
 
@@ -19,7 +19,7 @@ public sealed class ContainerSettingsTests
     [InlineData("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS")]
     public void A_variable_of_another_image_fails_startup_unless_it_is_ignored(string name)
     {
-        var message = Assert.Throws<VerbException>(() => Read($"{name}=marker")).Message;
+        var message = Assert.Throws<HostException>(() => Read($"{name}=marker")).Message;
         Assert.Contains($"{ContainerHost.IgnoreVariable}={name}", message, StringComparison.Ordinal);
         Assert.DoesNotContain("marker", message, StringComparison.Ordinal);
         Assert.Empty(Read($"{name}=marker\n{ContainerHost.IgnoreVariable}={name[..8]}*"));
@@ -75,13 +75,13 @@ public sealed class ContainerSettingsTests
     public void A_missing_secret_file_fails_startup() =>
         Assert.Equal(
             "The file that KAFKA_SSL_KEY_CREDENTIALS names does not exist or cannot be read",
-            Assert.Throws<VerbException>(() => Read("KAFKA_SSL_KEY_CREDENTIALS=marker")).Message
+            Assert.Throws<HostException>(() => Read("KAFKA_SSL_KEY_CREDENTIALS=marker")).Message
         );
 
     [Fact]
     public void Mounted_configuration_fails_startup_unless_a_setting_references_it()
     {
-        Assert.Throws<VerbException>(() => Read("", "/mnt/shared/config/server.properties"));
+        Assert.Throws<HostException>(() => Read("", "/mnt/shared/config/server.properties"));
         Assert.Single(Read("KAFKA_SSL_KEYSTORE_LOCATION=/bitnami/kafka/config/certs/a.jks", "/bitnami/kafka/config/certs"));
     }
 
@@ -108,7 +108,7 @@ public sealed class ContainerSettingsTests
     public void A_new_node_fails_to_start_if_its_log_directories_are_not_on_a_mounted_volume()
     {
         var host = Host("", ["/", "/data", "/var/lib/kafka/data"]);
-        Assert.Throws<VerbException>(() => ContainerVolumes.Apply(new() { ["log.dirs"] = "/tmp/logs" }, Default, host));
+        Assert.Throws<HostException>(() => ContainerVolumes.Apply(new() { ["log.dirs"] = "/tmp/logs" }, Default, host));
         Assert.Null(ContainerVolumes.Apply(new() { ["log.dirs"] = "/data/logs" }, Default, host));
     }
 
@@ -130,7 +130,7 @@ public sealed class ContainerSettingsTests
     {
         var file = PropertiesFile.Parse("listener.security.protocol.map=B:PLAINTEXT");
 
-        var error = Assert.Throws<VerbException>(() => ContainerSettings.CheckFileCommand(Host($"{name}=marker", []), prefix, file));
+        var error = Assert.Throws<HostException>(() => ContainerSettings.CheckFileCommand(Host($"{name}=marker", []), prefix, file));
 
         Assert.EndsWith($"{ContainerHost.IgnoreVariable}={name}", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("marker", error.Message, StringComparison.Ordinal);

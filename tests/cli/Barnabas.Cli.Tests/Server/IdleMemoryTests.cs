@@ -1,4 +1,4 @@
-using Barnabas.Cli.Server.Memory;
+using Barnabas.Server.Memory;
 using Barnabas.Testing;
 using Xunit;
 

@@ -2,7 +2,8 @@ using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using Barnabas.Broker.Node;
-using Barnabas.Cli.Server;
+using Barnabas.Cli.Verbs.Server;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Tests.Server;
 
@@ -24,6 +25,7 @@ internal sealed class KeyReads
         "Barnabas.Coordination",
         "Barnabas.Metadata",
         "Barnabas.Raft",
+        "Barnabas.Server",
         "Barnabas.Storage",
         "Barnabas.Transport",
     ];
@@ -66,7 +68,7 @@ internal sealed class KeyReads
 
     public KeyReads()
     {
-        Type[] commands = [typeof(NodeRunner), typeof(NodeConfiguration), typeof(Cli.Verbs.StartVerb)];
+        Type[] commands = [typeof(NodeRunner), typeof(NodeConfiguration), typeof(StartVerb)];
         _reachable = Reach(commands.SelectMany(type => type.GetMethods(Declared)), followsVirtualCalls: true);
         _literals = _reachable
             .Values.SelectMany(method => BodyOf(method).Select(instruction => instruction.Operand).OfType<string>().Select(text => (method.Module, Text: text)))

@@ -1,10 +1,10 @@
-using Barnabas.Cli.Framework;
-using Barnabas.Cli.Framework.Jvm;
-using Barnabas.Cli.Server;
 using Barnabas.Cli.Tests.Support;
+using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Security;
+using Barnabas.Server;
+using Barnabas.Server.Jvm;
 
 namespace Barnabas.Cli.Tests.Server;
 
@@ -128,7 +128,7 @@ public sealed class NodeConfigurationTests
         var worker = new Dictionary<string, string> { ["sasl.mechanism"] = "PLAIN", ["producer.sasl.jaas.config"] = "own" };
         worker["security.protocol"] = worker["producer.security.protocol"] = worker["consumer.security.protocol"] = "SASL_SSL";
 
-        var completed = LoginFile.CompleteWorker(worker, Jvm.WithLoginFile(file));
+        var completed = WorkerLogins.Complete(worker, Jvm.WithLoginFile(file));
 
         Assert.Equal(completed["sasl.jaas.config"], completed["consumer.sasl.jaas.config"]);
         Assert.Equal("own", completed["producer.sasl.jaas.config"]);

@@ -1,5 +1,5 @@
-using Barnabas.Cli.Server;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Server;
 using Barnabas.Transport.Sockets;
 
 namespace Barnabas.Cli.Tests.Server;

@@ -1,8 +1,8 @@
 using Barnabas.Broker.Telemetry;
-using Barnabas.Cli.Server.Otlp;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Server.Otlp;
 using Barnabas.Testing;
 using Microsoft.Extensions.Logging;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Barnabas.Broker.Telemetry;
-using Barnabas.Cli.Server.Otlp;
-using Barnabas.Cli.Verbs.Connect.Metrics;
+using Barnabas.Cli.Verbs.Server.Connect.Metrics;
+using Barnabas.Server.Otlp;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Cli.Tests.Server;

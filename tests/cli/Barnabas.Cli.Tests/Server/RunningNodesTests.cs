@@ -1,4 +1,4 @@
-using Barnabas.Cli.Server;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Tests.Server;
 

@@ -1,9 +1,9 @@
 using Barnabas.Broker.Node;
-using Barnabas.Cli.Framework;
-using Barnabas.Cli.Server;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Server;
+using Barnabas.Server.ZooKeeper;
 using Barnabas.Storage.Disks;
 using Barnabas.Testing;
 using Barnabas.Transport.Memory;
@@ -76,7 +76,7 @@ public sealed class SingleZooKeeperTests
         await using var controller = await StartControllerAsync();
 
         Assert.False((await ResolveAsync(0, "localhost:2181", Secured)).Config.GetBoolean("barnabas.controller.listener.enable"));
-        var error = await Assert.ThrowsAsync<VerbException>(() => ResolveAsync(0, "zookeeper:2181", Secured));
+        var error = await Assert.ThrowsAsync<HostException>(() => ResolveAsync(0, "zookeeper:2181", Secured));
         Assert.Contains(NodeConfiguration.AllowUnsecuredController, error.Message, StringComparison.Ordinal);
         Assert.False((await ResolveAsync(0, "localhost:2181", $"{Secured}\n{NodeConfiguration.AllowUnsecuredController}=true")).Config.IsController);
     }

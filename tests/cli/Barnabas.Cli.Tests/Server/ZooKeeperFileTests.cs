@@ -1,7 +1,7 @@
-using Barnabas.Cli.Framework;
-using Barnabas.Cli.Server;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Server;
+using Barnabas.Server.ZooKeeper;
 
 namespace Barnabas.Cli.Tests.Server;
 
@@ -71,7 +71,7 @@ public sealed class ZooKeeperFileTests : IDisposable
         "zookeeper.properties: server.a=server01:2888:3888 is not server.NUMBER=host:port:port"
     )]
     public void An_invalid_myid_or_server_line_gives_a_one_line_error(string? myid, string lines, string expected) =>
-        Assert.Equal(expected.Replace("{0}", _data, StringComparison.Ordinal), Assert.Throws<VerbException>(() => Read(myid, lines)).Message);
+        Assert.Equal(expected.Replace("{0}", _data, StringComparison.Ordinal), Assert.Throws<HostException>(() => Read(myid, lines)).Message);
 
     [Theory]
     [InlineData(3000, Servers, "")]
@@ -81,7 +81,7 @@ public sealed class ZooKeeperFileTests : IDisposable
         var directory = Directory.CreateDirectory(Path.Combine(_data, "barnabas")).FullName;
         File.WriteAllText(Path.Combine(directory, "meta.properties"), $"version=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\nnode.id={storedId}\n");
 
-        Assert.Contains("The number of servers cannot be changed", Assert.Throws<VerbException>(() => Read("1", changed)).Message, StringComparison.Ordinal);
+        Assert.Contains("The number of servers cannot be changed", Assert.Throws<HostException>(() => Read("1", changed)).Message, StringComparison.Ordinal);
         Assert.Equal(storedId, Read("1", previous).NodeId);
     }
 

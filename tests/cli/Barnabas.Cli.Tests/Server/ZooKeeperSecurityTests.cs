@@ -1,7 +1,7 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Server;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Configuration;
+using Barnabas.Server.ZooKeeper;
 
 namespace Barnabas.Cli.Tests.Server;
 

@@ -1,4 +1,4 @@
-using Barnabas.Cli.Framework.Jvm;
+using Barnabas.Server.Jvm;
 
 namespace Barnabas.Cli.Tests.Support;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Cli.Verbs.ConsoleProducer;
+using Barnabas.Cli.Verbs.Clients.ConsoleProducer;
 
 namespace Barnabas.Cli.Tests.Verbs;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Cli.Verbs.Connect;
+using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Connect.Tasks;
 
 namespace Barnabas.Cli.Tests.Verbs;

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Cli.Verbs.Configs;
+using Barnabas.Cli.Verbs.Admin.Configs;
 
 namespace Barnabas.Cli.Tests.Verbs;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Barnabas.Cli.Verbs.WebConsole;
+using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Configuration.Brokers;
 
 namespace Barnabas.Cli.Tests.Verbs;

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Cli.Verbs.Fms;
+using Barnabas.Cli.Verbs.Clients.Fms;
 
 namespace Barnabas.Cli.Tests.Verbs;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Cli.Verbs.ConsumerGroups;
+using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Tests.Verbs;

@@ -1,6 +1,6 @@
 using System.Text;
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Verbs.ConsoleProducer;
+using Barnabas.Cli.Verbs.Clients.ConsoleProducer;
 
 namespace Barnabas.Cli.Tests.Verbs;
 

@@ -1,5 +1,5 @@
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Cli.Verbs.MetadataShell;
+using Barnabas.Cli.Verbs.Diagnostics.MetadataShell;
 using Barnabas.Testing;
 
 namespace Barnabas.Cli.Tests.Verbs;

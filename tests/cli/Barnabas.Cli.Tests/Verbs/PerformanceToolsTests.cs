@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Cli.Verbs.Performance;
 using Barnabas.Configuration.Dates;
 
 namespace Barnabas.Cli.Tests.Verbs;

@@ -1,6 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Cli.Verbs.Replication;
+using Barnabas.Cli.Verbs.Diagnostics.ReplicaVerification;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
 

@@ -1,6 +1,6 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Server;
 using Barnabas.Cli.Tests.Support;
+using Barnabas.Cli.Verbs.Server;
 using Barnabas.Configuration;
 
 namespace Barnabas.Cli.Tests.Verbs;

@@ -1,3 +1,5 @@
+using Barnabas.Server;
+
 namespace Barnabas.Cli.Framework.Arguments;
 
 /// <summary>

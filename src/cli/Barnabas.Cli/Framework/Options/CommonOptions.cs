@@ -1,3 +1,5 @@
+using Barnabas.Server;
+
 namespace Barnabas.Cli.Framework.Options;
 
 /// <summary>Handles the help and version options common to all tools.</summary>

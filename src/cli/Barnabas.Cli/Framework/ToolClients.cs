@@ -1,0 +1,79 @@
+using System.Net;
+using System.Net.Sockets;
+using Barnabas.Cli.Framework.Options;
+using Barnabas.Client;
+using Barnabas.Client.Admin;
+using Barnabas.Client.Networking;
+using Barnabas.Configuration;
+using Barnabas.Protocol;
+using Barnabas.Server.Jvm;
+
+namespace Barnabas.Cli.Framework;
+
+/// <summary>Creates clients for commands from <c>--bootstrap-server</c> and <c>--command-config</c>.</summary>
+internal static class ToolClients
+{
+    /// <summary>Loads a properties file. Returns an empty dictionary if the path is null.</summary>
+    /// <exception cref="VerbException">There is no such file.</exception>
+    public static Dictionary<string, string> LoadProperties(string? path) =>
+        path is null ? new Dictionary<string, string>(StringComparer.Ordinal) : ConfigFile.Load(path);
+
+    /// <summary>An admin client.</summary>
+    public static AdminClient Admin(VerbContext context, string? bootstrapServers, string? configFile, string? bootstrapControllers = null)
+    {
+        var properties = LoadProperties(configFile);
+        if (bootstrapServers is not null)
+            properties["bootstrap.servers"] = bootstrapServers;
+        if (bootstrapControllers is not null)
+        {
+            properties.Remove("bootstrap.servers");
+            properties["bootstrap.controllers"] = bootstrapControllers;
+        }
+
+        return new AdminClient(AdminClientOptions.Parse(LoginFile.Complete(properties)), ToolEnvironment.Of(context));
+    }
+
+    /// <summary>Creates an admin client from the standard connection options.</summary>
+    public static AdminClient Admin(VerbContext context, OptionSet options, OptionSpec bootstrapServer, OptionSpec commandConfig) =>
+        Admin(context, options.ValueOf(bootstrapServer), options.ValueOf(commandConfig));
+
+    /// <summary>
+    /// Checks that at least one host in <c>bootstrap.servers</c> resolves, so that a tool fails once, at startup. Otherwise the producer would report the
+    /// failure for each record, and only after the tool has read input.
+    /// </summary>
+    /// <exception cref="KafkaException">No host resolves.</exception>
+    public static async Task RequireAddressAsync(ClientOptions options, CancellationToken stop)
+    {
+        var hosts = BootstrapAddresses.Parse("bootstrap.servers", options.BootstrapServers).Select(node => node.Host).Distinct().ToList();
+        SocketException? last = null;
+        foreach (var host in hosts)
+        {
+            try
+            {
+                // Skip DNS if possible: the resolver accounts for much of a tool's startup time.
+                if (host == "localhost" || IPAddress.TryParse(host, out _) || (await Dns.GetHostAddressesAsync(host, stop)).Length > 0)
+                    return;
+            }
+            catch (SocketException error)
+            {
+                last = error;
+            }
+        }
+
+        throw new UnresolvedBootstrapException("bootstrap.servers", hosts, last);
+    }
+
+    /// <summary>Adds <c>key=value</c> arguments to the properties. A key without a value maps to the empty string.</summary>
+    /// <exception cref="VerbException">An argument has an empty key.</exception>
+    public static void AddKeyValues(Dictionary<string, string> properties, IEnumerable<string> words)
+    {
+        foreach (var word in words)
+        {
+            var equals = word.IndexOf('=', StringComparison.Ordinal);
+            var key = (equals < 0 ? word : word[..equals]).Trim();
+            if (key.Length == 0)
+                throw new VerbException($"Invalid command line properties: {word}");
+            properties[key] = equals < 0 ? "" : word[(equals + 1)..];
+        }
+    }
+}

@@ -1,0 +1,95 @@
+using System.Buffers;
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
+using Barnabas.Client.Consumer;
+using Barnabas.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
+
+/// <summary>Prints fetched records to standard output, up to an optional limit.</summary>
+/// <param name="context">The command context.</param>
+/// <param name="formatter">The record formatter.</param>
+/// <param name="logger">Logs records that cannot be formatted.</param>
+/// <param name="most">The maximum number of records to print, or null for no limit.</param>
+/// <param name="skipsErrors">Whether to skip records that cannot be formatted.</param>
+internal sealed class RecordPrinter(VerbContext context, IMessageFormatter formatter, ILogger logger, int? most, bool skipsErrors)
+{
+    private const int FlushBytes = 64 * 1024;
+
+    private readonly ArrayBufferWriter<byte> _buffer = new(2 * FlushBytes);
+    private bool _isClosed;
+
+    /// <summary>The number of records processed.</summary>
+    public int Count { get; private set; }
+
+    /// <summary>True if the limit was reached or the output is closed.</summary>
+    public bool IsDone => _isClosed || (most >= 0 && Count >= most);
+
+    /// <summary>The position of the first unprinted record, or null until printing stops.</summary>
+    public (TopicPartition Partition, long Offset)? StoppedAt { get; private set; }
+
+    /// <exception cref="VerbException">A record cannot be printed, and errors are not skipped.</exception>
+    public void Print(FetchedBatches batches)
+    {
+        try
+        {
+            foreach (var batch in batches)
+            foreach (var record in batch.Records())
+            {
+                if (record.Offset < batches.FirstOffset)
+                    continue;
+                Count++;
+                try
+                {
+                    formatter.Write(new PrintableRecord(batches.TopicPartition, batch.TimestampType, record), _buffer);
+                }
+                catch (Exception error) when (error is not OutOfMemoryException)
+                {
+                    // Deserializers receive arbitrary bytes and may throw any exception.
+                    if (!skipsErrors)
+                        throw new VerbException($"Error processing message of {batches.TopicPartition} at offset {record.Offset}: {error.Message}");
+                    ToolLogMessages.Skipping(logger, error.Message);
+                }
+
+                if (_buffer.WrittenCount >= FlushBytes)
+                    Flush();
+                if (!IsDone)
+                    continue;
+                StoppedAt = (batches.TopicPartition, record.Offset + 1);
+                return;
+            }
+        }
+        finally
+        {
+            Flush();
+        }
+    }
+
+    /// <summary>Formats one record into the output buffer. Formatter exceptions propagate.</summary>
+    public void Print(in PrintableRecord record)
+    {
+        Count++;
+        formatter.Write(record, _buffer);
+        if (_buffer.WrittenCount >= FlushBytes)
+            Flush();
+    }
+
+    public void Flush()
+    {
+        if (_buffer.WrittenCount == 0 || _isClosed)
+            return;
+        try
+        {
+            context.OutputStream.Write(_buffer.WrittenSpan);
+            context.OutputStream.Flush();
+        }
+        catch (IOException)
+        {
+            context.Error.WriteLine("Unable to write to standard out, closing consumer.");
+            _isClosed = true;
+        }
+
+        _buffer.ResetWrittenCount();
+    }
+}

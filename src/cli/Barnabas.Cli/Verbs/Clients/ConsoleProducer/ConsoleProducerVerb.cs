@@ -1,0 +1,125 @@
+using System.Text.Unicode;
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Options;
+using Barnabas.Client.Producer;
+using Barnabas.Client.Serialization;
+using Barnabas.Protocol;
+using Barnabas.Server.Jvm;
+using Microsoft.Extensions.Logging;
+using ByteProducer = Barnabas.Client.Producer.Producer<System.ReadOnlyMemory<byte>?, System.ReadOnlyMemory<byte>?>;
+using ByteRecord = Barnabas.Client.Producer.ProducerRecord<System.ReadOnlyMemory<byte>?, System.ReadOnlyMemory<byte>?>;
+
+namespace Barnabas.Cli.Verbs.Clients.ConsoleProducer;
+
+/// <summary>
+/// kafka-console-producer: sends each line of standard input as a record. Bytes are unchanged unless the input starts with a byte order mark.
+/// </summary>
+internal sealed class ConsoleProducerVerb : Verb
+{
+    private readonly ConsoleProducerOptions _all = new();
+
+    public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
+    {
+        if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
+            return 0;
+        _all.Check(options, context.Out);
+        var reader = new LineRecordReader(_all.ReaderProperties(options));
+        if (reader.Warning is { } warning)
+            context.Error.WriteLine($"WARN {warning}");
+        var environment = ToolEnvironment.Of(context);
+        var producerOptions = ProducerOptions.Parse(LoginFile.Complete(_all.ProducerProperties(options)));
+        // On close, wait long enough for every record to be delivered or reported as failed.
+        producerOptions = producerOptions with { CloseTimeout = producerOptions.DeliveryTimeout + producerOptions.RequestTimeout };
+        var errors = new DeliveryErrors(environment.LoggerFactory.CreateLogger("org.apache.kafka.tools.ConsoleProducer"), _all.Topic(options));
+        await ToolClients.RequireAddressAsync(producerOptions, context.Stop);
+        await using (var producer = new ByteProducer(producerOptions, Serializers.Memory, Serializers.Memory, environment))
+        {
+            var feed = new Feed(context, producer, errors, _all.Topic(options));
+            await feed.RunAsync(reader, _all.IsSync(options));
+        }
+
+        return errors.Count == 0 ? 0 : 1;
+    }
+
+    private sealed class Feed(VerbContext context, ByteProducer producer, DeliveryErrors errors, string topic)
+    {
+        private readonly bool _prompts = context.IsTerminal && !Console.IsInputRedirected;
+        private bool _isChecked;
+
+        public async Task RunAsync(LineRecordReader reader, bool isSync)
+        {
+            Prompt();
+            var lines = new LineSplitter(await BomDetectingInput.OpenAsync(context.Input, context.Stop));
+            var isOpen = true;
+            while (isOpen)
+            {
+                isOpen = await lines.FillAsync(context.Stop);
+                while (lines.TryTake(out var line))
+                {
+                    WarnOfBytes(line.Span);
+                    var fields = reader.Read(line);
+                    var record = new ByteRecord(topic, fields.Key, fields.Value) { Headers = fields.Headers };
+                    if (isSync)
+                        await SendAndWaitAsync(record);
+                    else if (!TrySend(record, fields))
+                        await SendAsync(record, fields);
+                    Prompt();
+                }
+            }
+        }
+
+        private bool TrySend(in ByteRecord record, in LineRecord fields)
+        {
+            try
+            {
+                return producer.TryEnqueue(record, errors);
+            }
+            catch (KafkaException error)
+            {
+                errors.Add(error, fields);
+                return true;
+            }
+        }
+
+        private async Task SendAsync(ByteRecord record, LineRecord fields)
+        {
+            try
+            {
+                await producer.EnqueueAsync(record, errors, cancellationToken: context.Stop);
+            }
+            catch (KafkaException error)
+            {
+                errors.Add(error, fields);
+            }
+        }
+
+        private async Task SendAndWaitAsync(ByteRecord record)
+        {
+            var delivered = producer.ProduceAsync(record, context.Stop);
+            // Skip the linger: no other record is sent until this one is acknowledged.
+            await producer.FlushAsync(context.Stop);
+            await delivered;
+        }
+
+        // Warn only once, because binary input may be intentional.
+        private void WarnOfBytes(ReadOnlySpan<byte> line)
+        {
+            if (_isChecked || (Utf8.IsValid(line) && !line.Contains((byte)0)))
+                return;
+            _isChecked = true;
+            context.Error.WriteLine(
+                line.Contains((byte)0)
+                    ? "WARN The input contains NUL bytes and may be UTF-16 without a byte-order mark. The bytes are sent unchanged."
+                    : "WARN The input is not UTF-8. The bytes are sent unchanged, so consumers that expect UTF-8 will decode them incorrectly."
+            );
+        }
+
+        private void Prompt()
+        {
+            if (!_prompts)
+                return;
+            context.Out.Write('>');
+            context.Out.Flush();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Options;
+using Barnabas.Fms.Figures;
+
+namespace Barnabas.Cli.Verbs.Clients.Fms;
+
+/// <summary>barnabas fms figures.</summary>
+internal sealed class FiguresCommand : Verb
+{
+    public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
+    {
+        var parser = new OptionParser(
+            "usage: barnabas fms figures [OPTION...]\nBenchmarks the pipeline on a dedicated node. Exits with code 1 if a performance goal is missed."
+        );
+        var defaults = new FiguresOptions();
+        var readings = parser.Value("readings", "Integer: count", "The number of readings in the throughput test.", Text(defaults.Readings));
+        var rate = parser.Value("rate", "Integer: count", "Readings per second in the latency test.", Text(defaults.PacedPerSecond));
+        var seconds = parser.Value("seconds", "Integer: seconds", "The duration of the latency test.", Text((int)defaults.PacedDuration.TotalSeconds));
+        var stored = parser.Value("stored", "Integer: count", "The number of readings in the storage test; 0 skips it.", Text(defaults.StoredReadings));
+        var devices = parser.Value("devices", "Integer: count", "The number of devices.", Text(defaults.Devices));
+        var partitions = parser.Value("partitions", "Integer: count", "Partitions of each topic.", Text(defaults.Partitions));
+        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
+            return 0;
+        const int most = 100_000_000;
+        var figures = new FiguresOptions
+        {
+            Readings = FmsRun.Number(options, readings, 1, most),
+            PacedPerSecond = FmsRun.Number(options, rate, 1, 1_000_000),
+            PacedDuration = TimeSpan.FromSeconds(FmsRun.Number(options, seconds, 1, 100)),
+            StoredReadings = FmsRun.Number(options, stored, 0, most),
+            Devices = FmsRun.Number(options, devices, 1, 10_000),
+            Partitions = FmsRun.Number(options, partitions, 1, 1_000),
+        };
+        return await FmsRun.GuardProcessesAsync(context, async stop => await FmsFigures.RunAsync(FmsRun.CreateEnvironment(context), figures, stop) ? 0 : 1);
+    }
+
+    private static string Text(int number) => number.ToString(System.Globalization.CultureInfo.InvariantCulture);
+}

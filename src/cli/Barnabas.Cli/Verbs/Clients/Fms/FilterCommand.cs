@@ -1,0 +1,47 @@
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Options;
+using Barnabas.Fms.Machinery;
+using Barnabas.Fms.Relaying;
+
+namespace Barnabas.Cli.Verbs.Clients.Fms;
+
+/// <summary>barnabas fms filter.</summary>
+internal sealed class FilterCommand : Verb
+{
+    private const int Partitions = 2;
+
+    public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
+    {
+        var parser = new OptionParser(
+            "usage: barnabas fms filter --keyword WORD [OPTION...]\nCopies records whose value contains a keyword from one topic to another, at least once."
+        );
+        var servers = FmsRun.BootstrapServer(parser);
+        var keyword = parser.Value("keyword", "String: keyword", "REQUIRED: The keyword to match. Repeat the option to match any of several.");
+        var ignoreCase = parser.Flag("ignore-case", "Ignore ASCII case when matching.");
+        var input = parser.Value("input", "String: topic", "The topic to consume from.", FmsTopics.SensorAlerts);
+        var output = parser.Value("output", "String: topic", "The topic to write matching records to.", FmsTopics.CriticalAlerts);
+        var group = parser.Value("group", "String: group", "The consumer group.", "fms-filter");
+        if (parser.ParseOrPrint(context, arguments) is not { } options)
+            return 0;
+        options.Require(keyword);
+        if (options.ValuesOf(keyword).Any(string.IsNullOrEmpty))
+            throw new OptionException("Invalid value for --keyword: it must not be empty");
+        if (options.Required(input) == options.Required(output))
+            throw new OptionException("--input and --output are the same topic: records would loop indefinitely");
+        var relay = new RelayOptions
+        {
+            BootstrapServers = FmsRun.Servers(options, servers),
+            InputTopic = options.Required(input),
+            OutputTopic = options.Required(output),
+            GroupId = options.Required(group),
+        };
+        var environment = ToolEnvironment.Of(context);
+        await FmsTopics.CreateAsync(relay.BootstrapServers, [relay.InputTopic, relay.OutputTopic], Partitions, environment, context.Stop);
+        context.Out.WriteLine($"{relay.InputTopic} -> {string.Join(" or ", options.ValuesOf(keyword))} -> {relay.OutputTopic}; Ctrl+C stops it.");
+        await context.Out.FlushAsync();
+        var progress = new RelayProgress();
+        await Relays.FilterAsync(relay, options.ValuesOf(keyword), options.Has(ignoreCase), progress, environment, context.Stop);
+        context.Out.WriteLine($"{progress.Written} of {progress.Read} records matched.");
+        return 0;
+    }
+}

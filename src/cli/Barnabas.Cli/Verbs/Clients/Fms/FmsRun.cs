@@ -1,0 +1,85 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Options;
+using Barnabas.Client;
+using Barnabas.Fms.Machinery;
+using Barnabas.Server;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Cli.Verbs.Clients.Fms;
+
+/// <summary>Shared helpers for the FMS commands.</summary>
+internal static class FmsRun
+{
+    /// <summary>Creates the pipeline's environment from the command context.</summary>
+    public static FmsContext CreateEnvironment(VerbContext context)
+    {
+        var status = new StatusLine(context);
+        return new FmsContext
+        {
+            Launcher = context.Launcher,
+            Terminate = NativeProcess.Terminate,
+            Environment = ClientEnvironment.ForProgram(new ToolLoggerFactory(LevelOf, context.Error, context.Time)) with { Time = context.Time },
+            Output = context.Out,
+            IsTerminal = context.IsTerminal,
+            ShowStatus = text =>
+            {
+                if (text is null)
+                    status.Clear();
+                else
+                    status.Show(text);
+            },
+        };
+    }
+
+    // The pipeline reports outages itself. Client warnings would drown out those reports.
+    private static LogLevel LevelOf(string logger) => logger.StartsWith("Barnabas.Client", StringComparison.Ordinal) ? LogLevel.Error : LogLevel.Warning;
+
+    /// <summary>Converts pipeline failures to one-line errors.</summary>
+    public static async Task<int> GuardAsync(Func<Task<int>> run)
+    {
+        try
+        {
+            return await run();
+        }
+        catch (Exception error) when (error is FmsException or InvalidDataException)
+        {
+            throw new VerbException(error.Message);
+        }
+    }
+
+    /// <summary>Like <see cref="GuardAsync"/>, but also stops on SIGHUP so that closing the terminal does not orphan child processes.</summary>
+    public static Task<int> GuardProcessesAsync(VerbContext context, Func<CancellationToken, Task<int>> run) =>
+        GuardAsync(async () =>
+        {
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.Stop);
+            using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
+            {
+                signal.Cancel = true;
+                stop.Cancel();
+            });
+            return await run(stop.Token);
+        });
+
+    /// <summary>Parses an integer option and checks its range.</summary>
+    /// <exception cref="OptionException">The value is not an integer or is out of range.</exception>
+    public static int Number(OptionSet options, OptionSpec option, int least, int most)
+    {
+        var value = options.IntOf(option);
+        return value >= least && value <= most
+            ? value
+            : throw new OptionException(
+                $"Invalid value for --{option.Names[0]}: "
+                    + $"it must be from {least.ToString(CultureInfo.InvariantCulture)} to {most.ToString(CultureInfo.InvariantCulture)}."
+            );
+    }
+
+    /// <summary>Addresses of brokers.</summary>
+    public static IReadOnlyList<string> Servers(OptionSet options, OptionSpec option) =>
+        options.Required(option).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>Adds the --bootstrap-server option.</summary>
+    public static OptionSpec BootstrapServer(OptionParser parser) =>
+        parser.Value("bootstrap-server", "String: server(s)", "The brokers, as HOST1:PORT1,HOST2:PORT2.", "localhost:9092");
+}

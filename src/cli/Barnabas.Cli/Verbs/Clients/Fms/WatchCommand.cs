@@ -1,0 +1,31 @@
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Options;
+using Barnabas.Fms.Machinery;
+using Barnabas.Fms.Watching;
+
+namespace Barnabas.Cli.Verbs.Clients.Fms;
+
+/// <summary>barnabas fms watch.</summary>
+internal sealed class WatchCommand : Verb
+{
+    public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
+    {
+        var parser = new OptionParser(
+            "usage: barnabas fms watch [OPTION...]\nDisplays the analyser's output topic, as a table on a terminal or as lines otherwise."
+        );
+        var servers = FmsRun.BootstrapServer(parser);
+        var topic = parser.Value("topic", "String: topic", "The output topic of the analyser or the filter.", FmsTopics.SensorAlerts);
+        var fromBeginning = parser.Flag("from-beginning", "Also show existing records.");
+        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
+            return 0;
+        await new AlertWatch(
+            FmsRun.Servers(options, servers),
+            options.Required(topic),
+            options.Has(fromBeginning),
+            ToolEnvironment.Of(context),
+            context.Out,
+            context.IsTerminal
+        ).RunAsync(context.Stop);
+        return 0;
+    }
+}

@@ -1,0 +1,137 @@
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Verbs.Server.Connect.Metrics;
+using Barnabas.Client;
+using Barnabas.Configuration;
+using Barnabas.Connect;
+using Barnabas.Connect.Errors;
+using Barnabas.Connect.File;
+using Barnabas.Connect.Herding;
+using Barnabas.Connect.Http;
+using Barnabas.Connect.Jdbc;
+using Barnabas.Connect.MongoDb;
+using Barnabas.Connect.Mqtt;
+using Barnabas.Connect.Plugins;
+using Barnabas.Connect.Storage;
+using Barnabas.Connect.Worker;
+using Barnabas.Metadata.Image;
+using Barnabas.Server;
+using Barnabas.Server.Container;
+using Barnabas.Server.Jvm;
+using Barnabas.Server.Logging;
+using Barnabas.Server.Memory;
+
+namespace Barnabas.Cli.Verbs.Server.Connect;
+
+/// <summary>Runs a worker until shutdown, logging to standard output and <c>logs/connect.log</c>.</summary>
+internal static class ConnectRunner
+{
+    // An idle worker is not latency-sensitive, so its GC threshold is lower than a node's.
+    private const long WorthwhileBytes = 2 * 1024 * 1024;
+
+    /// <summary>The connectors that are built in.</summary>
+    public static PluginCatalog Plugins { get; } =
+        new(() => FilePlugins.All, () => JdbcPlugins.All, () => HttpPlugins.All, () => MqttPlugins.All, () => MongoDbPlugins.All, () => StoragePlugins.All);
+
+    /// <summary>Starts a worker embedded in a node's process and connected to that node, with the topics, group and port used in the tutorials.</summary>
+    public static async Task<IAsyncDisposable> StartEmbeddedAsync(
+        VerbContext context,
+        IReadOnlyList<NodeEndpoint> endpoints,
+        string listener,
+        string? pluginPath,
+        NodeLoggerFactory loggers
+    )
+    {
+        // Its REST API has no authentication, so this worker must never use the node's credentials.
+        var open = endpoints.Where(endpoint => endpoint.SecurityProtocol == (short)Barnabas.Configuration.Brokers.SecurityProtocol.Plaintext).ToList();
+        if (open.Count == 0)
+        {
+            throw new ConnectException(
+                "The node has no PLAINTEXT listener, and the worker of --connect has no credentials. Run connect-distributed.sh with its own credentials."
+            );
+        }
+
+        ProcessThreading.ReservePoolThreads();
+        if (pluginPath is not null)
+            PluginFailures.Contain(loggers.CreateLogger("Barnabas.Connect"));
+        var bootstrapServers = string.Join(',', open.Select(endpoint => $"{endpoint.Host}:{endpoint.Port}"));
+        var properties = new Dictionary<string, string>
+        {
+            ["bootstrap.servers"] = bootstrapServers,
+            ["group.id"] = "connect-cluster",
+            ["key.converter"] = "org.apache.kafka.connect.json.JsonConverter",
+            ["value.converter"] = "org.apache.kafka.connect.json.JsonConverter",
+            ["offset.flush.interval.ms"] = "10000",
+            ["listeners"] = listener,
+            ["scheduled.rebalance.max.delay.ms"] = "0",
+        };
+        if (pluginPath is not null)
+            properties["plugin.path"] = pluginPath;
+        foreach (var (prefix, topic) in ((string, string)[])[("offset", "connect-offsets"), ("config", "connect-configs"), ("status", "connect-status")])
+        {
+            properties[prefix + ".storage.topic"] = topic;
+            properties[prefix + ".storage.replication.factor"] = "1";
+        }
+
+        return await ConnectNode.StartAsync(
+            WorkerConfig.Distributed(properties),
+            Plugins,
+            ClientEnvironment.ForProgram(new ConnectLoggers(loggers, context.Time)),
+            context.Stop
+        );
+    }
+
+    /// <summary>Reads a worker's file.</summary>
+    public static WorkerConfig ReadConfig(string file, Func<IReadOnlyDictionary<string, string>, WorkerConfig> parse) => ConfigFile.Read(file, properties =>
+        {
+            ContainerSettings.CheckFileCommand(ContainerHost.OfImage(), "CONNECT_", properties);
+            return parse(WorkerLogins.Complete(properties));
+        });
+
+    public static async Task<int> RunAsync(VerbContext context, WorkerConfig config, string file, IReadOnlyList<ConnectorFile> connectors)
+    {
+        ProcessThreading.DisableInlineCompletions();
+        ManagedRuntime.ExecIfNeeded(config.Values.GetList("plugin.path"));
+        var levels = LogLevels.Load(Path.Combine(context.Home, "config"), "connect-log4j");
+        using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, WorthwhileBytes);
+        await context.Out.FlushAsync();
+        await using var sink = new LogSink(LogConsole.OfServer(context), Path.Combine(context.LogDirectory, "connect.log"), context.Time);
+        using var loggers = new NodeLoggerFactory(levels, new TextLayout(), sink, context.Time);
+        var logger = loggers.CreateLogger("Barnabas.Connect");
+        if (config.Values.GetList("plugin.path").Count > 0)
+            PluginFailures.Contain(logger);
+        foreach (var problem in levels.Problems)
+            ServerLogMessages.LogLevelProblem(logger, problem);
+        if (config.DescribeUnknownKeys() is { Length: > 0 } unknown)
+            ServerLogMessages.UnknownKeys(logger, file, unknown);
+        var source = file;
+        try
+        {
+            await using var telemetry = await WorkerTelemetry.StartAsync(config, context.Time, loggers);
+            await using var node = await ConnectNode.StartAsync(
+                config,
+                Plugins,
+                ClientEnvironment.ForProgram(new ConnectLoggers(loggers, context.Time)),
+                context.Stop
+            );
+            foreach (var connector in connectors)
+            {
+                source = connector.Path;
+                if (connector.Configs.GetValueOrDefault("name") is not { } name)
+                    throw new ConfigException("Missing required configuration \"name\" which has no default value.");
+                _ = await node.Herder.PutAsync(name, connector.Configs, connector.Target, mayReplace: false, context.Stop);
+            }
+
+            await Task.Delay(Timeout.InfiniteTimeSpan, context.Time, context.Stop);
+        }
+        catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
+        {
+            // Shutdown was requested.
+        }
+        catch (Exception error) when (error is ConnectException or ConfigException or IOException or Transport.TransportException)
+        {
+            throw new VerbException($"Stopping due to error: {(error is ConfigException or RestException ? source + ": " : "")}{error.Message}");
+        }
+
+        return 0;
+    }
+}

@@ -1,0 +1,95 @@
+using System.Globalization;
+using System.Net;
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Options;
+using Barnabas.Protocol.Threading;
+using Barnabas.Server.Jvm;
+using Barnabas.Transport.Sockets;
+using Barnabas.WebConsole;
+
+namespace Barnabas.Cli.Verbs.Server.WebConsole;
+
+/// <summary>barnabas console: runs the web console for a cluster until stopped.</summary>
+internal sealed class ConsoleVerb : Verb
+{
+    private const string JaasKey = "sasl.jaas.config";
+
+    public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
+    {
+        var parser = new OptionParser("Runs a web console to monitor traffic and manage topics, records, groups, connectors and users.");
+        var server = parser.Value("bootstrap-server", "String: server(s)", "The servers of the cluster.");
+        var config = parser.Value(
+            "command-config",
+            "String: file",
+            "A client properties file. If it contains credentials, all console users share their permissions. "
+                + "Otherwise, users sign in if the cluster requires authentication."
+        );
+        var connect = parser.Value(
+            "connect",
+            "String: url",
+            "Kafka Connect's REST API. Ignored if the worker belongs to another cluster.",
+            "http://localhost:8083"
+        );
+        var readOnly = parser.Flag("read-only", "Disallow changes to the cluster.");
+        var host = parser.Value("host", "String: host", "The host to listen on.", "localhost");
+        var port = parser.Value("port", "Integer: port", "The port to listen on; 0 picks a free port.", "8080");
+        if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
+            return 0;
+        var properties = ToolClients.LoadProperties(options.ValueOf(config));
+        if (options.ValueOf(server) is { } servers)
+            properties["bootstrap.servers"] = servers;
+        var hasOwnLogin = properties.ContainsKey(JaasKey);
+        properties = LoginFile.Complete(properties);
+        if (!Uri.TryCreate(options.Required(connect).TrimEnd('/') + "/", UriKind.Absolute, out var worker) || worker.Scheme is not ("http" or "https"))
+            throw new VerbException("--connect must be a URL such as http://localhost:8083. Percent-encode special characters in a password.");
+        var pages = ConsolePages.FolderOf(context);
+        if (!Directory.Exists(pages))
+            throw new VerbException("The console's pages are missing: start it with bin/barnabas from an archive, a package or a checkout");
+        var listener = await new SocketTransport().ListenAsync(options.Required(host), options.IntOf(port));
+        await using var console = await ConsoleServer.StartAsync(
+            options.Required(host),
+            listener,
+            new ConsoleOptions
+            {
+                Pages = pages,
+                Properties = properties,
+                Connect = worker,
+                IsReadOnly = options.Has(readOnly),
+            },
+            ToolEnvironment.Of(context)
+        );
+        var address = string.Create(CultureInfo.InvariantCulture, $"http://{options.Required(host)}:{console.EndPoint.Port}");
+        await console.CheckAsync(context.Stop);
+        if (!console.RequiresSignIn && SharedIdentityNotice(properties, hasOwnLogin, worker, console.EndPoint.Address, options.Has(readOnly)) is { } notice)
+            context.Error.WriteLine(notice);
+        context.Error.WriteLine($"Console: {address} shows the cluster at {properties["bootstrap.servers"]}; Ctrl+C ends it.");
+        await Task.Delay(Timeout.InfiniteTimeSpan, context.Time, context.Stop).Ended();
+        return 0;
+    }
+
+    /// <summary>Describes the credentials that all users of a console without sign-in share.</summary>
+    /// <returns>Null if the console has no credentials and only this machine can reach it.</returns>
+    internal static string? SharedIdentityNotice(
+        IReadOnlyDictionary<string, string> properties,
+        bool hasOwnLogin,
+        Uri connect,
+        IPAddress address,
+        bool isReadOnly
+    )
+    {
+        var protocol = properties.GetValueOrDefault("security.protocol", "").Trim().ToUpperInvariant();
+        var credentials = new List<string>();
+        if (protocol.StartsWith("SASL_", StringComparison.Ordinal))
+            credentials.Add(hasOwnLogin || !properties.ContainsKey(JaasKey) ? "the login in --command-config" : "the login in the JAAS file of KAFKA_OPTS");
+        if (protocol.EndsWith("SSL", StringComparison.Ordinal) && properties.Keys.Any(key => key is "ssl.keystore.location" or "ssl.keystore.key"))
+            credentials.Add("the client certificate in --command-config");
+        if (connect.UserInfo.Length > 0)
+            credentials.Add("the Kafka Connect user in --connect");
+        var identity = credentials.Count > 0 ? "with " + string.Join(" and ", credentials) : "from this machine, as User:ANONYMOUS";
+        var effect = $"can {(isReadOnly ? "read" : "read and change")} the cluster {identity}, without signing in.";
+        if (IPAddress.IsLoopback(address))
+            return credentials.Count > 0 ? $"Every user of this machine {effect}" : null;
+        return $"WARNING: The console listens on {address}. Everyone who can reach it {effect} "
+            + "Use --host localhost, a proxy that authenticates users, or a SASL configuration without sasl.jaas.config so that users sign in.";
+    }
+}

@@ -1,0 +1,137 @@
+using System.Globalization;
+using System.Net;
+using System.Runtime.CompilerServices;
+using Barnabas.Broker.Node;
+using Barnabas.Cli.Framework;
+using Barnabas.Configuration;
+using Barnabas.Protocol.Threading;
+using Barnabas.Server;
+using Barnabas.Transport;
+using Barnabas.Transport.Sockets;
+using Barnabas.WebConsole;
+using Microsoft.Extensions.Logging;
+using ClientEnvironment = Barnabas.Client.ClientEnvironment;
+
+namespace Barnabas.Cli.Verbs.Server.WebConsole;
+
+/// <summary>The web console embedded in a node's process. Only the listening socket exists until the first connection arrives.</summary>
+internal sealed class NodeConsole : IAsyncDisposable
+{
+    public const string NoListener = "none";
+
+    private readonly ITransportListener _listener;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _serving;
+
+    private NodeConsole(string host, ITransportListener listener, Func<ConsoleOptions> options, ClientEnvironment environment, Action visited)
+    {
+        (_listener, Address) = (listener, string.Create(CultureInfo.InvariantCulture, $"http://{host}:{listener.LocalEndPoint.Port}"));
+        _serving = ServeAsync(host, options, environment, visited);
+    }
+
+    /// <summary>The console's URL.</summary>
+    public string Address { get; }
+
+    /// <summary>Starts listening. Falls back to another port if the requested one is in use.</summary>
+    /// <param name="url">The listener URL, as http://HOST:PORT.</param>
+    /// <param name="isInContainer">Whether to bind all interfaces, for a published container port. The console's address still uses the URL's host.</param>
+    /// <param name="options">Creates the console options. Called on the first connection.</param>
+    /// <param name="environment">The transport, clock and loggers for connecting to the node.</param>
+    /// <param name="visited">Called on the first connection.</param>
+    /// <exception cref="TransportException">The address cannot be bound.</exception>
+    public static async Task<NodeConsole> StartAsync(Uri url, bool isInContainer, Func<ConsoleOptions> options, ClientEnvironment environment, Action visited)
+    {
+        var transport = new SocketTransport();
+        var host = isInContainer ? "0.0.0.0" : url.Host;
+        ITransportListener listener;
+        try
+        {
+            listener = await transport.ListenAsync(host, url.Port);
+        }
+        catch (TransportException) when (url.Port != 0)
+        {
+            listener = await transport.ListenAsync(host, 0);
+        }
+        return new NodeConsole(url.Host, listener, options, environment, visited);
+    }
+
+    /// <summary>Parses --console-listener. Returns null for <c>none</c>.</summary>
+    /// <exception cref="VerbException">The URL is invalid.</exception>
+    public static Uri? Parse(string text) =>
+        text.Equals(NoListener, StringComparison.OrdinalIgnoreCase) ? null
+        : Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out var url) && url.Scheme == "http" ? url
+        : throw new VerbException($"--console-listener must be http://HOST:PORT or {NoListener}, not {text}");
+
+    /// <summary>The options of a node's console.</summary>
+    /// <param name="context">The process.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="access">The listener and the credentials that the console may use.</param>
+    /// <param name="connect">The URL of the Kafka Connect REST API.</param>
+    public static ConsoleOptions OptionsOf(VerbContext context, BrokerNode node, NodeConsoleAccess access, string connect)
+    {
+        var endpoint = node.Endpoints.FirstOrDefault(one => one.Name == access.Listener)
+            ?? throw new ConfigException($"The listener {access.Listener} is not in advertised.listeners.");
+        var host = endpoint.Host.Contains(':', StringComparison.Ordinal) ? $"[{endpoint.Host}]" : endpoint.Host;
+        return new ConsoleOptions
+        {
+            Pages = ConsolePages.FolderOf(context),
+            Properties = new Dictionary<string, string>(access.Properties)
+            {
+                ["bootstrap.servers"] = string.Create(CultureInfo.InvariantCulture, $"{host}:{endpoint.Port}"),
+            },
+            Connect = new Uri(connect.TrimEnd('/') + "/"),
+            LockedRecords = access.MayReadNodeState ? node.CountLockedRecords : null,
+        };
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _serving;
+        await _listener.DisposeAsync();
+        _stopping.Dispose();
+    }
+
+    private async Task ServeAsync(string host, Func<ConsoleOptions> options, ClientEnvironment environment, Action visited)
+    {
+        ITransportConnection first;
+        try
+        {
+            first = await _listener.AcceptAsync(_stopping.Token);
+        }
+        catch (Exception error) when (error is OperationCanceledException or TransportException)
+        {
+            return;
+        }
+        visited();
+        await RunAsync(host, new Listener(_listener, first), options, environment);
+    }
+
+    // A separate method, so that the web server is not loaded until the first connection.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private async Task RunAsync(string host, Listener listener, Func<ConsoleOptions> options, ClientEnvironment environment)
+    {
+        try
+        {
+            await using var server = await ConsoleServer.StartAsync(host, listener, options(), environment);
+            await Task.Delay(Timeout.InfiniteTimeSpan, environment.Time, _stopping.Token).Ended();
+        }
+        catch (ConfigException error)
+        {
+            ServerLogMessages.ConsoleNotStarted(environment.LoggerFactory.CreateLogger("Barnabas.WebConsole"), error.Message);
+        }
+    }
+
+    /// <summary>Wraps a listener to return an already accepted connection first.</summary>
+    private sealed class Listener(ITransportListener listener, ITransportConnection first) : ITransportListener
+    {
+        private ITransportConnection? _first = first;
+
+        public IPEndPoint LocalEndPoint => listener.LocalEndPoint;
+
+        public ValueTask<ITransportConnection> AcceptAsync(CancellationToken cancellationToken) =>
+            Interlocked.Exchange(ref _first, null) is { } waiting ? ValueTask.FromResult(waiting) : listener.AcceptAsync(cancellationToken);
+
+        public ValueTask DisposeAsync() => listener.DisposeAsync();
+    }
+}

@@ -1,0 +1,45 @@
+namespace Barnabas.Server.Container;
+
+/// <summary>Maps environment variables to configuration keys like Kafka's container images: <c>KAFKA_LOG_DIRS</c> becomes <c>log.dirs</c>.</summary>
+internal static class ContainerKeys
+{
+    private const string Prefix = "KAFKA_";
+
+    // Launcher script variables, which are not configuration keys.
+    private static readonly string[] LauncherVariables =
+    [
+        "KAFKA_VERSION",
+        "KAFKA_HEAP_OPTS",
+        "KAFKA_LOG4J_OPTS",
+        "KAFKA_OPTS",
+        "KAFKA_JMX_OPTS",
+        "KAFKA_JVM_PERFORMANCE_OPTS",
+        "KAFKA_GC_LOG_OPTS",
+        "KAFKA_LOG4J_ROOT_LOGLEVEL",
+        "KAFKA_LOG4J_LOGGERS",
+        "KAFKA_TOOLS_LOG4J_LOGLEVEL",
+        "KAFKA_JMX_HOSTNAME",
+        "KAFKA_JMX_PORT",
+        "KAFKA_HOME",
+    ];
+
+    /// <summary>Applies the variables to a node's properties. <c>CLUSTER_ID</c> is used to format empty directories.</summary>
+    public static void Apply(Dictionary<string, string> properties, IEnumerable<KeyValuePair<string, string>> variables)
+    {
+        foreach (var (name, value) in variables)
+        {
+            if (name == "CLUSTER_ID" && value.Length > 0)
+                properties["barnabas.cluster.id"] = value;
+            else if (name.StartsWith(Prefix, StringComparison.Ordinal) && !LauncherVariables.Contains(name))
+                properties[KeyOf(name[Prefix.Length..])] = value;
+        }
+    }
+
+    /// <summary>Converts a variable name without its prefix to a key: <c>___</c> becomes a dash, <c>__</c> an underscore and <c>_</c> a dot.</summary>
+    public static string KeyOf(string name) =>
+        name.ToLowerInvariant()
+            .Replace("___", "-", StringComparison.Ordinal)
+            .Replace("__", "\0", StringComparison.Ordinal)
+            .Replace('_', '.')
+            .Replace('\0', '_');
+}

@@ -1,0 +1,41 @@
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Server.Logging;
+
+/// <summary>Writes log entries to the console.</summary>
+/// <param name="output">The output writer.</param>
+/// <param name="lowest">The minimum level to write.</param>
+/// <param name="hasColours">Whether to colour warnings and errors.</param>
+internal sealed class LogConsole(TextWriter output, LogLevel lowest, bool hasColours)
+{
+    private const string Yellow = "\e[33m";
+    private const string Red = "\e[31m";
+    private const string Plain = "\e[0m";
+
+    /// <summary>Logs all levels to standard output, like Kafka's servers.</summary>
+    public static LogConsole OfServer(HostContext context) => new(context.Out, LogLevel.Trace, context.IsTerminal);
+
+    public void Write(LogLevel level, string line)
+    {
+        if (level < lowest)
+            return;
+        Try(hasColours && level >= LogLevel.Warning ? $"{(level == LogLevel.Warning ? Yellow : Red)}{line}{Plain}\n" : line + "\n");
+    }
+
+    public void Flush() => Try(null);
+
+    private void Try(string? text)
+    {
+        try
+        {
+            if (text is null)
+                output.Flush();
+            else
+                output.Write(text);
+        }
+        catch (IOException)
+        {
+            // The output pipe is closed. The log file is still written.
+        }
+    }
+}

@@ -1,0 +1,195 @@
+using Barnabas.Configuration;
+using Barnabas.Configuration.Logging;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Server.Logging;
+
+/// <summary>
+/// Per-logger levels, read from log4j configuration files. The longest matching name prefix wins. Kafka package names map to the equivalent Barnabas
+/// namespaces.
+/// </summary>
+internal sealed class LogLevels
+{
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, LogLevel> _loggers = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<string> _problems = [];
+
+    /// <summary>The level for loggers that match no configured name.</summary>
+    public LogLevel Root { get; private set; } = LogLevel.Information;
+
+    /// <summary>The invalid entries, each with its file and line. Valid entries still apply.</summary>
+    public IReadOnlyList<string> Problems => _problems;
+
+    /// <summary>Reads <c>NAME2.yaml</c> and <c>NAME.properties</c> from the config directory. The properties file takes precedence.</summary>
+    public static LogLevels Load(string folder, string name)
+    {
+        var levels = new LogLevels();
+        var yaml = Path.Combine(folder, name + "2.yaml");
+        if (File.Exists(yaml))
+            levels.ReadYaml(yaml);
+        var properties = Path.Combine(folder, name + ".properties");
+        if (File.Exists(properties))
+            levels.ReadProperties(properties);
+        return levels;
+    }
+
+    /// <summary>Applies, over the files of the config directory, the levels that launch scripts and containers set.</summary>
+    /// <param name="file">The log4j file that a system property names, or null.</param>
+    /// <param name="rootLevel">KAFKA_LOG4J_ROOT_LOGLEVEL, or null.</param>
+    /// <param name="loggers">KAFKA_LOG4J_LOGGERS, as <c>name=LEVEL,name=LEVEL</c>, or null.</param>
+    public void Override(string? file, string? rootLevel, string? loggers)
+    {
+        if (file is not null)
+        {
+            var extension = Path.GetExtension(file).ToUpperInvariant();
+            if (!File.Exists(file))
+                _problems.Add($"The log4j configuration {file} does not exist; its levels are not applied");
+            else if (extension is ".YAML" or ".YML")
+                ReadYaml(file);
+            else if (extension is ".XML" or ".JSON")
+                _problems.Add($"The levels in {file} are not applied: only log4j files in YAML or properties format are supported");
+            else
+                ReadProperties(file);
+        }
+        if (rootLevel is { Length: > 0 } && !TrySet(ILoggerLevels.Root, rootLevel.Trim()))
+            _problems.Add($"KAFKA_LOG4J_ROOT_LOGLEVEL: {rootLevel} is not a valid level");
+        foreach (var entry in (loggers ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (entry.Split('=', StringSplitOptions.TrimEntries) is not [var name, var level] || !TrySet(name, level))
+                _problems.Add($"KAFKA_LOG4J_LOGGERS: {entry} is not of the form name=LEVEL");
+        }
+    }
+
+    /// <summary>The level of a logger.</summary>
+    public LogLevel Of(string category)
+    {
+        lock (_lock)
+        {
+            for (var name = category; ; )
+            {
+                if (_loggers.TryGetValue(name, out var level))
+                    return level;
+                var dot = name.LastIndexOf('.');
+                if (dot < 0)
+                    return Root;
+                name = name[..dot];
+            }
+        }
+    }
+
+    /// <summary>The loggers with an explicit level, plus the mapped Kafka logger names.</summary>
+    public IReadOnlyList<string> Names
+    {
+        get
+        {
+            lock (_lock)
+                return [.. _loggers.Keys.Union(KafkaLoggers.Names, StringComparer.OrdinalIgnoreCase)];
+        }
+    }
+
+    /// <summary>Sets the level of a named logger or the root logger.</summary>
+    /// <returns>False if the text is not a valid level.</returns>
+    public bool TrySet(string name, string text)
+    {
+        if (Parse(text) is not { } level)
+            return false;
+        lock (_lock)
+        {
+            if (name == ILoggerLevels.Root)
+                Root = level;
+            else
+                foreach (var meant in ResolveAliases(name))
+                    _loggers[meant] = level;
+        }
+        return true;
+    }
+
+    /// <summary>Removes a logger's explicit level.</summary>
+    public void Unset(string name)
+    {
+        lock (_lock)
+        {
+            foreach (var meant in ResolveAliases(name))
+                _loggers.Remove(meant);
+        }
+    }
+
+    /// <summary>log4j's name of a level.</summary>
+    public static string NameOf(LogLevel level) =>
+        level switch
+        {
+            LogLevel.Trace => "TRACE",
+            LogLevel.Debug => "DEBUG",
+            LogLevel.Information => "INFO",
+            LogLevel.Warning => "WARN",
+            LogLevel.Error => "ERROR",
+            LogLevel.Critical => "FATAL",
+            _ => "OFF",
+        };
+
+    // log4j 1 has log4j.rootLogger=LEVEL, APPENDER and log4j.logger.NAME=..., log4j 2 rootLogger.level, and logger.ID.name with logger.ID.level.
+    private void ReadProperties(string path)
+    {
+        var entries = PropertiesFile.ReadLeniently(path);
+        foreach (var (key, value, line, _) in entries)
+        {
+            var level = value.Split(',')[0];
+            if (key is "log4j.rootLogger" or "log4j.rootCategory" or "rootLogger" or "rootLogger.level")
+                ApplyLevel(ILoggerLevels.Root, level, path, line);
+            else if (key.StartsWith("log4j.logger.", StringComparison.Ordinal))
+                ApplyLevel(key["log4j.logger.".Length..], level, path, line);
+            else if (key.StartsWith("log4j.category.", StringComparison.Ordinal))
+                ApplyLevel(key["log4j.category.".Length..], level, path, line);
+            else if (
+                key.StartsWith("logger.", StringComparison.Ordinal)
+                && key.EndsWith(".level", StringComparison.Ordinal)
+                && entries.Where(entry => entry.Key == key[..^"level".Length] + "name").Select(entry => entry.Value).LastOrDefault() is { } name
+            )
+                ApplyLevel(name, level, path, line);
+        }
+    }
+
+    // Read levels only from Root and Logger entries. A level under an appender is an appender filter.
+    private void ReadYaml(string path)
+    {
+        var scalars = YamlScalars.Read(TextDecoder.ReadFile(path).ReplaceLineEndings("\n").Split('\n')).ToList();
+        foreach (var level in scalars.Where(scalar => Is(scalar.Key, "level") && scalar.Owner.Count > 0))
+        {
+            if (Is(level.Owner[^1], "Root") || Is(level.Owner[^1], "AsyncRoot"))
+                ApplyLevel(ILoggerLevels.Root, level.Value, path, level.Line);
+            else if (
+                (Is(level.Owner[^1], "Logger") || Is(level.Owner[^1], "AsyncLogger"))
+                && scalars.Find(other => other.Group == level.Group && Is(other.Key, "name")) is { } name
+            )
+                ApplyLevel(name.Value, level.Value, path, level.Line);
+        }
+
+        static bool Is(string name, string known) => name.Equals(known, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private void ApplyLevel(string name, string level, string path, int line)
+    {
+        level = level.Trim();
+        // log4j ignores an empty level.
+        if (level.Length > 0 && !TrySet(name.Trim(), level))
+            _problems.Add(
+                $"{path}, line {line}: invalid log level {level}; {name} stays at {NameOf(Of(name))}. Valid levels: "
+                    + $"TRACE, DEBUG, INFO, WARN, ERROR, FATAL and OFF"
+            );
+    }
+
+    private static LogLevel? Parse(string level) =>
+        level.ToUpperInvariant() switch
+        {
+            "ALL" or "TRACE" => LogLevel.Trace,
+            "DEBUG" => LogLevel.Debug,
+            "INFO" => LogLevel.Information,
+            "WARN" or "WARNING" => LogLevel.Warning,
+            "ERROR" => LogLevel.Error,
+            "FATAL" => LogLevel.Critical,
+            "OFF" => LogLevel.None,
+            _ => null,
+        };
+
+    private static IEnumerable<string> ResolveAliases(string name) => KafkaLoggers.Find(name) is { } here ? [name, here] : [name];
+}

@@ -1,0 +1,27 @@
+using System.Runtime.InteropServices;
+
+namespace Barnabas.Server;
+
+/// <summary>Process system calls that .NET does not expose.</summary>
+internal static partial class NativeProcess
+{
+    private const int SigTerm = 15;
+
+    /// <summary>Sends SIGTERM to a process.</summary>
+    /// <returns>False if the process does not exist or belongs to another user.</returns>
+    public static bool Terminate(int processId) => Kill(processId, SigTerm) == 0;
+
+    /// <summary>Replaces the process image with execv, keeping the process id, terminal and environment. Returns only on failure.</summary>
+    /// <returns>The OS error message.</returns>
+    public static string Exec(string file, IReadOnlyList<string> arguments)
+    {
+        _ = Execute(file, [.. arguments, null]);
+        return Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
+    }
+
+    [LibraryImport("libc", EntryPoint = "execv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Execute(string file, string?[] arguments);
+
+    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
+    private static partial int Kill(int processId, int signal);
+}

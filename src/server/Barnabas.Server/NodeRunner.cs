@@ -1,0 +1,169 @@
+using System.Runtime.CompilerServices;
+using Barnabas.Broker.Node;
+using Barnabas.Broker.Telemetry;
+using Barnabas.Configuration;
+using Barnabas.Configuration.Brokers;
+using Barnabas.Server.Jvm;
+using Barnabas.Server.Logging;
+using Barnabas.Server.Memory;
+using Barnabas.Server.Otlp;
+using Barnabas.Storage;
+using Barnabas.Storage.Disks;
+using Barnabas.Transport.Sockets;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Server;
+
+/// <summary>Runs a node until shutdown or failure, logging to <c>logs/server.log</c>.</summary>
+internal static class NodeRunner
+{
+    private static readonly string[] Log4jFileProperties = ["log4j2.configurationFile", "log4j.configurationFile", "log4j.configuration"];
+
+    /// <param name="context">The process.</param>
+    /// <param name="config">The node's configuration.</param>
+    /// <param name="source">The configuration source, for log messages.</param>
+    /// <param name="console">The console log output.</param>
+    /// <param name="started">Called when the node is ready for clients.</param>
+    /// <param name="beside">Starts an additional in-process service. May be null.</param>
+    /// <param name="status">Shows log loading progress. Null if the node logs to the console.</param>
+    /// <param name="warning">A warning about the configuration to log first, or null.</param>
+    public static async Task<int> RunAsync(
+        HostContext context,
+        BrokerConfig config,
+        string source,
+        LogConsole console,
+        Action<BrokerNode>? started = null,
+        Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? beside = null,
+        IStartupProgress? status = null,
+        string? warning = null
+    )
+    {
+        var levels = LogLevels.Load(Path.Combine(context.Home, "config"), "log4j");
+        levels.Override(
+            Log4jFileProperties.Select(JvmOptions.Current.PathOf).FirstOrDefault(path => path is not null),
+            Environment.GetEnvironmentVariable("KAFKA_LOG4J_ROOT_LOGLEVEL"),
+            Environment.GetEnvironmentVariable("KAFKA_LOG4J_LOGGERS")
+        );
+        await using var sink = new LogSink(console, LogFileOf(context), context.Time);
+        using var loggers = new NodeLoggerFactory(
+            levels,
+            config.GetString("barnabas.log.format") == "json" ? new JsonLayout() : new TextLayout(),
+            sink,
+            context.Time
+        );
+        var logger = loggers.CreateLogger("Barnabas.Server");
+        foreach (var problem in levels.Problems)
+            ServerLogMessages.LogLevelProblem(logger, problem);
+        if (UnknownBrokerKeys.Describe(config) is { Length: > 0 } unknown)
+            ServerLogMessages.UnknownKeys(logger, source, unknown);
+        if (warning is not null)
+            ServerLogMessages.ConfigurationWarning(logger, warning);
+        try
+        {
+            UnmountedDisks.Check(config);
+            await RunAsync(context, config, loggers, logger, started, beside, status);
+            return 0;
+        }
+        catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
+        {
+            ServerLogMessages.StoppedWhileStarting(logger, config.NodeId);
+            return 0;
+        }
+        catch (Exception error)
+        {
+            var reason = config.Resolved.Redact(FailureText.Of(error));
+            ServerLogMessages.Failed(logger, config.NodeId, reason);
+            if (error is ConfigException)
+                throw new HostException($"{source}: {reason}");
+            if (reason != error.Message)
+                throw new HostException(reason, error);
+            throw;
+        }
+    }
+
+    /// <summary>The path of server.log.</summary>
+    public static string LogFileOf(HostContext context) => Path.Combine(context.LogDirectory, "server.log");
+
+    private static async Task RunAsync(
+        HostContext context,
+        BrokerConfig config,
+        NodeLoggerFactory loggers,
+        ILogger logger,
+        Action<BrokerNode>? started,
+        Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? beside,
+        IStartupProgress? status
+    )
+    {
+        // Not the cryptographic generator: OpenSSL would be loaded at each start for one number.
+        var random = new Random(Random.Shared.Next());
+        ProcessThreading.DisableInlineCompletions();
+        ProcessThreading.ReservePoolThreads();
+        if (config is { IsController: true, IsBroker: false })
+        {
+            await using var controller = await ControllerNode.StartAsync(
+                config,
+                new SocketTransport(NodeSockets.Of(config)),
+                new PhysicalDisk(),
+                context.Time,
+                random,
+                loggers,
+                context.Stop
+            );
+            await using var exported = OtlpOptions.Of(config) is { } target ? StartExport(target, controller.ReadMetrics, context.Time, loggers) : null;
+            ServerLogMessages.Started(logger, config.NodeId);
+            await WaitAsync(context, controller.Failed);
+            return;
+        }
+
+        using var disk = new NodeDisk(config, context.Time);
+        var node = await BrokerNode.StartAsync(
+            config,
+            new SocketTransport(NodeSockets.Of(config)),
+            disk.Disk,
+            context.Time,
+            random,
+            loggers,
+            context.Stop,
+            status
+        );
+        try
+        {
+            status?.Clear();
+            await using var export = OtlpOptions.Of(config) is { } options ? StartExport(options, node.ReadMetrics, context.Time, loggers) : null;
+            using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, recordsAppended: node.CountRecordsAppended);
+            ServerLogMessages.Started(logger, config.NodeId);
+            await using var other = beside is null ? null : await beside(node, loggers);
+            started?.Invoke(node);
+            await WaitAsync(context, node.Failed);
+        }
+        finally
+        {
+            if (!await disk.StopAsync(node))
+                ServerLogMessages.ShutdownAbandoned(logger, config.NodeId);
+        }
+    }
+
+    private static async Task WaitAsync(HostContext context, Task<Exception> failed)
+    {
+        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var registration = context.Stop.Register(asked.SetResult);
+        if (await Task.WhenAny(asked.Task, failed) == failed)
+            throw await failed;
+    }
+
+    // A separate method, so that OpenTelemetry is loaded only if it is enabled.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static IAsyncDisposable StartExport(
+        OtlpOptions options,
+        Func<IReadOnlyList<MetricSample>> readMetrics,
+        TimeProvider time,
+        ILoggerFactory loggers
+    ) => OtlpExport.Start(options, readMetrics, time, loggers.CreateLogger("Barnabas.Telemetry"));
+}
+
+/// <summary>Displays the progress of log loading while a node starts.</summary>
+internal interface IStartupProgress : IProgress<LogsLoaded>
+{
+    /// <summary>Erases the progress display.</summary>
+    void Clear();
+}

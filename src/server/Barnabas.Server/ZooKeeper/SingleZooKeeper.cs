@@ -1,0 +1,162 @@
+using System.Net;
+using Barnabas.Configuration;
+using Barnabas.Configuration.Brokers;
+using Barnabas.Metadata.Formatting;
+using Barnabas.Raft.Quorum;
+using Barnabas.Raft.Snapshots;
+using Barnabas.Server.Jvm;
+using Barnabas.Storage;
+using Barnabas.Storage.Disks;
+using Barnabas.Transport;
+using Barnabas.Transport.Sockets;
+using OffsetAndEpoch = Barnabas.Raft.OffsetAndEpoch;
+
+namespace Barnabas.Server.ZooKeeper;
+
+/// <summary>
+/// Chooses the controller of a broker whose <c>zookeeper.connect</c> lists one server. Existing data keeps its choice. A new broker uses the controller
+/// at that address, and runs its own only if the address is a loopback address on which nothing listens.
+/// </summary>
+/// <param name="transport">The network.</param>
+/// <param name="disk">The file system.</param>
+/// <param name="time">The clock.</param>
+/// <param name="jvm">The JVM options, which name the JAAS file.</param>
+/// <param name="isStarting">Whether a zookeeper-server-start process for a client port exists.</param>
+internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProvider time, JvmOptions jvm, Func<int, bool> isStarting)
+{
+    // Three seconds in total, because scripts start both processes at once.
+    private const int Attempts = 30;
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
+
+    public static SingleZooKeeper OfProcess(HostContext context) =>
+        new(new SocketTransport(), new PhysicalDisk(), context.Time, JvmOptions.Current, port =>
+            RunningNodes
+                .Find(context)
+                .Exists(node => node.IsZooKeeper && node.ReadProperties() is { } file && file.GetValueOrDefault("clientPort", "2181").Trim() == $"{port}")
+        );
+
+    /// <param name="file">The broker's file, for messages.</param>
+    /// <param name="written">The properties of the file.</param>
+    /// <param name="alone">Their default translation, in which the broker runs its own controller.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <returns>The configuration to start with, and a warning to log, or null.</returns>
+    /// <exception cref="HostException">The address is invalid, or a secured broker would have to use an unsecured controller.</exception>
+    public async Task<(BrokerConfig Config, string? Warning)> ResolveAsync(
+        string file,
+        IReadOnlyDictionary<string, string> written,
+        BrokerConfig alone,
+        CancellationToken cancellation
+    )
+    {
+        // A file that configures a quorum or a controller listener is used as it is.
+        if (
+            LegacyProperties.ZooKeeperServers(alone.StaticProperties) is not [var server]
+            || alone.QuorumVoters.Count + alone.QuorumBootstrapServers.Count > 0
+            || written.GetValueOrDefault("listeners", "").Contains(alone.ControllerListenerNames[0] + "://", StringComparison.OrdinalIgnoreCase)
+        )
+            return (alone, null);
+        var directory = LogDirStatus.Read(disk, Path.GetFullPath(alone.MetadataLogDir));
+        if (directory is { IsEmpty: false, Properties: null or { Version: 0 } })
+            return (alone, null);
+        if (await ReasonToRunAloneAsync(file, server, alone, directory, cancellation) is { } reason)
+            return (alone, $"This broker runs its own controller and forms a single-node cluster, which other brokers cannot join: {reason}");
+        try
+        {
+            return (NodeConfiguration.Create(LegacyProperties.UseZooKeeperController(written, server), new Dictionary<string, string>(), jvm), null);
+        }
+        catch (ConfigException error)
+        {
+            throw new HostException($"{file}: zookeeper.connect={server}: {error.Message}");
+        }
+    }
+
+    /// <summary>Chooses the controller for <c>barnabas start</c>, whose single-node defaults would otherwise override zookeeper.connect.</summary>
+    /// <param name="configured">The properties that the user set.</param>
+    /// <param name="defaults">The defaults of the command.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <returns>The configuration of a broker that uses the controllers at zookeeper.connect, or null if the defaults apply; and a warning, or null.</returns>
+    public async Task<(BrokerConfig? Config, string? Warning)> ResolveWithDefaultsAsync(
+        IReadOnlyDictionary<string, string> configured,
+        IReadOnlyDictionary<string, string> defaults,
+        CancellationToken cancellation
+    )
+    {
+        if (
+            LegacyProperties.ZooKeeperServers(configured).Length == 0
+            || configured.Keys.Any(key => key == "process.roles" || key.StartsWith("controller.", StringComparison.Ordinal))
+        )
+            return (null, null);
+        var directory = Path.GetFullPath(
+            configured.GetValueOrDefault("metadata.log.dir") ?? configured.GetValueOrDefault("log.dirs", defaults["log.dirs"]).Split(',')[0].Trim()
+        );
+
+        if (HasOwnQuorum(directory, int.TryParse(configured.GetValueOrDefault("node.id"), out var id) ? id : 1))
+            return (null, $"zookeeper.connect is not used, because {directory} holds the data of a single-node cluster");
+        var brokerDefaults = defaults
+            .Where(pair =>
+                pair.Key is not ("process.roles" or "node.id")
+                && !pair.Key.StartsWith("controller.", StringComparison.Ordinal)
+                && (pair.Key != "advertised.listeners" || !configured.ContainsKey("listeners"))
+            )
+            .ToDictionary();
+        brokerDefaults["listeners"] = defaults["listeners"].Split(',')[0];
+        var written = brokerDefaults.Where(pair => !configured.ContainsKey(pair.Key)).Concat(configured).ToDictionary();
+        var (config, warning) = await ResolveAsync("The command line", written, NodeConfiguration.Create(configured, brokerDefaults, jvm), cancellation);
+        return (config.IsController ? null : config, warning);
+    }
+
+    private async Task<string?> ReasonToRunAloneAsync(string file, string server, BrokerConfig config, LogDirStatus directory, CancellationToken cancellation)
+    {
+        if (!directory.IsEmpty)
+            return HasOwnQuorum(directory.Path, config.NodeId) ? $"{directory.Path} holds the data of such a cluster, so zookeeper.connect is not used" : null;
+        if (!HostAndPort.TrySplit(server, out var host, out var digits) || !ushort.TryParse(digits, out var port))
+            throw new HostException($"{file}: zookeeper.connect={server} is not host:port");
+        if (!IsLoopback(host))
+            return null;
+        if (NodeConfiguration.RejectsUnsecuredController(config, jvm))
+            return $"it is secured, and a controller at {server} would not be. For several secured brokers, write a KRaft configuration";
+        return await ListensAsync(host, port, cancellation)
+            ? null
+            : $"nothing listens on zookeeper.connect={server}. For several brokers, run zookeeper-server-start.sh first, and start them on empty log.dirs";
+    }
+
+    /// <summary>Only a voter is ever the leader or votes for itself, and only a voter is formatted with a bootstrap snapshot.</summary>
+    private bool HasOwnQuorum(string directory, int nodeId)
+    {
+        var log = Path.Combine(directory, LogDirStatus.MetadataLogName);
+        if (disk.FileExists(Path.Combine(log, SnapshotFiles.Name(OffsetAndEpoch.Bootstrap))))
+            return true;
+        var path = Path.Combine(log, ElectionState.FileName);
+        try
+        {
+            return disk.FileExists(path) && ElectionState.FromJson(disk.ReadAllBytes(path)) is var state && (state.LeaderId ?? state.VotedFor?.Id) == nodeId;
+        }
+        catch (InvalidDataException error)
+        {
+            throw new HostException($"{path}: {error.Message}");
+        }
+    }
+
+    // Names are not resolved: a machine's own name often maps to 127.0.1.1 although other brokers use it too.
+    private static bool IsLoopback(string host) =>
+        IPAddress.TryParse(host, out var address)
+            ? IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any)
+            : host.ToUpperInvariant() is "LOCALHOST" or "LOCALHOST.LOCALDOMAIN";
+
+    private async Task<bool> ListensAsync(string host, int port, CancellationToken cancellation)
+    {
+        for (var attempt = 0; attempt < Attempts; attempt++)
+        {
+            try
+            {
+                await (await transport.ConnectAsync(host, port, cancellation)).DisposeAsync();
+                return true;
+            }
+            catch (TransportException)
+            {
+                await Task.Delay(Backoff, time, cancellation);
+            }
+        }
+        return isStarting(port);
+    }
+}
