@@ -56,4 +56,14 @@ internal static class TopicPartitions
                     : throw new VerbException($"Invalid partition '{text}' specified in topic arg '{word}''")
             );
     }
+
+    /// <summary>Formats partitions as <c>a:0,1;b:2</c>.</summary>
+    public static string Format(IReadOnlyList<TopicPartition> partitions) =>
+        string.Join(
+            ';',
+            partitions
+                .GroupBy(partition => partition.Topic)
+                .OrderBy(topic => topic.Key, StringComparer.Ordinal)
+                .Select(topic => $"{topic.Key}:{string.Join(',', topic.Select(partition => partition.Partition).Order())}")
+        );
 }

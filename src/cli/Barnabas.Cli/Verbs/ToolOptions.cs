@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework.Options;
 
 namespace Barnabas.Cli.Verbs;
@@ -11,6 +12,28 @@ internal static class ToolOptions
     {
         if (options.Has(first) && options.Has(second))
             throw new OptionException($"Options --{first.Names[0]} and --{second.Names[0]} cannot be specified together.");
+    }
+
+    /// <exception cref="OptionException">Both options or neither are given.</exception>
+    public static void RequireOne(this OptionSet options, OptionSpec first, OptionSpec second)
+    {
+        if (options.Has(first) == options.Has(second))
+            throw new OptionException($"Exactly one of the following arguments is required: {first}, {second}");
+    }
+
+    /// <summary>Parses the option's value as a regular expression that must match a whole topic name.</summary>
+    /// <exception cref="VerbException">The regular expression is invalid.</exception>
+    public static Regex TopicPatternOf(this OptionSet options, OptionSpec option)
+    {
+        var text = options.Required(option);
+        try
+        {
+            return new Regex($"^(?:{text})$", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(5));
+        }
+        catch (ArgumentException error)
+        {
+            throw new VerbException($"{text} is not a valid regular expression: {error.Message}");
+        }
     }
 
     /// <summary>Copies an option's value to a property. The option's default does not override an existing property.</summary>

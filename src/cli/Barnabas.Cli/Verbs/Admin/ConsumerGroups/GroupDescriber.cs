@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
@@ -44,13 +45,7 @@ internal sealed class GroupDescriber(VerbContext context, AdminClient admin, Con
 
     private async Task PrintOffsetsAsync(GroupDescription group)
     {
-        var committed = (
-            await admin.ListGroupOffsetsAsync(
-                new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [group.GroupId] = null },
-                timeout: _timeout,
-                cancellationToken: context.Stop
-            )
-        )[group.GroupId].Value;
+        var committed = await GroupOffsets.FetchAsync(context, admin, group.GroupId, _timeout);
         var rows = new List<string[]>();
         var assigned = new HashSet<TopicPartition>();
         foreach (var member in group.Members.Where(member => member.Assignment.Count > 0).OrderByDescending(member => member.Assignment.Count))
@@ -190,15 +185,7 @@ internal sealed class GroupDescriber(VerbContext context, AdminClient admin, Con
     }
 
     private static string Assignment(IReadOnlyList<TopicPartition>? partitions) =>
-        partitions is null or { Count: 0 }
-            ? None
-            : string.Join(
-                ';',
-                partitions
-                    .GroupBy(partition => partition.Topic)
-                    .OrderBy(topic => topic.Key, StringComparer.Ordinal)
-                    .Select(topic => $"{topic.Key}:{string.Join(',', topic.Select(partition => partition.Partition).Order())}")
-            );
+        partitions is null or { Count: 0 } ? None : TopicPartitions.Format(partitions);
 
     private static string Text(long? number) => number?.ToString(CultureInfo.InvariantCulture) ?? None;
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -10,14 +11,50 @@ internal static class GroupOffsets
     /// <summary>Fetches a group's committed offsets.</summary>
     public static async Task<Dictionary<TopicPartition, long>> CommittedAsync(VerbContext context, AdminClient admin, string group, TimeSpan timeout)
     {
-        var offsets = (
-            await admin.ListGroupOffsetsAsync(
-                new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [group] = null },
-                timeout: timeout,
-                cancellationToken: context.Stop
-            )
-        )[group].Value;
+        var offsets = await FetchAsync(context, admin, group, timeout);
         return offsets.Where(pair => pair.Value is not null).ToDictionary(pair => pair.Key, pair => pair.Value!.Offset);
+    }
+
+    /// <summary>Fetches a group's committed offsets with their leader epochs and metadata.</summary>
+    public static async Task<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata?>> FetchAsync(VerbContext context, AdminClient admin, string group, TimeSpan timeout)
+    {
+        var request = new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [group] = null };
+        return (await admin.ListGroupOffsetsAsync(request, timeout: timeout, cancellationToken: context.Stop))[group].Value;
+    }
+
+    /// <exception cref="KafkaException">The offset of a partition could not be committed.</exception>
+    public static async Task CommitAsync(VerbContext context, AdminClient admin, string group, Dictionary<TopicPartition, long> offsets, TimeSpan timeout)
+    {
+        var request = offsets.ToDictionary(pair => pair.Key, pair => new OffsetAndMetadata(pair.Value));
+        foreach (var outcome in (await admin.AlterGroupOffsetsAsync(group, request, timeout, context.Stop)).Values)
+            _ = outcome.Value;
+    }
+
+    /// <summary>Looks up a log offset for each partition. The offset is negative if no record is at or after a requested timestamp.</summary>
+    public static async Task<Dictionary<TopicPartition, long>> ListAsync(VerbContext context, AdminClient admin, IReadOnlyCollection<TopicPartition> partitions, OffsetSpec spec, TimeSpan? timeout = null)
+    {
+        if (partitions.Count == 0)
+            return [];
+        var request = partitions.ToDictionary(partition => partition, _ => spec);
+        var listed = await admin.ListOffsetsAsync(request, timeout: timeout, cancellationToken: context.Stop);
+        return listed.ToDictionary(pair => pair.Key, pair => pair.Value.Value.Offset);
+    }
+
+    /// <summary>Prints a reset plan as a table.</summary>
+    public static void Print(TextWriter output, SortedDictionary<string, Dictionary<TopicPartition, long>> planned, int minGroupWidth = 0)
+    {
+        var rows = Rows(planned).ToList();
+        var groupWidth = rows.Select(row => row.Group.Length).Append(Math.Max(15, minGroupWidth)).Max();
+        int[] widths = [groupWidth, rows.Select(row => row.Partition.Topic.Length).Append(15).Max(), 10, 0];
+        output.WriteLine();
+        output.WriteLine(Columns.Line(widths, ["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"]));
+        foreach (var (group, partition, offset) in rows)
+            output.WriteLine(
+                Columns.Line(
+                    widths,
+                    [group, partition.Topic, partition.Partition.ToString(CultureInfo.InvariantCulture), offset.ToString(CultureInfo.InvariantCulture)]
+                )
+            );
     }
 
     /// <summary>Flattens a reset plan, sorted by group, topic and partition.</summary>

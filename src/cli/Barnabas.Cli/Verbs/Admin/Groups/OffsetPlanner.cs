@@ -52,17 +52,8 @@ internal sealed class OffsetPlanner(VerbContext context, AdminClient admin, Rese
         return await AtTimeAsync(partitions, timestamp);
     }
 
-    private async Task<Dictionary<TopicPartition, long>> ListAsync(IReadOnlyCollection<TopicPartition> partitions, OffsetSpec spec)
-    {
-        if (partitions.Count == 0)
-            return [];
-        var listed = await admin.ListOffsetsAsync(
-            partitions.ToDictionary(partition => partition, _ => spec),
-            timeout: timeout,
-            cancellationToken: context.Stop
-        );
-        return listed.ToDictionary(pair => pair.Key, pair => pair.Value.Value.Offset);
-    }
+    private Task<Dictionary<TopicPartition, long>> ListAsync(IReadOnlyCollection<TopicPartition> partitions, OffsetSpec spec) =>
+        GroupOffsets.ListAsync(context, admin, partitions, spec, timeout);
 
     private async Task<Dictionary<TopicPartition, long>> AtTimeAsync(List<TopicPartition> partitions, long timestamp)
     {

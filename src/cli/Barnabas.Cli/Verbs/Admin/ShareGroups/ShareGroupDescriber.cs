@@ -85,7 +85,7 @@ internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin
                         member.ClientId,
                         Text(member.Assignment.Count),
                         Text(member.MemberEpoch ?? -1),
-                        Assignment(member.Assignment),
+                        TopicPartitions.Format(member.Assignment),
                     ]
             )
             .ToList();
@@ -144,15 +144,6 @@ internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin
 
     /// <summary>Omits the verbose-only column unless --verbose is set.</summary>
     private T[] Shown<T>(T[] cells, int leftOut) => _verbose ? cells : [.. cells.Where((_, at) => at != leftOut)];
-
-    private static string Assignment(IReadOnlyList<TopicPartition> partitions) =>
-        string.Join(
-            ';',
-            partitions
-                .GroupBy(partition => partition.Topic)
-                .OrderBy(topic => topic.Key, StringComparer.Ordinal)
-                .Select(topic => $"{topic.Key}:{string.Join(',', topic.Select(partition => partition.Partition).Order())}")
-        );
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 

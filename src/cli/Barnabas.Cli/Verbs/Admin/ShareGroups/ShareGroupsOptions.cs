@@ -1,16 +1,16 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Verbs.Admin.Groups;
 
 namespace Barnabas.Cli.Verbs.Admin.ShareGroups;
 
 /// <summary>The options of kafka-share-groups.</summary>
-internal sealed class ShareGroupsOptions
+internal sealed class ShareGroupsOptions : GroupToolOptions
 {
     public ShareGroupsOptions()
+        : base("This tool helps to list, describe, reset and delete share groups.")
     {
         var parser = Parser;
-        BootstrapServer = parser.Value("bootstrap-server", "String: server to connect to", "REQUIRED: The servers to connect to.");
-        CommandConfig = parser.Value("command-config", "String: command config property file", "Properties of the admin client.");
         Group = parser.Value("group", "String: share group", "The share group; with --describe and --delete it may be repeated.");
         AllGroups = parser.Flag("all-groups", "All share groups.");
         Topic = parser.Value("topic", "String: topic", "A topic; may be repeated. With --reset-offsets, use topic:0,1 to select partitions.");
@@ -20,13 +20,9 @@ internal sealed class ShareGroupsOptions
         Delete = parser.Flag("delete", "Delete share groups.");
         DeleteOffsets = parser.Flag("delete-offsets", "Delete a share group's offsets for the specified topics.");
         ResetOffsets = parser.Flag("reset-offsets", "Reset the offsets of an inactive share group. Use --dry-run to preview and --execute to apply.");
-        Timeout = parser.Value("timeout", "Long: timeout (ms)", "The request timeout in milliseconds.", "30000");
-        DryRun = parser.Flag("dry-run", "Show what would be done.");
-        Execute = parser.Flag("execute", "Apply the changes.");
         ToDatetime = parser.Value("to-datetime", "String: datetime", "Reset to a time: YYYY-MM-DDThh:mm:ss.sss.");
         ToEarliest = parser.Flag("to-earliest", "Reset to the earliest offsets.");
         ToLatest = parser.Flag("to-latest", "Reset to the latest offsets.");
-        Members = parser.Flag("members", "With --describe: show the members.");
         Offsets = parser.Flag("offsets", "With --describe: show offsets and lag. This is the default.");
         State = parser.OptionalValue(
             "state",
@@ -36,15 +32,9 @@ internal sealed class ShareGroupsOptions
         Verbose = parser.Flag("verbose", "With --describe: show more.");
     }
 
-    public OptionParser Parser { get; } = new("This tool helps to list, describe, reset and delete share groups.");
+    public override OptionSpec Group { get; }
 
-    public OptionSpec BootstrapServer { get; }
-
-    public OptionSpec CommandConfig { get; }
-
-    public OptionSpec Group { get; }
-
-    public OptionSpec AllGroups { get; }
+    public override OptionSpec AllGroups { get; }
 
     public OptionSpec Topic { get; }
 
@@ -52,19 +42,13 @@ internal sealed class ShareGroupsOptions
 
     public OptionSpec List { get; }
 
-    public OptionSpec Describe { get; }
+    public override OptionSpec Describe { get; }
 
     public OptionSpec Delete { get; }
 
     public OptionSpec DeleteOffsets { get; }
 
-    public OptionSpec ResetOffsets { get; }
-
-    public OptionSpec Timeout { get; }
-
-    public OptionSpec DryRun { get; }
-
-    public OptionSpec Execute { get; }
+    public override OptionSpec ResetOffsets { get; }
 
     public OptionSpec ToDatetime { get; }
 
@@ -72,11 +56,9 @@ internal sealed class ShareGroupsOptions
 
     public OptionSpec ToLatest { get; }
 
-    public OptionSpec Members { get; }
+    public override OptionSpec Offsets { get; }
 
-    public OptionSpec Offsets { get; }
-
-    public OptionSpec State { get; }
+    public override OptionSpec State { get; }
 
     public OptionSpec Verbose { get; }
 
@@ -108,22 +90,9 @@ internal sealed class ShareGroupsOptions
             throw new VerbException("Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets.");
     }
 
-    private void CheckDescribe(OptionSet options)
-    {
-        if (!options.Has(Group) && !options.Has(AllGroups))
-            throw new VerbException($"Option {Describe} takes one of these options: {AllGroups}, {Group}");
-        if (((OptionSpec[])[Members, Offsets, State]).Count(options.Has) > 1)
-            throw new VerbException($"Option {Describe} takes at most one of these options: {Members}, {Offsets}, {State}");
-        if (options.HasArgument(State))
-            throw new VerbException($"Option {Describe} does not take a value for {State}");
-    }
-
     private void CheckReset(OptionSet options)
     {
-        if (options.Has(DryRun) && options.Has(Execute))
-            throw new VerbException($"Option {ResetOffsets} only accepts one of {Execute} and {DryRun}");
-        if (!options.Has(DryRun) && !options.Has(Execute))
-            throw new VerbException($"Option {ResetOffsets} takes the option: {Execute} or {DryRun}");
+        RequireDryRunOrExecute(options);
         if (!options.Has(Group))
             throw new VerbException($"Option {ResetOffsets} takes the option: {Group}");
         if (!options.Has(Topic) && !options.Has(AllTopics))

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Cli.Verbs.Admin.Groups;
@@ -21,14 +20,15 @@ internal sealed class ShareGroupsVerb : Verb
         _all.Check(options);
         await using var admin = ToolClients.Admin(context, options, _all.BootstrapServer, _all.CommandConfig);
         var timeout = options.MillisecondsOf(_all.Timeout);
+        var groups = new GroupLister(context, admin, _all, options, "share");
         try
         {
             if (options.Has(_all.List))
-                await ListAsync(context, admin, options, timeout);
+                await groups.PrintAsync(GroupLister.ParseStates(_all, options, States));
             else if (options.Has(_all.Describe))
-                await new ShareGroupDescriber(context, admin, _all, options).RunAsync(await GroupsAsync(context, admin, options, timeout));
+                await new ShareGroupDescriber(context, admin, _all, options).RunAsync(await groups.SelectedIdsAsync());
             else if (options.Has(_all.Delete))
-                return await DeleteAsync(context, admin, options, timeout);
+                return await DeleteAsync(context, admin, groups, timeout);
             else if (options.Has(_all.ResetOffsets))
                 await ResetAsync(context, admin, options, timeout);
             else
@@ -42,55 +42,11 @@ internal sealed class ShareGroupsVerb : Verb
         }
     }
 
-    private static Task<IReadOnlyList<GroupListing>> ListingsAsync(
-        VerbContext context,
-        AdminClient admin,
-        IReadOnlyCollection<string> states,
-        TimeSpan timeout
-    ) => admin.ListGroupsAsync(states, ["share"], timeout, context.Stop);
-
-    private async Task<IReadOnlyList<string>> GroupsAsync(VerbContext context, AdminClient admin, OptionSet options, TimeSpan timeout) =>
-        options.Has(_all.AllGroups) ? [.. (await ListingsAsync(context, admin, [], timeout)).Select(group => group.GroupId)] : options.ValuesOf(_all.Group);
-
-    private async Task ListAsync(VerbContext context, AdminClient admin, OptionSet options, TimeSpan timeout)
+    private static async Task<int> DeleteAsync(VerbContext context, AdminClient admin, GroupLister groups, TimeSpan timeout)
     {
-        var states = new List<string>();
-        if (options.HasArgument(_all.State))
-        {
-            var text = options.Required(_all.State);
-            foreach (var name in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-                states.Add(
-                    States.FirstOrDefault(state => state.Equals(name, StringComparison.OrdinalIgnoreCase))
-                        ?? throw new VerbException($"Invalid state list '{text}'. Valid states are: {string.Join(", ", States)}")
-                );
-        }
-
-        var groups = await ListingsAsync(context, admin, states, timeout);
-        if (context.Listing is { } listing)
-        {
-            foreach (var group in groups)
-                listing.Add(["GROUP", "STATE"], [group.GroupId, group.State ?? "Unknown"]);
-            return;
-        }
-
-        if (!options.Has(_all.State))
-        {
-            foreach (var group in groups)
-                context.Out.WriteLine(group.GroupId);
-            return;
-        }
-
-        int[] widths = [groups.Select(group => group.GroupId.Length).Append(15).Max(), 0];
-        context.Out.WriteLine(Columns.Line(widths, ["GROUP", "STATE"]));
-        foreach (var group in groups)
-            context.Out.WriteLine(Columns.Line(widths, [group.GroupId, group.State ?? "Unknown"]));
-    }
-
-    private async Task<int> DeleteAsync(VerbContext context, AdminClient admin, OptionSet options, TimeSpan timeout)
-    {
-        var listings = (await ListingsAsync(context, admin, [], timeout)).ToDictionary(group => group.GroupId, StringComparer.Ordinal);
+        var listings = (await groups.ListAsync([])).ToDictionary(group => group.GroupId, StringComparer.Ordinal);
         var failed = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var group in (await GroupsAsync(context, admin, options, timeout)).Distinct())
+        foreach (var group in (await groups.SelectedIdsAsync()).Distinct())
         {
             if (!listings.TryGetValue(group, out var listing))
                 failed[group] = $"java.lang.IllegalArgumentException: Group '{group}' is not a share group.";
@@ -98,7 +54,7 @@ internal sealed class ShareGroupsVerb : Verb
                 failed[group] = $"org.apache.kafka.common.errors.GroupNotEmptyException: Share group '{group}' is not EMPTY.";
         }
 
-        var deletable = (await GroupsAsync(context, admin, options, timeout)).Distinct().Where(group => !failed.ContainsKey(group)).ToList();
+        var deletable = (await groups.SelectedIdsAsync()).Distinct().Where(group => !failed.ContainsKey(group)).ToList();
         var deleted = new List<string>();
         foreach (
             var (group, outcome) in deletable.Count == 0
@@ -173,17 +129,10 @@ internal sealed class ShareGroupsVerb : Verb
             options.Has(_all.ToEarliest) ? OffsetSpec.Earliest
             : options.Has(_all.ToLatest) ? OffsetSpec.Latest
             : OffsetSpec.ForTimestamp(ResetTimes.ParseDateTime(options.Required(_all.ToDatetime)));
-        var offsets = await OffsetsAsync(context, admin, partitions, spec, timeout);
+        var offsets = await GroupOffsets.ListAsync(context, admin, partitions, spec, timeout);
         // If no record is at or after the timestamp, use the latest offset.
-        foreach (
-            var (partition, end) in await OffsetsAsync(
-                context,
-                admin,
-                [.. offsets.Where(pair => pair.Value < 0).Select(pair => pair.Key)],
-                OffsetSpec.Latest,
-                timeout
-            )
-        )
+        var missing = offsets.Where(pair => pair.Value < 0).Select(pair => pair.Key).ToList();
+        foreach (var (partition, end) in await GroupOffsets.ListAsync(context, admin, missing, OffsetSpec.Latest, timeout))
             offsets[partition] = end;
         if (options.Has(_all.Execute) && offsets.Count > 0)
         {
@@ -191,28 +140,6 @@ internal sealed class ShareGroupsVerb : Verb
                 _ = outcome.Value;
         }
 
-        int[] widths = [Math.Max(15, group.Length), offsets.Keys.Select(partition => partition.Topic.Length).Append(15).Max(), 10, 0];
-        context.Out.WriteLine();
-        context.Out.WriteLine(Columns.Line(widths, ["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"]));
-        foreach (var (partition, offset) in offsets.OrderBy(pair => pair.Key.Topic, StringComparer.Ordinal).ThenBy(pair => pair.Key.Partition))
-            context.Out.WriteLine(
-                Columns.Line(
-                    widths,
-                    [group, partition.Topic, partition.Partition.ToString(CultureInfo.InvariantCulture), offset.ToString(CultureInfo.InvariantCulture)]
-                )
-            );
+        GroupOffsets.Print(context.Out, new(StringComparer.Ordinal) { [group] = offsets }, minGroupWidth: group.Length);
     }
-
-    private static async Task<Dictionary<TopicPartition, long>> OffsetsAsync(
-        VerbContext context,
-        AdminClient admin,
-        List<TopicPartition> partitions,
-        OffsetSpec spec,
-        TimeSpan timeout
-    ) =>
-        partitions.Count == 0
-            ? []
-            : (
-                await admin.ListOffsetsAsync(partitions.ToDictionary(partition => partition, _ => spec), timeout: timeout, cancellationToken: context.Stop)
-            ).ToDictionary(pair => pair.Key, pair => pair.Value.Value.Offset);
 }

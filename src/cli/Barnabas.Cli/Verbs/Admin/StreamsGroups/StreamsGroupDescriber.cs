@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Verbs.Admin.Groups;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 
@@ -126,15 +127,9 @@ internal sealed class StreamsGroupDescriber(VerbContext context, AdminClient adm
         if (group.State == "Dead" || group.Members.Count == 0)
             return;
         var partitions = Partitions(group);
-        var first = await ListAsync(partitions, OffsetSpec.Earliest);
-        var end = await ListAsync(partitions, OffsetSpec.Latest);
-        var committed = (
-            await admin.ListGroupOffsetsAsync(
-                new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [group.GroupId] = null },
-                timeout: _timeout,
-                cancellationToken: context.Stop
-            )
-        )[group.GroupId].Value;
+        var first = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.Earliest, _timeout);
+        var end = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.Latest, _timeout);
+        var committed = await GroupOffsets.FetchAsync(context, admin, group.GroupId, _timeout);
         var (groups, topics) = (Math.Max(15, group.GroupId.Length), partitions.Select(partition => partition.Topic.Length).Append(15).Max());
         if (context.Listing is null)
             PrintHeader(groups, topics);
@@ -165,13 +160,6 @@ internal sealed class StreamsGroupDescriber(VerbContext context, AdminClient adm
             $"{"GROUP".PadRight(groups)} {"TOPIC".PadRight(topics)} {"PARTITION", -10} "
                 + (_verbose ? $"{"CURRENT-OFFSET", -15} {"LEADER-EPOCH", -15} {"LOG-END-OFFSET", -15} {"OFFSET-LAG", -15}" : "OFFSET-LAG")
         );
-
-    private async Task<Dictionary<TopicPartition, long>> ListAsync(List<TopicPartition> partitions, OffsetSpec spec) =>
-        partitions.Count == 0
-            ? []
-            : (
-                await admin.ListOffsetsAsync(partitions.ToDictionary(partition => partition, _ => spec), timeout: _timeout, cancellationToken: context.Stop)
-            ).ToDictionary(pair => pair.Key, pair => pair.Value.Value.Offset);
 
     /// <summary>The source partitions of all active tasks. A task reads its partition of each source topic in its subtopology.</summary>
     private static List<TopicPartition> Partitions(StreamsGroupDescription group)

@@ -4,13 +4,12 @@ using Barnabas.Cli.Verbs.Admin.Groups;
 namespace Barnabas.Cli.Verbs.Admin.StreamsGroups;
 
 /// <summary>The options of kafka-streams-groups.</summary>
-internal sealed class StreamsGroupsOptions
+internal sealed class StreamsGroupsOptions : GroupToolOptions
 {
     public StreamsGroupsOptions()
+        : base("This tool helps to list, or describe streams groups.")
     {
         var parser = Parser;
-        BootstrapServer = parser.Value("bootstrap-server", "String: server to connect to", "REQUIRED: The servers to connect to.");
-        CommandConfig = parser.Value("command-config", "String: command config property file", "Properties of the admin client.");
         Group = parser.Value("group", "String: streams group", "The streams group; may be repeated.");
         AllGroups = parser.Flag("all-groups", "All streams groups.");
         InputTopic = parser.Value("input-topic", "String: topic", "An input topic; may be repeated. With --reset-offsets, use topic:0,1 to select partitions.");
@@ -25,20 +24,8 @@ internal sealed class StreamsGroupsOptions
             "delete-all-internal-topics",
             "With --delete, or --reset-offsets --execute: delete all internal topics of the group."
         );
-        Timeout = parser.Value("timeout", "Long: timeout (ms)", "The request timeout in milliseconds.", "30000");
-        DryRun = parser.Flag("dry-run", "Show what would be done.");
-        Execute = parser.Flag("execute", "Apply the changes.");
         Export = parser.Flag("export", "Print the result as CSV.");
-        var toOffset = parser.Value("to-offset", "Long: offset", "Reset to an offset.");
-        var fromFile = parser.Value("from-file", "String: path to CSV file", "Reset to the offsets of a CSV file.");
-        var toDatetime = parser.Value("to-datetime", "String: datetime", "Reset to a time: YYYY-MM-DDThh:mm:ss.sss.");
-        var byDuration = parser.Value("by-duration", "String: duration", "Reset to a time before now: PnDTnHnMnS.");
-        var toEarliest = parser.Flag("to-earliest", "Reset to the earliest offsets.");
-        var toLatest = parser.Flag("to-latest", "Reset to the latest offsets.");
-        var toCurrent = parser.Flag("to-current", "Reset to the offsets that are committed.");
-        var shiftBy = parser.Value("shift-by", "Long: number-of-offsets", "Shift the offsets by this amount, which may be negative.");
-        Reset = new ResetScenarios(Group, toOffset, shiftBy, toDatetime, byDuration, toEarliest, toLatest, toCurrent, fromFile);
-        Members = parser.Flag("members", "With --describe: show the members.");
+        Reset = new ResetScenarios(parser, Group);
         Offsets = parser.Flag("offsets", "With --describe: show lag. This is the default.");
         State = parser.OptionalValue(
             "state",
@@ -49,15 +36,9 @@ internal sealed class StreamsGroupsOptions
         Verbose = parser.Flag("verbose", "With --describe: show more.");
     }
 
-    public OptionParser Parser { get; } = new("This tool helps to list, or describe streams groups.");
+    public override OptionSpec Group { get; }
 
-    public OptionSpec BootstrapServer { get; }
-
-    public OptionSpec CommandConfig { get; }
-
-    public OptionSpec Group { get; }
-
-    public OptionSpec AllGroups { get; }
+    public override OptionSpec AllGroups { get; }
 
     public OptionSpec InputTopic { get; }
 
@@ -65,33 +46,25 @@ internal sealed class StreamsGroupsOptions
 
     public OptionSpec List { get; }
 
-    public OptionSpec Describe { get; }
+    public override OptionSpec Describe { get; }
 
     public OptionSpec Delete { get; }
 
     public OptionSpec DeleteOffsets { get; }
 
-    public OptionSpec ResetOffsets { get; }
+    public override OptionSpec ResetOffsets { get; }
 
     public OptionSpec DeleteInternalTopic { get; }
 
     public OptionSpec DeleteAllInternalTopics { get; }
 
-    public OptionSpec Timeout { get; }
-
-    public OptionSpec DryRun { get; }
-
-    public OptionSpec Execute { get; }
-
     public OptionSpec Export { get; }
 
     public ResetScenarios Reset { get; }
 
-    public OptionSpec Members { get; }
+    public override OptionSpec Offsets { get; }
 
-    public OptionSpec Offsets { get; }
-
-    public OptionSpec State { get; }
+    public override OptionSpec State { get; }
 
     public OptionSpec Verbose { get; }
 
@@ -121,15 +94,6 @@ internal sealed class StreamsGroupsOptions
             throw new OptionException("Command must include exactly one action: --list, --describe, --delete, --reset-offsets, or --delete-offsets.");
     }
 
-    private void CheckDescribe(OptionSet options)
-    {
-        RequireGroups(options, Describe);
-        if (((OptionSpec[])[Members, Offsets, State]).Count(options.Has) > 1)
-            throw new OptionException($"Option {Describe} takes at most one of these options: {Members}, {Offsets}, {State}");
-        if (options.HasArgument(State))
-            throw new OptionException($"Option {Describe} does not take a value for {State}");
-    }
-
     private void CheckDeleteOffsets(OptionSet options)
     {
         if (!options.Has(Group) || (!options.Has(InputTopic) && !options.Has(AllInputTopics)))
@@ -140,27 +104,14 @@ internal sealed class StreamsGroupsOptions
 
     private void CheckReset(OptionSet options)
     {
-        if (options.Has(DryRun) && options.Has(Execute))
-            throw new OptionException($"Option {ResetOffsets} only accepts one of {Execute} and {DryRun}");
-        if (!options.Has(DryRun) && !options.Has(Execute))
-            throw new OptionException($"Option {ResetOffsets} takes the option: {Execute} or {DryRun}");
+        RequireDryRunOrExecute(options);
         RequireGroups(options, ResetOffsets);
-        foreach (var scenario in Reset.All)
-            options.Forbid(scenario, Reset.All);
+        Reset.ForbidMultiple(options);
         foreach (var internalTopics in (OptionSpec[])[DeleteAllInternalTopics, DeleteInternalTopic])
             if (options.Has(internalTopics) && !options.Has(Execute))
                 throw new OptionException($"Option {ResetOffsets} takes {Execute} when {internalTopics} is used.");
         if (!options.Has(AllInputTopics) && !options.Has(InputTopic) && !options.Has(Reset.FromFile))
             throw new OptionException("One of the reset scopes should be defined: --all-topics, --topic.");
-        if (!Reset.All.Any(options.Has))
-            throw new OptionException(
-                $"Option '{ResetOffsets}' requires one of the following scenarios: [{string.Join(", ", Reset.All.Select(scenario => scenario.ToString()))}]"
-            );
-    }
-
-    private void RequireGroups(OptionSet options, OptionSpec action)
-    {
-        if (!options.Has(Group) && !options.Has(AllGroups))
-            throw new OptionException($"Option {action} takes one of these options: {AllGroups}, {Group}");
+        Reset.RequireAny(options, ResetOffsets);
     }
 }

@@ -52,17 +52,7 @@ internal sealed class StreamsOffsetResetter(VerbContext context, AdminClient adm
     private async Task ExecuteAsync(string groupId, StreamsGroupDescription? group, Dictionary<TopicPartition, long> offsets)
     {
         if (offsets.Count > 0)
-            foreach (
-                var outcome in (
-                    await admin.AlterGroupOffsetsAsync(
-                        groupId,
-                        offsets.ToDictionary(pair => pair.Key, pair => new OffsetAndMetadata(pair.Value)),
-                        _timeout,
-                        context.Stop
-                    )
-                ).Values
-            )
-                _ = outcome.Value;
+            await GroupOffsets.CommitAsync(context, admin, groupId, offsets, _timeout);
         var topics = options.Has(all.DeleteAllInternalTopics)
             ? group is null
                 ? []

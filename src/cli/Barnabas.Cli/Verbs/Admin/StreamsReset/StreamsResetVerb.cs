@@ -107,8 +107,8 @@ internal sealed class StreamsResetVerb : Verb
         var partitions = (await admin.DescribeTopicsAsync(found, cancellationToken: context.Stop))
             .SelectMany(t => t.Value.Value.Partitions.Select(p => new TopicPartition(t.Key, p.Partition)))
             .ToList();
-        var first = await OffsetsAsync(context, admin, partitions, OffsetSpec.Earliest);
-        var last = await OffsetsAsync(context, admin, partitions, OffsetSpec.Latest);
+        var first = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.Earliest);
+        var last = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.Latest);
         var reset = partitions.FindAll(p => inputs.Found.Contains(p.Topic));
         var wanted = reset.Count == 0 ? [] : await TargetOffsetsAsync(context, admin, options, group, reset, first, last);
         if (reset.Count > 0)
@@ -178,7 +178,7 @@ internal sealed class StreamsResetVerb : Verb
         var time = options.Has(_datetime)
             ? ResetTimes.ParseDateTime(options.Required(_datetime))
             : ResetTimes.Before(context.Time.GetUtcNow(), options.Required(_duration));
-        var found = await OffsetsAsync(context, admin, partitions, OffsetSpec.ForTimestamp(time));
+        var found = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.ForTimestamp(time));
         return partitions.ToDictionary(p => p, p => found[p] >= 0 ? found[p] : last[p]);
     }
 
@@ -221,17 +221,6 @@ internal sealed class StreamsResetVerb : Verb
         }
         context.Out.WriteLine("Done.");
     }
-
-    private static async Task<Dictionary<TopicPartition, long>> OffsetsAsync(
-        VerbContext context,
-        AdminClient admin,
-        List<TopicPartition> partitions,
-        OffsetSpec spec
-    ) =>
-        (await admin.ListOffsetsAsync(partitions.ToDictionary(p => p, _ => spec), cancellationToken: context.Stop)).ToDictionary(
-            o => o.Key,
-            o => o.Value.Value.Offset
-        );
 
     private static List<string> List(string? text) => [.. (text ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)];
 }

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
@@ -86,7 +85,7 @@ internal sealed class ConsoleConsumerVerb : Verb
     {
         if (options.Has(_all.Include))
         {
-            consumer.Subscribe(Pattern(options.Required(_all.Include)));
+            consumer.Subscribe(options.TopicPatternOf(_all.Include));
             return;
         }
 
@@ -110,18 +109,6 @@ internal sealed class ConsoleConsumerVerb : Verb
             case var offset:
                 consumer.Seek(partition, offset);
                 break;
-        }
-    }
-
-    private static Regex Pattern(string text)
-    {
-        try
-        {
-            return new Regex($"^(?:{text})$", RegexOptions.CultureInvariant, TimeSpan.FromSeconds(5));
-        }
-        catch (ArgumentException error)
-        {
-            throw new VerbException($"{text} is not a valid regular expression: {error.Message}");
         }
     }
 

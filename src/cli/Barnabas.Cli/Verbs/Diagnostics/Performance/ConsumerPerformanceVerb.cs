@@ -80,12 +80,7 @@ internal sealed class ConsumerPerformanceVerb : Verb
 
         status.Clear();
         if (progress.Records < wanted)
-        {
-            context.Out.WriteLine(
-                $"WARNING: Exiting before consuming the expected number of records: timeout ({timeout.TotalMilliseconds:0} ms) exceeded. "
-                    + "You can use the --timeout option to increase the timeout."
-            );
-        }
+            context.Out.WriteLine(_all.TimeoutWarning(options));
     }
 
     // Returns the next offset once the target count is reached; otherwise null.

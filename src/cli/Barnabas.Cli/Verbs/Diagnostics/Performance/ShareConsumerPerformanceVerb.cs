@@ -63,12 +63,7 @@ internal sealed class ShareConsumerPerformanceVerb : Verb
             for (var at = 0; at < consumers.Count; at++)
                 progress.PrintConsumer(at + 1, configurations[at].ClientId, consumed[at].Records, consumed[at].Bytes);
         if (_records < _all.Records(options))
-        {
-            context.Out.WriteLine(
-                $"WARNING: Exiting before consuming the expected number of records: timeout ({_all.Timeout(options).TotalMilliseconds:0} ms) exceeded. "
-                    + "You can use the --timeout option to increase the timeout."
-            );
-        }
+            context.Out.WriteLine(_all.TimeoutWarning(options));
 
         foreach (var consumer in consumers)
             await consumer.CommitAsync(CancellationToken.None);
