@@ -74,8 +74,8 @@ internal static class VerbCatalog
             "kafka-producer-perf-test",
             "measures producer throughput",
             () => new ProducerPerformanceVerb(),
-            BrokerGoesFirst: false,
-            NamesBrokers: arguments =>
+            BrokerPrecedesSubcommand: false,
+            SpecifiesBrokers: arguments =>
                 arguments.Any(argument =>
                     argument is "--producer.config" or "--command-config" || argument.StartsWith("bootstrap.servers=", StringComparison.Ordinal)
                 )
@@ -87,9 +87,9 @@ internal static class VerbCatalog
             "kafka-e2e-latency",
             "measures end-to-end latency",
             () => new EndToEndLatencyVerb(),
-            BrokerGoesFirst: false,
+            BrokerPrecedesSubcommand: false,
             // The legacy positional syntax starts with the broker address.
-            NamesBrokers: arguments => !arguments[0].StartsWith('-')
+            SpecifiesBrokers: arguments => !arguments[0].StartsWith('-')
         ),
         new(
             "verifiable-producer",
@@ -113,11 +113,11 @@ internal static class VerbCatalog
             ""
         ),
         new("dump-log", "kafka-dump-log", "prints the contents of log, index and snapshot files", () => new DumpLogVerb()),
-        new("cluster", "kafka-cluster", "shows the cluster id and endpoints, and unregisters brokers", () => new ClusterVerb(), BrokerGoesFirst: false),
+        new("cluster", "kafka-cluster", "shows the cluster id and endpoints, and unregisters brokers", () => new ClusterVerb(), BrokerPrecedesSubcommand: false),
         new("broker-api-versions", "kafka-broker-api-versions", "shows the API versions that brokers support", () => new BrokerApiVersionsVerb(), ""),
-        new("features", "kafka-features", "shows and changes feature levels", () => new FeaturesVerb(), BrokerGoesFirst: true),
-        new("transactions", "kafka-transactions", "shows transactions, and finds and aborts hanging ones", () => new TransactionsVerb(), BrokerGoesFirst: true),
-        new("metadata-quorum", "kafka-metadata-quorum", "shows the metadata quorum", () => new MetadataQuorumVerb(), BrokerGoesFirst: true),
+        new("features", "kafka-features", "shows and changes feature levels", () => new FeaturesVerb(), BrokerPrecedesSubcommand: true),
+        new("transactions", "kafka-transactions", "shows transactions, and finds and aborts hanging ones", () => new TransactionsVerb(), BrokerPrecedesSubcommand: true),
+        new("metadata-quorum", "kafka-metadata-quorum", "shows the metadata quorum", () => new MetadataQuorumVerb(), BrokerPrecedesSubcommand: true),
         new("metadata-shell", "kafka-metadata-shell", "inspects metadata snapshots and the metadata log", () => new MetadataShellVerb()),
         new("storage", "kafka-storage", "formats and inspects log directories", () => new StorageVerb()),
         new("server-stop", "kafka-server-stop", "stops this installation's nodes", () => new ServerStopVerb()),

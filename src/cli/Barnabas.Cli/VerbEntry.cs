@@ -12,10 +12,10 @@ namespace Barnabas.Cli;
 /// positional shorthand is not supported.
 /// </param>
 /// <param name="Commands">The subcommand names, or null.</param>
-/// <param name="BrokerGoesFirst">
+/// <param name="BrokerPrecedesSubcommand">
 /// For commands without the positional shorthand, whether --bootstrap-server precedes the subcommand. Null if the option is not supported.
 /// </param>
-/// <param name="NamesBrokers">Tests whether the arguments specify brokers in a command-specific way. May be null.</param>
+/// <param name="SpecifiesBrokers">Tests whether the arguments specify brokers in a command-specific way. May be null.</param>
 internal sealed record VerbEntry(
     string Name,
     string? Script,
@@ -23,10 +23,10 @@ internal sealed record VerbEntry(
     Func<Verb> Create,
     string? Subject = null,
     IReadOnlyList<string>? Commands = null,
-    bool? BrokerGoesFirst = null,
-    Predicate<IReadOnlyList<string>>? NamesBrokers = null
+    bool? BrokerPrecedesSubcommand = null,
+    Predicate<IReadOnlyList<string>>? SpecifiesBrokers = null
 )
 {
     /// <summary>Whether the command accepts --bootstrap-server.</summary>
-    public bool HasBroker => Subject is not null || BrokerGoesFirst is not null;
+    public bool HasBroker => Subject is not null || BrokerPrecedesSubcommand is not null;
 }

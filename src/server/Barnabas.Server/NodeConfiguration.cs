@@ -49,7 +49,7 @@ internal static class NodeConfiguration
             return;
         var exempt = config.GetList(PasswordPlaceholders.UncheckedKeys);
         var setting = config
-            .StaticProperties.Where(pair => AsksForSecureListener(pair.Key, pair.Value.Trim()))
+            .StaticProperties.Where(pair => RequiresSecureListener(pair.Key, pair.Value.Trim()))
             .Select(pair => pair.Key)
             .Except(exempt)
             .Order(StringComparer.Ordinal)
@@ -68,7 +68,7 @@ internal static class NodeConfiguration
         }
     }
 
-    private static bool AsksForSecureListener(string key, string value) =>
+    private static bool RequiresSecureListener(string key, string value) =>
         value.Length > 0
         && !value.Equals("none", StringComparison.OrdinalIgnoreCase)
         && ((string[])["ssl.client.auth", "ssl.keystore.location", "ssl.keystore.key", "sasl.enabled.mechanisms", "sasl.jaas.config"]).Any(suffix =>

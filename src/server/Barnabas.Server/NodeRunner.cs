@@ -23,8 +23,8 @@ internal static class NodeRunner
     /// <param name="config">The node's configuration.</param>
     /// <param name="source">The configuration source, for log messages.</param>
     /// <param name="console">The console log output.</param>
-    /// <param name="started">Called when the node is ready for clients.</param>
-    /// <param name="beside">Starts an additional in-process service. May be null.</param>
+    /// <param name="onStarted">Called when the node is ready for clients.</param>
+    /// <param name="startServices">Starts an additional in-process service. May be null.</param>
     /// <param name="status">Shows log loading progress. Null if the node logs to the console.</param>
     /// <param name="warning">A warning about the configuration to log first, or null.</param>
     public static async Task<int> RunAsync(
@@ -32,8 +32,8 @@ internal static class NodeRunner
         BrokerConfig config,
         string source,
         LogConsole console,
-        Action<BrokerNode>? started = null,
-        Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? beside = null,
+        Action<BrokerNode>? onStarted = null,
+        Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? startServices = null,
         IStartupProgress? status = null,
         string? warning = null
     )
@@ -61,7 +61,7 @@ internal static class NodeRunner
         try
         {
             UnmountedDisks.Check(config);
-            await RunAsync(context, config, loggers, logger, started, beside, status);
+            await RunAsync(context, config, loggers, logger, onStarted, startServices, status);
             return 0;
         }
         catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
@@ -89,8 +89,8 @@ internal static class NodeRunner
         BrokerConfig config,
         NodeLoggerFactory loggers,
         ILogger logger,
-        Action<BrokerNode>? started,
-        Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? beside,
+        Action<BrokerNode>? onStarted,
+        Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? startServices,
         IStartupProgress? status
     )
     {
@@ -132,8 +132,8 @@ internal static class NodeRunner
             await using var export = OtlpOptions.Of(config) is { } options ? StartExport(options, node.ReadMetrics, context.Time, loggers) : null;
             using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, recordsAppended: node.CountRecordsAppended);
             ServerLogMessages.Started(logger, config.NodeId);
-            await using var other = beside is null ? null : await beside(node, loggers);
-            started?.Invoke(node);
+            await using var services = startServices is null ? null : await startServices(node, loggers);
+            onStarted?.Invoke(node);
             await WaitAsync(context, node.Failed);
         }
         finally
@@ -145,9 +145,9 @@ internal static class NodeRunner
 
     private static async Task WaitAsync(HostContext context, Task<Exception> failed)
     {
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var registration = context.Stop.Register(asked.SetResult);
-        if (await Task.WhenAny(asked.Task, failed) == failed)
+        var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var registration = context.Stop.Register(stopRequested.SetResult);
+        if (await Task.WhenAny(stopRequested.Task, failed) == failed)
             throw await failed;
     }
 

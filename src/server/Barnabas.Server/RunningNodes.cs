@@ -32,13 +32,13 @@ internal static class RunningNodes
     public static List<RunningNode> Find(HostContext context)
     {
         var found = new List<RunningNode>();
-        string[] ours = [Path.Combine(Path.GetFullPath(context.Home), ""), Path.GetFullPath(context.Launcher)];
+        string[] installationPaths = [Path.Combine(Path.GetFullPath(context.Home), ""), Path.GetFullPath(context.Launcher)];
         // A node whose connectors need the .NET runtime runs as "dotnet barnabas.dll start".
         foreach (var process in Process.GetProcessesByName("barnabas").Concat(Process.GetProcessesByName("dotnet")))
         {
             using (process)
             {
-                if (process.Id != Environment.ProcessId && Inspect($"/proc/{process.Id}", process.Id, ours) is { } node)
+                if (process.Id != Environment.ProcessId && Inspect($"/proc/{process.Id}", process.Id, installationPaths) is { } node)
                     found.Add(node);
             }
         }

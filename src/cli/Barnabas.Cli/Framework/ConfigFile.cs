@@ -31,11 +31,11 @@ internal static class ConfigFile
     }
 
     /// <summary>Finds the file on the command line that contains the invalid value. Returns null if the value has another source.</summary>
-    public static string? FindSourceOf(ConfigException error, IReadOnlyList<string> words)
+    public static string? FindSourceOf(ConfigException error, IReadOnlyList<string> arguments)
     {
-        if (error.Key is not { } key || words.Any(word => word.StartsWith(key + "=", StringComparison.Ordinal)))
+        if (error.Key is not { } key || arguments.Any(argument => argument.StartsWith(key + "=", StringComparison.Ordinal)))
             return null;
-        return words.Select(word => word[(word.IndexOf('=', StringComparison.Ordinal) + 1)..]).FirstOrDefault(path => Has(path, key, error.Message));
+        return arguments.Select(argument => argument[(argument.IndexOf('=', StringComparison.Ordinal) + 1)..]).FirstOrDefault(path => Has(path, key, error.Message));
     }
 
     private static bool Has(string path, string key, string message)

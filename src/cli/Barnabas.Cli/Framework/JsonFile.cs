@@ -85,10 +85,10 @@ internal readonly struct JsonFile
     }
 
     /// <summary>Creates an exception that shows the expected type and the actual value.</summary>
-    public VerbException Mismatch(string what) =>
-        new($"{_file}: {(_name.Length == 0 ? "the root value" : _name)} must be {what}, but is {_element.GetRawText().ReplaceLineEndings(" ")}");
+    public VerbException Mismatch(string expected) =>
+        new($"{_file}: {(_name.Length == 0 ? "the root value" : _name)} must be {expected}, but is {_element.GetRawText().ReplaceLineEndings(" ")}");
 
-    private JsonFile Required(JsonValueKind kind, string what) => _element.ValueKind == kind ? this : throw Mismatch(what);
+    private JsonFile Required(JsonValueKind kind, string expected) => _element.ValueKind == kind ? this : throw Mismatch(expected);
 
     private string? Similar(string field) =>
         _element.EnumerateObject().Select(other => other.Name).FirstOrDefault(other => string.Equals(other.Trim(), field, StringComparison.OrdinalIgnoreCase));

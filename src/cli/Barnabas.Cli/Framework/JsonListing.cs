@@ -88,7 +88,7 @@ internal sealed class JsonListing
     /// </summary>
     private static string NameOf(string title)
     {
-        var isShouted = !title.Any(char.IsAsciiLetterLower);
+        var isUpperCase = !title.Any(char.IsAsciiLetterLower);
         var name = new StringBuilder(title.Length);
         var begins = false;
         foreach (var letter in title)
@@ -96,14 +96,14 @@ internal sealed class JsonListing
             if (!char.IsAsciiLetterOrDigit(letter))
             {
                 // Omit a parenthesized column suffix from the property name.
-                if (letter == '(' && isShouted)
+                if (letter == '(' && isUpperCase)
                     break;
                 begins = name.Length > 0;
                 continue;
             }
             name.Append(
                 begins ? char.ToUpperInvariant(letter)
-                : isShouted || name.Length == 0 ? char.ToLowerInvariant(letter)
+                : isUpperCase || name.Length == 0 ? char.ToLowerInvariant(letter)
                 : letter
             );
             begins = false;

@@ -46,7 +46,7 @@ internal sealed class LocalNode : ITransport
 
     public async ValueTask<ITransportConnection> ConnectAsync(string host, int port, CancellationToken cancellationToken)
     {
-        var began = _context.Time.GetTimestamp();
+        var startedAt = _context.Time.GetTimestamp();
         var isStarting = new Lazy<bool>(() => _address == DefaultAddress && RunningNodes.Find(_context).Exists(node => !node.IsZooKeeper));
         while (true)
         {
@@ -58,7 +58,7 @@ internal sealed class LocalNode : ITransport
             }
             catch (TransportException) when (!_hasConnected)
             {
-                if (_context.Time.GetElapsedTime(began) is var elapsed && elapsed > ConnectTimeout && (elapsed > StartupTimeout || !isStarting.Value))
+                if (_context.Time.GetElapsedTime(startedAt) is var elapsed && elapsed > ConnectTimeout && (elapsed > StartupTimeout || !isStarting.Value))
                     _missing.TrySetException(
                         new VerbException(
                             $"Cannot connect to {_address}: start a node with {_context.Program} start, or specify another with --bootstrap-server HOST:PORT"

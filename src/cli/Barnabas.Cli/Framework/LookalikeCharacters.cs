@@ -4,25 +4,25 @@ namespace Barnabas.Cli.Framework;
 internal static class LookalikeCharacters
 {
     /// <summary>Returns a parenthesized hint about lookalike characters to append to an error, or an empty string if there are none.</summary>
-    public static string Explain(params IEnumerable<string> words)
+    public static string Explain(params IEnumerable<string> arguments)
     {
-        var odd = words.Select(Explain).OfType<string>().ToList();
-        return odd.Count == 0 ? "" : $" ({string.Join("; ", odd)})";
+        var explanations = arguments.Select(Explain).OfType<string>().ToList();
+        return explanations.Count == 0 ? "" : $" ({string.Join("; ", explanations)})";
     }
 
     /// <summary>Whether an argument starts with a non-ASCII dash.</summary>
-    public static bool BeginsWithDash(string word) => word.Length > 0 && DashName(word[0]) is not null;
+    public static bool BeginsWithDash(string argument) => argument.Length > 0 && DashName(argument[0]) is not null;
 
     /// <summary>Whether the text contains a typographic quote or nonstandard whitespace.</summary>
     public static bool HasQuoteOrBlank(string text) => text.Any(letter => QuoteOrBlankName(letter) is not null);
 
-    private static string? Explain(string word)
+    private static string? Explain(string argument)
     {
-        if (BeginsWithDash(word))
-            return $"{word} begins with {DashName(word[0])}; options begin with --";
-        foreach (var letter in word)
+        if (BeginsWithDash(argument))
+            return $"{argument} begins with {DashName(argument[0])}; options begin with --";
+        foreach (var letter in argument)
             if ((DashName(letter) ?? QuoteOrBlankName(letter)) is { } name)
-                return $"{word} contains {name}";
+                return $"{argument} contains {name}";
         return null;
     }
 

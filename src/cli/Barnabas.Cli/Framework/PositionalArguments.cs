@@ -10,17 +10,17 @@ internal static class PositionalArguments
 
     public static void Translate(VerbEntry entry, List<string> arguments)
     {
-        if (!entry.HasBroker || (entry.BrokerGoesFirst is not null && arguments.Count == 0))
+        if (!entry.HasBroker || (entry.BrokerPrecedesSubcommand is not null && arguments.Count == 0))
             return;
-        if (entry.Subject is { } subject && arguments.Count > 0 && IsWord(arguments[0]))
+        if (entry.Subject is { } subject && arguments.Count > 0 && IsPositional(arguments[0]))
         {
             arguments[0] = "--" + arguments[0];
-            if (arguments.Count > 1 && IsWord(arguments[1]) && subject.Length > 0)
+            if (arguments.Count > 1 && IsPositional(arguments[1]) && subject.Length > 0)
                 arguments.Insert(1, "--" + subject);
         }
-        if (arguments.Exists(NamesBrokers) || entry.NamesBrokers?.Invoke(arguments) == true)
+        if (arguments.Exists(SpecifiesBrokers) || entry.SpecifiesBrokers?.Invoke(arguments) == true)
             return;
-        arguments.InsertRange(entry.BrokerGoesFirst == true ? 0 : arguments.Count, [BootstrapServer, LocalNode.DefaultAddress]);
+        arguments.InsertRange(entry.BrokerPrecedesSubcommand == true ? 0 : arguments.Count, [BootstrapServer, LocalNode.DefaultAddress]);
     }
 
     /// <summary>Returns the value of --bootstrap-server, or null if unset.</summary>
@@ -36,10 +36,10 @@ internal static class PositionalArguments
         return null;
     }
 
-    private static bool IsWord(string argument) => !argument.StartsWith('-') && !LookalikeCharacters.BeginsWithDash(argument);
+    private static bool IsPositional(string argument) => !argument.StartsWith('-') && !LookalikeCharacters.BeginsWithDash(argument);
 
     /// <summary>Whether the option specifies brokers or makes them unnecessary.</summary>
-    private static bool NamesBrokers(string argument) =>
+    private static bool SpecifiesBrokers(string argument) =>
         argument.StartsWith('-')
         && (argument.TrimStart('-').StartsWith("bootstrap-", StringComparison.Ordinal) || argument is "--help" or "--version" or "--broker-list");
 }

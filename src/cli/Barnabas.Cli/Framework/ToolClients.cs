@@ -65,15 +65,15 @@ internal static class ToolClients
 
     /// <summary>Adds <c>key=value</c> arguments to the properties. A key without a value maps to the empty string.</summary>
     /// <exception cref="VerbException">An argument has an empty key.</exception>
-    public static void AddKeyValues(Dictionary<string, string> properties, IEnumerable<string> words)
+    public static void AddKeyValues(Dictionary<string, string> properties, IEnumerable<string> arguments)
     {
-        foreach (var word in words)
+        foreach (var argument in arguments)
         {
-            var equals = word.IndexOf('=', StringComparison.Ordinal);
-            var key = (equals < 0 ? word : word[..equals]).Trim();
+            var equals = argument.IndexOf('=', StringComparison.Ordinal);
+            var key = (equals < 0 ? argument : argument[..equals]).Trim();
             if (key.Length == 0)
-                throw new VerbException($"Invalid command line properties: {word}");
-            properties[key] = equals < 0 ? "" : word[(equals + 1)..];
+                throw new VerbException($"Invalid command line properties: {argument}");
+            properties[key] = equals < 0 ? "" : argument[(equals + 1)..];
         }
     }
 }

@@ -10,10 +10,10 @@ internal static class TopicPartitions
     /// <summary>Resolves the arguments to a list of partitions.</summary>
     /// <exception cref="VerbException">An argument is malformed.</exception>
     /// <exception cref="KafkaException">A topic does not exist.</exception>
-    public static async Task<List<TopicPartition>> ResolveAsync(AdminClient admin, IReadOnlyList<string> words, TimeSpan timeout, CancellationToken stop)
+    public static async Task<List<TopicPartition>> ResolveAsync(AdminClient admin, IReadOnlyList<string> arguments, TimeSpan timeout, CancellationToken stop)
     {
-        var partitions = words.Where(word => word.Contains(':', StringComparison.Ordinal)).SelectMany(Parse).ToList();
-        var topics = words.Where(word => !word.Contains(':', StringComparison.Ordinal)).ToList();
+        var partitions = arguments.Where(argument => argument.Contains(':', StringComparison.Ordinal)).SelectMany(Parse).ToList();
+        var topics = arguments.Where(argument => !argument.Contains(':', StringComparison.Ordinal)).ToList();
         if (topics.Count > 0)
             foreach (var (topic, described) in await admin.DescribeTopicsAsync(topics, timeout: timeout, cancellationToken: stop))
                 partitions.AddRange(described.Value.Partitions.Select(partition => new TopicPartition(topic, partition.Partition)));
@@ -43,17 +43,17 @@ internal static class TopicPartitions
     }
 
     /// <summary>The partitions of <c>topic:0,1</c>.</summary>
-    public static IEnumerable<TopicPartition> Parse(string word)
+    public static IEnumerable<TopicPartition> Parse(string argument)
     {
-        var parts = word.Split(':');
+        var parts = argument.Split(':');
         if (parts.Length != 2)
-            throw new VerbException($"Invalid topic arg '{word}', expected topic name and partitions");
+            throw new VerbException($"Invalid topic arg '{argument}', expected topic name and partitions");
         return parts[1]
             .Split(',')
             .Select(text =>
                 int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
                     ? new TopicPartition(parts[0], partition)
-                    : throw new VerbException($"Invalid partition '{text}' specified in topic arg '{word}''")
+                    : throw new VerbException($"Invalid partition '{text}' specified in topic arg '{argument}''")
             );
     }
 

@@ -74,7 +74,7 @@ internal static class VerbRunner
         {
             VerbException verb => (verb.Message, verb.ExitCode),
             OperationCanceledException when context.Stop.IsCancellationRequested => ("", 130),
-            ConfigException refused when ConfigFile.FindSourceOf(refused, arguments) is { } file => ($"{file}: {refused.Message}", 1),
+            ConfigException invalid when ConfigFile.FindSourceOf(invalid, arguments) is { } file => ($"{file}: {invalid.Message}", 1),
             HostException or KafkaException or ConfigException or FormatterException or TimeoutException => (error.Message, 1),
             UnauthorizedAccessException or IOException => (error.Message, 1),
             _ => ($"{error.GetType().Name}: {error.Message} (set BARNABAS_TRACE=1 for a stack trace)", 1),

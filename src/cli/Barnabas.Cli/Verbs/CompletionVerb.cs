@@ -58,7 +58,7 @@ internal sealed partial class CompletionVerb : Verb
                 context.Out.Write(Fish);
                 return 0;
             case "words":
-                foreach (var word in await WordsAsync(context, [.. arguments.Skip(1)]))
+                foreach (var word in await CandidatesAsync(context, [.. arguments.Skip(1)]))
                     context.Out.WriteLine(word);
                 return 0;
             default:
@@ -66,7 +66,7 @@ internal sealed partial class CompletionVerb : Verb
         }
     }
 
-    private static async Task<IEnumerable<string>> WordsAsync(VerbContext context, IReadOnlyList<string> words)
+    private static async Task<IEnumerable<string>> CandidatesAsync(VerbContext context, IReadOnlyList<string> words)
     {
         if (words.Count <= 1)
             return VerbCatalog.Entries.Select(entry => entry.Name).Where(name => name.StartsWith(words.Count == 0 ? "" : words[0], StringComparison.Ordinal));
@@ -79,10 +79,10 @@ internal sealed partial class CompletionVerb : Verb
         // Extract subcommands and options from the help text. Each subcommand has its own help.
         var command = words.Skip(1).SkipLast(1).FirstOrDefault(word => !word.StartsWith('-'));
         var help = command is null ? "" : await HelpAsync(context, [verb.Name, command, "--help"]);
-        if (!OptionWords().IsMatch(help))
+        if (!OptionPattern().IsMatch(help))
             help = await HelpAsync(context, [verb.Name, "--help"]);
-        var commands = command is null && CommandWords().Match(help) is { Success: true } found ? found.Groups[1].Value.Split(',') : [];
-        return OptionWords()
+        var commands = command is null && SubcommandPattern().Match(help) is { Success: true } found ? found.Groups[1].Value.Split(',') : [];
+        return OptionPattern()
             .Matches(help)
             .Select(m => m.Value)
             .Concat(commands)
@@ -149,8 +149,8 @@ internal sealed partial class CompletionVerb : Verb
     }
 
     [GeneratedRegex(@"(?<![\w-])--[a-z][a-z0-9.-]*")]
-    private static partial Regex OptionWords();
+    private static partial Regex OptionPattern();
 
     [GeneratedRegex(@"\{([a-z-]+(?:,[a-z-]+)*)\}")]
-    private static partial Regex CommandWords();
+    private static partial Regex SubcommandPattern();
 }

@@ -5,7 +5,7 @@ namespace Barnabas.Cli.Verbs;
 /// <summary>Placeholder for Kafka tools that are not implemented. Prints an error and fails.</summary>
 internal sealed class UnsupportedToolVerb(string script) : Verb
 {
-    private static readonly (string Name, string Script, string What)[] Tools =
+    private static readonly (string Name, string Script, string Description)[] Tools =
     [
         ("connect-mirror-maker", "connect-mirror-maker", "MirrorMaker on Connect"),
         ("connect-plugin-path", "connect-plugin-path", "Connect plugin manifests"),
@@ -15,7 +15,7 @@ internal sealed class UnsupportedToolVerb(string script) : Verb
     ];
 
     public static IEnumerable<VerbEntry> Entries { get; } =
-        Tools.Select(tool => new VerbEntry(tool.Name, tool.Script, $"{tool.What} (not implemented)", () => new UnsupportedToolVerb(tool.Script)));
+        Tools.Select(tool => new VerbEntry(tool.Name, tool.Script, $"{tool.Description} (not implemented)", () => new UnsupportedToolVerb(tool.Script)));
 
     public override Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {

@@ -78,21 +78,21 @@ internal sealed class JvmOptions
         return path is ['/', _, ':', ..] && OperatingSystem.IsWindows() ? path[1..] : path;
     }
 
-    private void Add(string variable, List<string> words, Func<string, string>? readFile)
+    private void Add(string variable, List<string> arguments, Func<string, string>? readFile)
     {
-        foreach (var word in words)
+        foreach (var argument in arguments)
         {
             var file =
-                word is ['@', not '@', ..] ? word[1..]
-                : word.StartsWith(OptionsFileFlag, StringComparison.Ordinal) ? word[OptionsFileFlag.Length..]
+                argument is ['@', not '@', ..] ? argument[1..]
+                : argument.StartsWith(OptionsFileFlag, StringComparison.Ordinal) ? argument[OptionsFileFlag.Length..]
                 : null;
             if (file is not null && readFile is not null)
             {
                 AddFile(variable, file, readFile);
             }
-            else if (word.StartsWith("-D", StringComparison.Ordinal))
+            else if (argument.StartsWith("-D", StringComparison.Ordinal))
             {
-                var parts = word[2..].Split('=', 2);
+                var parts = argument[2..].Split('=', 2);
                 _properties[parts[0]] = new JvmProperty(parts[0], parts.Length > 1 ? parts[1] : "", variable);
             }
         }
@@ -115,24 +115,24 @@ internal sealed class JvmOptions
     // Compose and env files pass on literally, must not hide an option.
     private static List<string> SplitWords(string text)
     {
-        var words = new List<string>();
+        var arguments = new List<string>();
         var open = '\0';
         foreach (var raw in text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
         {
-            var word = raw;
-            if (word is ['"' or '\'', '-', ..])
-                (open, word) = (word[0], word[1..]);
-            if (open != '\0' && word[^1] == open)
-                (open, word) = ('\0', word[..^1]);
-            words.Add(word);
+            var argument = raw;
+            if (argument is ['"' or '\'', '-', ..])
+                (open, argument) = (argument[0], argument[1..]);
+            if (open != '\0' && argument[^1] == open)
+                (open, argument) = ('\0', argument[..^1]);
+            arguments.Add(argument);
         }
-        return words;
+        return arguments;
     }
 
     private static List<string> SplitQuoted(string text, bool hasComments)
     {
-        var words = new List<string>();
-        var word = new StringBuilder();
+        var arguments = new List<string>();
+        var argument = new StringBuilder();
         var quote = '\0';
         for (var i = 0; i < text.Length; i++)
         {
@@ -142,28 +142,28 @@ internal sealed class JvmOptions
                 if (c == quote)
                     quote = '\0';
                 else
-                    word.Append(c);
+                    argument.Append(c);
             }
             else if (c is '"' or '\'')
             {
                 quote = c;
             }
-            else if (c == '#' && hasComments && word.Length == 0)
+            else if (c == '#' && hasComments && argument.Length == 0)
             {
                 i = text.IndexOf('\n', i) is >= 0 and var end ? end : text.Length;
             }
             else if (!char.IsWhiteSpace(c))
             {
-                word.Append(c);
+                argument.Append(c);
             }
-            else if (word.Length > 0)
+            else if (argument.Length > 0)
             {
-                words.Add(word.ToString());
-                word.Clear();
+                arguments.Add(argument.ToString());
+                argument.Clear();
             }
         }
-        if (word.Length > 0)
-            words.Add(word.ToString());
-        return words;
+        if (argument.Length > 0)
+            arguments.Add(argument.ToString());
+        return arguments;
     }
 }

@@ -75,7 +75,7 @@ internal static class JvmSecurityProperties
         if (unsupported.Count == 0)
             return;
         throw new HostException(
-            $"Unsupported JVM security option: {string.Join(", ", unsupported.Select(property => $"{property}{AdviceOn(property.Name)}"))}. "
+            $"Unsupported JVM security option: {string.Join(", ", unsupported.Select(property => $"{property}{HintFor(property.Name)}"))}. "
                 + $"Remove it, or set {IgnoreVariable}={string.Join(',', names.Concat(unsupported.Select(property => property.Name)))} to run without it."
         );
     }
@@ -118,7 +118,7 @@ internal static class JvmSecurityProperties
             _ => false,
         };
 
-    private static string AdviceOn(string name) =>
+    private static string HintFor(string name) =>
         name switch
         {
             "javax.net.ssl.keyStore" => " (use ssl.keystore.location)",

@@ -98,8 +98,8 @@ internal sealed class LogLevels
             if (name == ILoggerLevels.Root)
                 Root = level;
             else
-                foreach (var meant in ResolveAliases(name))
-                    _loggers[meant] = level;
+                foreach (var resolved in ResolveAliases(name))
+                    _loggers[resolved] = level;
         }
         return true;
     }
@@ -109,8 +109,8 @@ internal sealed class LogLevels
     {
         lock (_lock)
         {
-            foreach (var meant in ResolveAliases(name))
-                _loggers.Remove(meant);
+            foreach (var resolved in ResolveAliases(name))
+                _loggers.Remove(resolved);
         }
     }
 

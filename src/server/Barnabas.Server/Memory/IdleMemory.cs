@@ -19,13 +19,13 @@ internal sealed class IdleMemory : IDisposable
     private const long IdleRecords = 200;
 
     // The minimum memory growth that justifies a GC pause.
-    private const long WorthwhileBytes = 8 * 1024 * 1024;
+    private const long TrimThresholdBytes = 8 * 1024 * 1024;
 
     // Detects work that does not allocate.
     private static readonly TimeSpan IdleProcessorTime = Period / 20;
 
     private readonly IProcessMemory _memory;
-    private readonly long _worthwhileBytes;
+    private readonly long _trimThresholdBytes;
     private readonly Func<long>? _recordsAppended;
     private readonly ITimer _timer;
     private long _allocatedBefore;
@@ -36,12 +36,12 @@ internal sealed class IdleMemory : IDisposable
 
     /// <param name="memory">The process.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="worthwhileBytes">The minimum growth since the last collection that justifies another one.</param>
+    /// <param name="trimThresholdBytes">The minimum growth since the last collection that justifies another one.</param>
     /// <param name="recordsAppended">Returns the total number of records appended. Null if the process is not a broker.</param>
-    public IdleMemory(IProcessMemory memory, TimeProvider time, long worthwhileBytes = WorthwhileBytes, Func<long>? recordsAppended = null)
+    public IdleMemory(IProcessMemory memory, TimeProvider time, long trimThresholdBytes = TrimThresholdBytes, Func<long>? recordsAppended = null)
     {
         _memory = memory;
-        _worthwhileBytes = worthwhileBytes;
+        _trimThresholdBytes = trimThresholdBytes;
         _recordsAppended = recordsAppended;
         _timer = time.CreateTimer(static idle => ((IdleMemory)idle!).TrimIfIdle(), this, Period, Period);
     }
@@ -55,7 +55,7 @@ internal sealed class IdleMemory : IDisposable
             allocated - _allocatedBefore < IdleBytes && processorTime - _processorTimeBefore < IdleProcessorTime && records - _recordsBefore < IdleRecords;
         _idlePeriods = isIdle ? _idlePeriods + 1 : 0;
         (_allocatedBefore, _processorTimeBefore, _recordsBefore) = (allocated, processorTime, records);
-        if (_idlePeriods < IdlePeriods || _memory.ResidentBytes - _residentAfterTrim <= _worthwhileBytes)
+        if (_idlePeriods < IdlePeriods || _memory.ResidentBytes - _residentAfterTrim <= _trimThresholdBytes)
             return;
         _memory.Trim();
         _residentAfterTrim = _memory.ResidentBytes;

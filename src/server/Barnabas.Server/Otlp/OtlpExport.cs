@@ -24,7 +24,7 @@ internal sealed class OtlpExport : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _exporting;
     private MetricsBridge _metrics;
-    private bool _fails;
+    private bool _isFailing;
 
     private OtlpExport(OtlpOptions options, Func<IReadOnlyList<MetricSample>> read, TimeProvider time, ILogger logger)
     {
@@ -68,7 +68,7 @@ internal sealed class OtlpExport : IAsyncDisposable
         await _stopping.CancelAsync();
         await _exporting;
         // Do not delay shutdown for an unreachable collector.
-        if (!_fails)
+        if (!_isFailing)
             Export();
         _traces?.Dispose();
         _metrics.Dispose();
@@ -101,11 +101,11 @@ internal sealed class OtlpExport : IAsyncDisposable
         }
 
         var succeeded = _metrics.Export(samples);
-        if (!succeeded && !_fails)
+        if (!succeeded && !_isFailing)
             OtlpLogMessages.Failed(_logger, _options.DisplayEndpoint, _options.Interval.TotalMilliseconds);
-        else if (succeeded && _fails)
+        else if (succeeded && _isFailing)
             OtlpLogMessages.Recovered(_logger, _options.DisplayEndpoint);
-        _fails = !succeeded;
+        _isFailing = !succeeded;
     }
 
     private OtlpExporterOptions Exporter(string path) =>

@@ -36,33 +36,33 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
         );
 
     /// <param name="file">The broker's file, for messages.</param>
-    /// <param name="written">The properties of the file.</param>
-    /// <param name="alone">Their default translation, in which the broker runs its own controller.</param>
+    /// <param name="fileProperties">The properties of the file.</param>
+    /// <param name="standalone">Their default translation, in which the broker runs its own controller.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <returns>The configuration to start with, and a warning to log, or null.</returns>
     /// <exception cref="HostException">The address is invalid, or a secured broker would have to use an unsecured controller.</exception>
     public async Task<(BrokerConfig Config, string? Warning)> ResolveAsync(
         string file,
-        IReadOnlyDictionary<string, string> written,
-        BrokerConfig alone,
+        IReadOnlyDictionary<string, string> fileProperties,
+        BrokerConfig standalone,
         CancellationToken cancellation
     )
     {
         // A file that configures a quorum or a controller listener is used as it is.
         if (
-            LegacyProperties.ZooKeeperServers(alone.StaticProperties) is not [var server]
-            || alone.QuorumVoters.Count + alone.QuorumBootstrapServers.Count > 0
-            || written.GetValueOrDefault("listeners", "").Contains(alone.ControllerListenerNames[0] + "://", StringComparison.OrdinalIgnoreCase)
+            LegacyProperties.ZooKeeperServers(standalone.StaticProperties) is not [var server]
+            || standalone.QuorumVoters.Count + standalone.QuorumBootstrapServers.Count > 0
+            || fileProperties.GetValueOrDefault("listeners", "").Contains(standalone.ControllerListenerNames[0] + "://", StringComparison.OrdinalIgnoreCase)
         )
-            return (alone, null);
-        var directory = LogDirStatus.Read(disk, Path.GetFullPath(alone.MetadataLogDir));
+            return (standalone, null);
+        var directory = LogDirStatus.Read(disk, Path.GetFullPath(standalone.MetadataLogDir));
         if (directory is { IsEmpty: false, Properties: null or { Version: 0 } })
-            return (alone, null);
-        if (await ReasonToRunAloneAsync(file, server, alone, directory, cancellation) is { } reason)
-            return (alone, $"This broker runs its own controller and forms a single-node cluster, which other brokers cannot join: {reason}");
+            return (standalone, null);
+        if (await ReasonToRunAloneAsync(file, server, standalone, directory, cancellation) is { } reason)
+            return (standalone, $"This broker runs its own controller and forms a single-node cluster, which other brokers cannot join: {reason}");
         try
         {
-            return (NodeConfiguration.Create(LegacyProperties.UseZooKeeperController(written, server), new Dictionary<string, string>(), jvm), null);
+            return (NodeConfiguration.Create(LegacyProperties.UseZooKeeperController(fileProperties, server), new Dictionary<string, string>(), jvm), null);
         }
         catch (ConfigException error)
         {
@@ -100,8 +100,8 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
             )
             .ToDictionary();
         brokerDefaults["listeners"] = defaults["listeners"].Split(',')[0];
-        var written = brokerDefaults.Where(pair => !configured.ContainsKey(pair.Key)).Concat(configured).ToDictionary();
-        var (config, warning) = await ResolveAsync("The command line", written, NodeConfiguration.Create(configured, brokerDefaults, jvm), cancellation);
+        var fileProperties = brokerDefaults.Where(pair => !configured.ContainsKey(pair.Key)).Concat(configured).ToDictionary();
+        var (config, warning) = await ResolveAsync("The command line", fileProperties, NodeConfiguration.Create(configured, brokerDefaults, jvm), cancellation);
         return (config.IsController ? null : config, warning);
     }
 

@@ -69,14 +69,14 @@ internal sealed class KeyReads
     public KeyReads()
     {
         Type[] commands = [typeof(NodeRunner), typeof(NodeConfiguration), typeof(StartVerb)];
-        _reachable = Reach(commands.SelectMany(type => type.GetMethods(Declared)), followsVirtualCalls: true);
+        _reachable = FindReachable(commands.SelectMany(type => type.GetMethods(Declared)), followsVirtualCalls: true);
         _literals = _reachable
             .Values.SelectMany(method => BodyOf(method).Select(instruction => instruction.Operand).OfType<string>().Select(text => (method.Module, Text: text)))
             .Distinct()
             .ToLookup(literal => literal.Module, literal => literal.Text);
         _fieldValues = _reachable.Values.SelectMany(method => StoredLiterals(BodyOf(method))).ToLookup(stored => stored.Field, stored => stored.Text);
         All = ReadsOf(_reachable.Values, _reachable.Values);
-        var dynamic = Reach(_reachable.Values.SelectMany(DynamicRootsIn), followsVirtualCalls: false).Values;
+        var dynamic = FindReachable(_reachable.Values.SelectMany(DynamicRootsIn), followsVirtualCalls: false).Values;
         var dynamicTypes = dynamic.Select(OuterTypeOf).ToHashSet();
         Dynamic = ReadsOf(dynamic, _reachable.Values.Where(method => dynamicTypes.Contains(OuterTypeOf(method))));
     }
@@ -186,7 +186,7 @@ internal sealed class KeyReads
         && method.GetParameters().Any(parameter => parameter.ParameterType == typeof(string))
         && (IsScanned(method) || method.Name is "TryGetValue" or "GetValueOrDefault" or "get_Item" or "Invoke");
 
-    private Dictionary<(Module, int), MethodBase> Reach(IEnumerable<MethodBase> roots, bool followsVirtualCalls)
+    private Dictionary<(Module, int), MethodBase> FindReachable(IEnumerable<MethodBase> roots, bool followsVirtualCalls)
     {
         var reached = new Dictionary<(Module, int), MethodBase>();
         var pending = new Stack<MethodBase>(roots);

@@ -91,8 +91,8 @@ public sealed class OtlpExportTests
     {
         var logger = new RecordingLogger();
         Uri endpoint;
-        await using (var gone = new OtlpReceiver())
-            endpoint = gone.Endpoint;
+        await using (var stoppedReceiver = new OtlpReceiver())
+            endpoint = stoppedReceiver.Endpoint;
         await using var export = OtlpExport.Start(
             new OtlpOptions(endpoint, TimeSpan.FromMilliseconds(100), 0, 1),
             () => [new MetricSample("up", MetricKind.Gauge, "Up.", 1)],

@@ -25,8 +25,8 @@ public sealed class BomDetectingInputTests
     [MemberData(nameof(Marked))]
     public async Task A_byte_order_mark_selects_the_input_encoding(string expected, byte[] bytes)
     {
-        for (var most = 1; most < 6; most++)
-            Assert.Equal(expected, Encoding.UTF8.GetString(await ReadAsync(bytes, most)));
+        for (var maxChunkBytes = 1; maxChunkBytes < 6; maxChunkBytes++)
+            Assert.Equal(expected, Encoding.UTF8.GetString(await ReadAsync(bytes, maxChunkBytes)));
     }
 
     [Fact]
@@ -36,10 +36,10 @@ public sealed class BomDetectingInputTests
         Assert.Equal(bytes, await ReadAsync(bytes, 3));
     }
 
-    private static async Task<byte[]> ReadAsync(byte[] bytes, int most)
+    private static async Task<byte[]> ReadAsync(byte[] bytes, int maxChunkBytes)
     {
         using var output = new MemoryStream();
-        await using var input = await BomDetectingInput.OpenAsync(new ChunkedStream(bytes, new Random(1), most), TestContext.Current.CancellationToken);
+        await using var input = await BomDetectingInput.OpenAsync(new ChunkedStream(bytes, new Random(1), maxChunkBytes), TestContext.Current.CancellationToken);
         await input.CopyToAsync(output, TestContext.Current.CancellationToken);
         return output.ToArray();
     }

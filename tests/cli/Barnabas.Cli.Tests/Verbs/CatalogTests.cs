@@ -79,9 +79,9 @@ public sealed class CatalogTests
     public void Positional_arguments_expand_to_options_and_the_broker_defaults_to_localhost(string verb, string typed, string expected)
     {
         Assert.True(VerbCatalog.TryFind(verb, out var entry));
-        List<string> words = [.. typed.Split(' ')];
-        PositionalArguments.Translate(entry, words);
-        Assert.Equal(expected, string.Join(' ', words));
+        List<string> arguments = [.. typed.Split(' ')];
+        PositionalArguments.Translate(entry, arguments);
+        Assert.Equal(expected, string.Join(' ', arguments));
     }
 
     [Theory]

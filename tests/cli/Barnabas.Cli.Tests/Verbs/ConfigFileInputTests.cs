@@ -64,9 +64,9 @@ public sealed class ConfigFileInputTests : IDisposable
     {
         var file = Write("client.properties", "acks=al\n");
         string[] call = ["kafka-console-producer", "--bootstrap-server", "localhost:1", "--topic", "t", "--command-config", file];
-        const string Refused = "Invalid value al for configuration acks: String must be one of: all, -1, 0, 1\n";
-        Assert.Equal($"{file}: {Refused}", (await VerbRun.RunAsync(call)).Error);
-        Assert.Equal(Refused, (await VerbRun.RunAsync([.. call, "--command-property", "acks=al"])).Error);
+        const string ExpectedError = "Invalid value al for configuration acks: String must be one of: all, -1, 0, 1\n";
+        Assert.Equal($"{file}: {ExpectedError}", (await VerbRun.RunAsync(call)).Error);
+        Assert.Equal(ExpectedError, (await VerbRun.RunAsync([.. call, "--command-property", "acks=al"])).Error);
     }
 
     [Fact]

@@ -19,11 +19,11 @@ public sealed class FmsVerbTests
     [MemberData(nameof(Commands))]
     public async Task Every_command_rejects_unknown_arguments_with_a_one_line_error(string command)
     {
-        foreach (var nonsense in (string[])["--no-such-flag", "word"])
+        foreach (var invalidArgument in (string[])["--no-such-flag", "word"])
         {
-            var run = await VerbRun.RunAsync("fms", command, nonsense);
+            var run = await VerbRun.RunAsync("fms", command, invalidArgument);
             Assert.Equal((1, 1), (run.Status, run.Error.Count(letter => letter == '\n')));
-            Assert.Contains(nonsense.TrimStart('-'), run.Error, StringComparison.Ordinal);
+            Assert.Contains(invalidArgument.TrimStart('-'), run.Error, StringComparison.Ordinal);
         }
     }
 

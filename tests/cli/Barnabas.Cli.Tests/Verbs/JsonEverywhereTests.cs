@@ -27,13 +27,13 @@ public sealed partial class JsonEverywhereTests
     public async Task Completion_offers_the_subcommands_and_options_of_every_tool(string script)
     {
         var help = await HelpAsync(script);
-        Assert.Equal(Options(help).Concat(Commands(help)).Distinct().Order(StringComparer.Ordinal), await WordsAsync(script, ""));
+        Assert.Equal(Options(help).Concat(Commands(help)).Distinct().Order(StringComparer.Ordinal), await CandidatesAsync(script, ""));
         foreach (var command in Commands(help))
-            Assert.Equal(Options(await HelpAsync(script, command)).Distinct().Order(StringComparer.Ordinal), await WordsAsync(script, command, ""));
+            Assert.Equal(Options(await HelpAsync(script, command)).Distinct().Order(StringComparer.Ordinal), await CandidatesAsync(script, command, ""));
     }
 
     [Fact]
-    public async Task Completion_offers_every_command() => Assert.Equal(VerbCatalog.Entries.Select(entry => entry.Name), await WordsAsync(""));
+    public async Task Completion_offers_every_command() => Assert.Equal(VerbCatalog.Entries.Select(entry => entry.Name), await CandidatesAsync(""));
 
     private static async Task<string> HelpAsync(params string[] call)
     {
@@ -41,7 +41,7 @@ public sealed partial class JsonEverywhereTests
         return run.Out + run.Error;
     }
 
-    private static async Task<string[]> WordsAsync(params string[] words) =>
+    private static async Task<string[]> CandidatesAsync(params string[] words) =>
         (await VerbRun.RunAsync(["completion", "words", .. words])).Out.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     private static IEnumerable<string> Commands(string help) => CommandList().Match(help) is { Success: true } found ? found.Groups[1].Value.Split(',') : [];

@@ -98,9 +98,9 @@ public sealed class JsonListingTests(BrokerFixture broker) : IClassFixture<Broke
     [Fact]
     public async Task The_json_option_is_rejected_for_other_actions_and_prints_nothing_on_failure()
     {
-        var refused = await broker.RunAsync("kafka-topics", "--create", "--topic", "never", "--json");
-        Assert.Equal(1, refused.Status);
-        Assert.Contains("Option \"[json]\" can only be used with one of these: [list], [describe]", refused.Error, StringComparison.Ordinal);
+        var rejected = await broker.RunAsync("kafka-topics", "--create", "--topic", "never", "--json");
+        Assert.Equal(1, rejected.Status);
+        Assert.Contains("Option \"[json]\" can only be used with one of these: [list], [describe]", rejected.Error, StringComparison.Ordinal);
         var missing = await broker.RunAsync("kafka-topics", "--describe", "--topic", "none", "--json");
         Assert.Equal(1, missing.Status);
         Assert.DoesNotContain("[]", missing.Out, StringComparison.Ordinal);

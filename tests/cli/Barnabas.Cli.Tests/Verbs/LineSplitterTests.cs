@@ -47,9 +47,9 @@ public sealed class LineSplitterTests
         Assert.Equal([line, "y"], await SplitAsync(Encoding.UTF8.GetBytes(line + "\ny"), new Random(2), 50_000));
     }
 
-    private static async Task<List<string>> SplitAsync(byte[] bytes, Random random, int most)
+    private static async Task<List<string>> SplitAsync(byte[] bytes, Random random, int maxChunkBytes)
     {
-        var splitter = new LineSplitter(new ChunkedStream(bytes, random, most));
+        var splitter = new LineSplitter(new ChunkedStream(bytes, random, maxChunkBytes));
         var lines = new List<string>();
         for (var isOpen = true; isOpen; )
         {

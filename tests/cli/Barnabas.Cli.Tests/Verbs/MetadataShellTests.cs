@@ -93,7 +93,7 @@ public sealed class MetadataShellTests : IDisposable
     [InlineData("cat  'a b' \"c\"", "cat|a b|c")]
     [InlineData("a\\ b \\\"", "a b|\"")]
     [InlineData("", "")]
-    public void ShellWords_handles_quotes_and_escapes(string line, string expected) => Assert.Equal(expected, string.Join('|', ShellWords.Split(line)));
+    public void ShellWords_handles_quotes_and_escapes(string line, string expected) => Assert.Equal(expected, string.Join('|', ShellTokenizer.Split(line)));
 
     [Fact]
     public void NameColumns_arranges_names_in_columns_that_fit_the_terminal_width()

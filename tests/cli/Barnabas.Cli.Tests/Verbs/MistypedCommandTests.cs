@@ -58,8 +58,8 @@ public sealed class MistypedCommandTests(BrokerFixture broker) : IClassFixture<B
         await broker.RunAsync("kafka-topics", "--create", "--topic", "known", "--if-not-exists");
         var path = Path.GetTempFileName();
         await File.WriteAllTextAsync(path, file, TestContext.Current.CancellationToken);
-        var words = call.Split(' ');
-        var run = await broker.RunAsync(words[0], [.. words.Skip(1), .. file is null ? (string[])[] : [path]]);
+        var arguments = call.Split(' ');
+        var run = await broker.RunAsync(arguments[0], [.. arguments.Skip(1), .. file is null ? (string[])[] : [path]]);
         File.Delete(path);
         Assert.Equal(1, run.Status);
         Assert.Contains(reason, run.Out + run.Error, StringComparison.Ordinal);

@@ -35,9 +35,9 @@ public sealed class OperationToolsTests(BrokerFixture broker) : IClassFixture<Br
             StringComparison.Ordinal
         );
         Assert.Equal("Deleted client metrics config for mine.\n", await OutAsync("kafka-client-metrics", "--delete", "--name", "mine"));
-        var refused = await broker.RunAsync("kafka-client-metrics", "--alter", "--name", "bad", "--interval", "5");
-        Assert.Equal(1, refused.Status);
-        Assert.Contains("Invalid value 5 for interval.ms, interval must be between 100 and 3600000 (1 hour)", refused.Error);
+        var rejected = await broker.RunAsync("kafka-client-metrics", "--alter", "--name", "bad", "--interval", "5");
+        Assert.Equal(1, rejected.Status);
+        Assert.Contains("Invalid value 5 for interval.ms, interval must be between 100 and 3600000 (1 hour)", rejected.Error);
     }
 
     [Fact]
@@ -77,10 +77,10 @@ public sealed class OperationToolsTests(BrokerFixture broker) : IClassFixture<Br
         using var plan = new TemporaryFile(proposed[(proposed.LastIndexOf('\n', proposed.Length - 2) + 1)..]);
         Assert.Equal("moved", JsonDocument.Parse(File.ReadAllText(plan.Path)).RootElement.GetProperty("partitions")[0].GetProperty("topic").GetString());
 
-        var begun = await OutAsync("kafka-reassign-partitions", "--execute", "--reassignment-json-file", plan.Path);
+        var started = await OutAsync("kafka-reassign-partitions", "--execute", "--reassignment-json-file", plan.Path);
         Assert.Contains(
             "Save this to use as the --reassignment-json-file option during rollback\nSuccessfully started partition reassignments for moved-0,moved-1\n",
-            begun
+            started
         );
         var verified = await OutAsync("kafka-reassign-partitions", "--verify", "--reassignment-json-file", plan.Path);
         Assert.Contains(

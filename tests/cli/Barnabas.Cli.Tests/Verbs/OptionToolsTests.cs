@@ -15,7 +15,7 @@ public sealed partial class OptionToolsTests
         .ToDictionary(part => part[0], part => part[1..3], StringComparer.Ordinal);
 
     // Barnabas-specific options, and options from earlier Kafka versions.
-    private static readonly HashSet<string> Ours =
+    private static readonly HashSet<string> BarnabasOptions =
     [
         "--json",
         "--broker-list= of kafka-console-producer",
@@ -30,17 +30,17 @@ public sealed partial class OptionToolsTests
     [MemberData(nameof(Calls))]
     public async Task Options_errors_and_exit_codes_match_Kafka(string call)
     {
-        var words = call.Split(' ');
-        var run = await VerbRun.RunAsync(words);
-        var answer = HelpHead().IsMatch(run.Error)
+        var arguments = call.Split(' ');
+        var run = await VerbRun.RunAsync(arguments);
+        var output = HelpHeader().IsMatch(run.Error)
             ? "help "
                 + string.Join(
                     ' ',
-                    Options(run.Error).Where(option => !Ours.Contains(option) && !Ours.Contains($"{option} of {words[0]}")).Order(StringComparer.Ordinal)
+                    Options(run.Error).Where(option => !BarnabasOptions.Contains(option) && !BarnabasOptions.Contains($"{option} of {arguments[0]}")).Order(StringComparer.Ordinal)
                 )
             : run.Error.Split('\n')[0];
-        string[] got = [$"{run.Status}", answer];
-        Assert.Equal(Golden[call], got);
+        string[] actual = [$"{run.Status}", output];
+        Assert.Equal(Golden[call], actual);
     }
 
     private static IEnumerable<string> Options(string help) =>
@@ -60,7 +60,7 @@ public sealed partial class OptionToolsTests
             );
 
     [GeneratedRegex(@"^Option( \(\* = required\))? +Description", RegexOptions.Multiline)]
-    private static partial Regex HelpHead();
+    private static partial Regex HelpHeader();
 
     [GeneratedRegex(@"^(?:\* )? {0,2}(--?[a-zA-Z][\w.-]*)(?: ([<\[]))?")]
     private static partial Regex OptionLine();

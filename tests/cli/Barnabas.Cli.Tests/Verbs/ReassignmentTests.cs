@@ -18,8 +18,8 @@ public sealed class ReassignmentTests
         await RunAsync("kafka-producer-perf-test", "--topic", "heavy", "--num-records", "3000", "--record-size", "1000", "--throughput", "-1");
         using var plan = new TemporaryFile(Plan);
 
-        var begun = await RunAsync("kafka-reassign-partitions", "--execute", "--reassignment-json-file", plan.Path, "--throttle", "1");
-        Assert.Contains("The inter-broker throttle limit was set to 1 B/s\nSuccessfully started partition reassignments for heavy-0,heavy-1\n", begun);
+        var started = await RunAsync("kafka-reassign-partitions", "--execute", "--reassignment-json-file", plan.Path, "--throttle", "1");
+        Assert.Contains("The inter-broker throttle limit was set to 1 B/s\nSuccessfully started partition reassignments for heavy-0,heavy-1\n", started);
         var topic = await RunAsync("kafka-configs", "--describe", "--entity-type", "topics", "--entity-name", "heavy");
         Assert.Contains("leader.replication.throttled.replicas=0:1,0:2,1:2,1:3 ", topic);
         Assert.Contains("follower.replication.throttled.replicas=0:3,1:1 ", topic);
@@ -99,13 +99,13 @@ public sealed class ReassignmentTests
             JsonDocument.Parse(before).RootElement.GetProperty("partitions")[0].GetProperty("log_dirs").EnumerateArray().Select(d => d.GetString())
         );
         using var rollback = new TemporaryFile(before);
-        var back = await VerbRun.RunAsync([.. tool, rollback.Path]);
-        Assert.Equal((0, ""), (back.Status, back.Error));
-        Assert.Contains("Successfully started log directory moves for: ", back.Out);
+        var rolledBack = await VerbRun.RunAsync([.. tool, rollback.Path]);
+        Assert.Equal((0, ""), (rolledBack.Status, rolledBack.Error));
+        Assert.Contains("Successfully started log directory moves for: ", rolledBack.Out);
         Assert.Contains(
             "Reassignment of partition heavy-0 is completed.\nReassignment of partition heavy-1 is completed.\n"
                 + "Reassignment of replica heavy-0-1 completed successfully.\n",
-            back.Out
+            rolledBack.Out
         );
     }
 

@@ -107,12 +107,12 @@ public sealed class ShareConsumerToolsTests(BrokerFixture broker) : IClassFixtur
             "15000"
         );
         const string Time = "[-0-9]+ [0-9:]+";
-        const string Figures = $"{Time}, {Time}, [0-9.]+, [0-9.]+, [0-9.]+, ";
+        const string Statistics = $"{Time}, {Time}, [0-9.]+, [0-9.]+, [0-9.]+, ";
         Assert.Matches(
             "^start.time, end.time, data.consumed.in.MB, MB.sec, nMsg.sec, data.consumed.in.nMsg, fetch.time.ms\n"
-                + $"Share consumer 1 having client id perf-share-consumer-client-1 consumption metrics- {Figures}[0-3], [0-9]+\n"
-                + $"Share consumer 2 having client id perf-share-consumer-client-2 consumption metrics- {Figures}[0-3], [0-9]+\n"
-                + $"{Figures}3, [0-9]+\n$",
+                + $"Share consumer 1 having client id perf-share-consumer-client-1 consumption metrics- {Statistics}[0-3], [0-9]+\n"
+                + $"Share consumer 2 having client id perf-share-consumer-client-2 consumption metrics- {Statistics}[0-3], [0-9]+\n"
+                + $"{Statistics}3, [0-9]+\n$",
             run.Out
         );
         var tooMany = await broker.RunAsync(
@@ -132,10 +132,10 @@ public sealed class ShareConsumerToolsTests(BrokerFixture broker) : IClassFixtur
             tooMany.Out,
             StringComparison.Ordinal
         );
-        var wrong = await broker.RunAsync("kafka-share-consumer-perf-test", "--topic", "fast");
+        var invalid = await broker.RunAsync("kafka-share-consumer-perf-test", "--topic", "fast");
         Assert.Equal(
             (1, true),
-            (wrong.Status, wrong.Error.StartsWith("Exactly one of the following arguments is required: [messages], [num-records]\n", StringComparison.Ordinal))
+            (invalid.Status, invalid.Error.StartsWith("Exactly one of the following arguments is required: [messages], [num-records]\n", StringComparison.Ordinal))
         );
     }
 

@@ -27,7 +27,7 @@ public sealed class StreamsGroupsVerbTests(BrokerFixture broker) : IClassFixture
             "--add-config",
             "streams.initial.rebalance.delay.ms=0"
         );
-        Assert.Equal(ErrorCode.None, (await BeatAsync(0)).ErrorCode);
+        Assert.Equal(ErrorCode.None, (await HeartbeatAsync(0)).ErrorCode);
         Assert.Equal("app\n", (await broker.RunAsync(Tool, "--list")).Out);
         Assert.Equal("GROUP           STATE\napp             Stable\n", (await broker.RunAsync(Tool, "--list", "--state", "stable")).Out);
 
@@ -74,7 +74,7 @@ public sealed class StreamsGroupsVerbTests(BrokerFixture broker) : IClassFixture
             (await broker.RunAsync(Tool, "--reset-offsets", "--group", "app", "--input-topic", "in", "--to-latest", "--dry-run")).Out
         );
 
-        Assert.Equal(ErrorCode.None, (await BeatAsync(-1)).ErrorCode);
+        Assert.Equal(ErrorCode.None, (await HeartbeatAsync(-1)).ErrorCode);
         Assert.Equal(
             "\nError: Streams group 'app' has no active members.\n",
             string.Join('\n', (await broker.RunAsync(Tool, "--describe", "--group", "app", "--state")).Out.Split('\n')[..2]) + "\n"
@@ -160,7 +160,7 @@ public sealed class StreamsGroupsVerbTests(BrokerFixture broker) : IClassFixture
             Assert.Equal(0, (await broker.RunAsync("kafka-topics", "--create", "--topic", topic, "--partitions", "1")).Status);
     }
 
-    private async Task<StreamsGroupHeartbeatResponse> BeatAsync(int epoch)
+    private async Task<StreamsGroupHeartbeatResponse> HeartbeatAsync(int epoch)
     {
         var joins = epoch == 0;
         await using var cluster = new ClusterClient(

@@ -18,9 +18,9 @@ public sealed class UsageTests
     [MemberData(nameof(Calls))]
     public async Task Usage_errors_and_exit_codes_match_Kafka(string call)
     {
-        var words = call.Split(' ');
-        var run = await VerbRun.RunAsync(words);
-        string[] answer = [$"{run.Status}", run.Out.Split("\n\n")[0].TrimEnd('\n'), run.Error];
-        Assert.Equal(Golden[call].Select(text => text.TrimEnd('\n')), answer.Select(text => text.TrimEnd('\n')));
+        var arguments = call.Split(' ');
+        var run = await VerbRun.RunAsync(arguments);
+        string[] actual = [$"{run.Status}", run.Out.Split("\n\n")[0].TrimEnd('\n'), run.Error];
+        Assert.Equal(Golden[call].Select(text => text.TrimEnd('\n')), actual.Select(text => text.TrimEnd('\n')));
     }
 }

@@ -8,7 +8,7 @@ internal enum ArgumentKind
     Value,
     Repeated,
     Many,
-    Words,
+    Positional,
 }
 
 /// <summary>An argument definition for the argparse4j-style parser.</summary>
@@ -46,21 +46,21 @@ internal sealed class Argument
     public override string ToString() => string.Join('/', Names);
 
     /// <summary>Formats the argument for a usage line, in brackets if it is optional.</summary>
-    public string Usage() => IsRequired || Kind == ArgumentKind.Words ? BareUsage() : $"[{BareUsage()}]";
+    public string Usage() => IsRequired || Kind == ArgumentKind.Positional ? BareUsage() : $"[{BareUsage()}]";
 
     /// <summary>The argument in a usage line without brackets.</summary>
     public string BareUsage() =>
         Kind switch
         {
             ArgumentKind.Flag or ArgumentKind.Version => Names[0],
-            ArgumentKind.Words => $"[{Names[0]} [{Names[0]} ...]]",
+            ArgumentKind.Positional => $"[{Names[0]} [{Names[0]} ...]]",
             ArgumentKind.Many => $"{Names[0]} {Metavar} [{Metavar} ...]",
             _ => $"{Names[0]} {Metavar}",
         };
 
     /// <summary>Formats the argument for the left column of the help page.</summary>
     public string Title() =>
-        IsSwitch || Kind == ArgumentKind.Words
+        IsSwitch || Kind == ArgumentKind.Positional
             ? string.Join(", ", Names)
             : string.Join(", ", Names.Select(name => BareUsage().Replace(Names[0], name, StringComparison.Ordinal)));
 }

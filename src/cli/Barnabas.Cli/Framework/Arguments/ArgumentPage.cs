@@ -27,15 +27,15 @@ internal static class ArgumentPage
         words.AddRange(
             parser
                 .Arguments.Where(argument =>
-                    argument is { IsAddition: false, Kind: not ArgumentKind.Words } && !parser.Groups.Any(group => group.Arguments.Contains(argument))
+                    argument is { IsAddition: false, Kind: not ArgumentKind.Positional } && !parser.Groups.Any(group => group.Arguments.Contains(argument))
                 )
                 .Select(argument => argument.Usage())
         );
         foreach (var group in parser.Groups)
             words.AddRange(GroupUsage(group));
-        words.AddRange(parser.Arguments.Where(argument => argument.Kind == ArgumentKind.Words).Select(argument => argument.Usage()));
+        words.AddRange(parser.Arguments.Where(argument => argument.Kind == ArgumentKind.Positional).Select(argument => argument.Usage()));
         if (parser.Commands.Count > 0)
-            words.AddRange([CommandsWord(parser), "..."]);
+            words.AddRange([CommandsPlaceholder(parser), "..."]);
         return UsageLines($"usage: {parser.Program}", words);
     }
 
@@ -45,7 +45,7 @@ internal static class ArgumentPage
         var page = new StringBuilder(Usage(parser));
         if (parser.Description.Length > 0)
             page.Append('\n').Append(JustifiedText.Wrap(parser.Description)).Append('\n');
-        var words = parser.Arguments.Where(argument => argument.Kind == ArgumentKind.Words).ToList();
+        var words = parser.Arguments.Where(argument => argument.Kind == ArgumentKind.Positional).ToList();
         var listsCommands = parser.Commands.Count > 0 && parser.CommandsTitle is null;
         if (words.Count > 0 || listsCommands)
         {
@@ -59,7 +59,7 @@ internal static class ArgumentPage
         page.Append("\noptional arguments:\n");
         Row(page, "  -h, --help", "show this help message and exit");
         foreach (var argument in parser.Arguments)
-            if (argument.Kind != ArgumentKind.Words && !parser.Sections.Exists(section => section.Arguments.Contains(argument)))
+            if (argument.Kind != ArgumentKind.Positional && !parser.Sections.Exists(section => section.Arguments.Contains(argument)))
                 Row(page, "  " + argument.Title(), HelpOf(parser, argument));
         if (parser.Commands.Count > 0 && parser.CommandsTitle is { } title)
         {
@@ -82,12 +82,12 @@ internal static class ArgumentPage
 
     private static void Commands(StringBuilder page, ArgumentParser parser)
     {
-        page.Append("  ").Append(CommandsWord(parser)).Append('\n');
+        page.Append("  ").Append(CommandsPlaceholder(parser)).Append('\n');
         foreach (var command in parser.Commands)
             Row(page, "    " + command.Name, command.Summary);
     }
 
-    private static string CommandsWord(ArgumentParser parser) =>
+    private static string CommandsPlaceholder(ArgumentParser parser) =>
         parser.CommandsMetavar ?? $"{{{string.Join(',', parser.Commands.Select(command => command.Name))}}}";
 
     private static IEnumerable<string> GroupUsage(ArgumentGroup group)

@@ -162,7 +162,7 @@ internal sealed class ArgumentParser
             new Argument
             {
                 Names = [name],
-                Kind = ArgumentKind.Words,
+                Kind = ArgumentKind.Positional,
                 Help = help,
             }
         );
@@ -200,7 +200,7 @@ internal sealed class ArgumentParser
 
     private void Parse(IReadOnlyList<string> arguments, int at, ArgumentSet result)
     {
-        var words = _arguments.Find(argument => argument.Kind == ArgumentKind.Words);
+        var positional = _arguments.Find(argument => argument.Kind == ArgumentKind.Positional);
         while (at < arguments.Count)
         {
             var text = arguments[at];
@@ -221,9 +221,9 @@ internal sealed class ArgumentParser
                 return;
             }
 
-            if (words is null)
+            if (positional is null)
                 throw Error($"unrecognized arguments: '{text}'{LookalikeCharacters.Explain(text)}");
-            result.Add(words, text);
+            result.Add(positional, text);
             at++;
         }
 
@@ -275,20 +275,20 @@ internal sealed class ArgumentParser
             return (exact, inline);
         if (text.Length > 2 && text[1] != '-' && _arguments.Find(candidate => candidate.Names.Contains(text[..2])) is { } joined)
             return (joined, text[2..]);
-        var begun =
+        var prefixMatches =
             name.Length > 2
                 ? _arguments.FindAll(candidate =>
-                    candidate.Kind != ArgumentKind.Words && candidate.Names.Any(full => full.StartsWith(name, StringComparison.Ordinal))
+                    candidate.Kind != ArgumentKind.Positional && candidate.Names.Any(full => full.StartsWith(name, StringComparison.Ordinal))
                 )
                 : [];
-        if (begun.Count > 1)
+        if (prefixMatches.Count > 1)
             throw Error(
                 $"ambiguous option: {text} could match "
-                    + $"{string.Join(", ", begun.Select(candidate => candidate.Names.First(full => full.StartsWith(name, StringComparison.Ordinal))).Order(StringComparer.Ordinal))}"
+                    + $"{string.Join(", ", prefixMatches.Select(candidate => candidate.Names.First(full => full.StartsWith(name, StringComparison.Ordinal))).Order(StringComparer.Ordinal))}"
             );
-        if (begun.Count == 1)
-            return (begun[0], inline);
-        var known = _arguments.Where(candidate => candidate.Kind != ArgumentKind.Words).SelectMany(candidate => candidate.Names).Prepend("--help");
+        if (prefixMatches.Count == 1)
+            return (prefixMatches[0], inline);
+        var known = _arguments.Where(candidate => candidate.Kind != ArgumentKind.Positional).SelectMany(candidate => candidate.Names).Prepend("--help");
         throw Error(
             $"unrecognized arguments: '{text}'{LookalikeCharacters.Explain(text)}",
             name.Length > 3 ? Suggestions.Page(name, known.Where(full => full.Length > 2)) : ""
@@ -297,14 +297,14 @@ internal sealed class ArgumentParser
 
     private ArgumentParser FindCommand(string text)
     {
-        var begun = _commands.FindAll(candidate => candidate.Name.StartsWith(text, StringComparison.Ordinal));
-        if (begun.Find(candidate => candidate.Name == text) is { } exact)
+        var prefixMatches = _commands.FindAll(candidate => candidate.Name.StartsWith(text, StringComparison.Ordinal));
+        if (prefixMatches.Find(candidate => candidate.Name == text) is { } exact)
             return exact;
-        return begun.Count switch
+        return prefixMatches.Count switch
         {
             0 => throw UnknownCommand(text),
-            1 => begun[0],
-            _ => throw Error($"ambiguous command: {text} could match {string.Join(", ", begun.Select(candidate => candidate.Name))}"),
+            1 => prefixMatches[0],
+            _ => throw Error($"ambiguous command: {text} could match {string.Join(", ", prefixMatches.Select(candidate => candidate.Name))}"),
         };
     }
 

@@ -5,27 +5,27 @@ namespace Barnabas.Cli.Framework.Arguments;
 /// <summary>Suggests corrections for an unknown option or command, using argparse4j's edit distance.</summary>
 internal static class Suggestions
 {
-    private const int TooFar = 7;
+    private const int DistanceLimit = 7;
     private const int Exchange = 0;
     private const int Replace = 2;
     private const int Insert = 1;
     private const int Remove = 4;
 
     /// <summary>Formats the closest matches as a "Did you mean" list. Returns an empty string if there is no close match.</summary>
-    public static string Page(string given, IEnumerable<string> words)
+    public static string Page(string given, IEnumerable<string> candidates)
     {
         var body = given.TrimStart('-');
-        var ranked = words
-            .Select(word =>
-                (Word: word, Distance: word.TrimStart('-') is var other && other.StartsWith(body, StringComparison.Ordinal) ? 0 : Distance(body, other))
+        var ranked = candidates
+            .Select(candidate =>
+                (Name: candidate, Distance: candidate.TrimStart('-') is var other && other.StartsWith(body, StringComparison.Ordinal) ? 0 : Distance(body, other))
             )
             .OrderBy(candidate => candidate.Distance)
             .ToList();
-        if (ranked.Count == 0 || ranked[0].Distance >= TooFar)
+        if (ranked.Count == 0 || ranked[0].Distance >= DistanceLimit)
             return "";
         var page = new StringBuilder("\nDid you mean:\n");
-        foreach (var (word, _) in ranked.TakeWhile(candidate => candidate.Distance == ranked[0].Distance))
-            page.Append('\t').Append(word).Append('\n');
+        foreach (var (name, _) in ranked.TakeWhile(candidate => candidate.Distance == ranked[0].Distance))
+            page.Append('\t').Append(name).Append('\n');
         return page.ToString();
     }
 

@@ -73,20 +73,20 @@ internal sealed class OptionParser(string summary, bool allowsAbbreviations = fa
     public OptionSet Parse(IReadOnlyList<string> arguments)
     {
         var result = new OptionSet();
-        var words = new List<string>();
+        var positionals = new List<string>();
         var at = 0;
         while (at < arguments.Count)
         {
             var argument = arguments[at++];
             if (argument == "--")
             {
-                words.AddRange(arguments.Skip(at));
+                positionals.AddRange(arguments.Skip(at));
                 break;
             }
 
             if (argument.Length < 2 || argument[0] != '-')
             {
-                words.Add(argument);
+                positionals.Add(argument);
                 continue;
             }
 
@@ -99,8 +99,8 @@ internal sealed class OptionParser(string summary, bool allowsAbbreviations = fa
 
         if (_options.Exists(option => option.IsForHelp && result.Has(option)))
             return result;
-        if (words.Count > 0)
-            throw new OptionException($"Found non argument parameters: {string.Join(", ", words)}{LookalikeCharacters.Explain(words)}{PositionalArgumentHint}");
+        if (positionals.Count > 0)
+            throw new OptionException($"Found non argument parameters: {string.Join(", ", positionals)}{LookalikeCharacters.Explain(positionals)}{PositionalArgumentHint}");
         var missing = _options.Where(option => option.IsRequired && !result.Has(option)).ToList();
         if (missing.Count > 0)
             throw new OptionException($"Missing required option(s) [{string.Join(", ", missing.Select(OptionException.NameOf))}]");

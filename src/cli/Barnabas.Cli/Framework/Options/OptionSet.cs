@@ -6,10 +6,10 @@ namespace Barnabas.Cli.Framework.Options;
 internal sealed class OptionSet
 {
     private readonly Dictionary<OptionSpec, List<string>> _values = [];
-    private readonly List<OptionSpec> _given = [];
+    private readonly List<OptionSpec> _parsed = [];
 
     /// <summary>The options in command-line order, including repeats.</summary>
-    public IReadOnlyList<OptionSpec> Given => _given;
+    public IReadOnlyList<OptionSpec> Given => _parsed;
 
     /// <summary>True if the option was specified.</summary>
     public bool Has(OptionSpec option) => _values.ContainsKey(option);
@@ -53,7 +53,7 @@ internal sealed class OptionSet
 
     public void Add(OptionSpec option, string? value)
     {
-        _given.Add(option);
+        _parsed.Add(option);
         if (!_values.TryGetValue(option, out var values))
             _values[option] = values = [];
         if (value is not null)

@@ -44,7 +44,7 @@ internal sealed class ClientMetricsVerb : Verb
         {
             if (options.Has(alter))
             {
-                var wanted = new Dictionary<string, string?>
+                var requested = new Dictionary<string, string?>
                 {
                     ["interval.ms"] = options.Has(interval) ? options.IntOf(interval).ToString(System.Globalization.CultureInfo.InvariantCulture) : null,
                     ["metrics"] = options.ValueOf(metrics) is { } names
@@ -52,7 +52,7 @@ internal sealed class ClientMetricsVerb : Verb
                         : null,
                     ["match"] = options.ValueOf(match),
                 };
-                await AlterAsync(context, admin, options.Has(generate) ? Uuid.Random(Random.Shared).ToString() : options.Required(name), wanted);
+                await AlterAsync(context, admin, options.Has(generate) ? Uuid.Random(Random.Shared).ToString() : options.Required(name), requested);
             }
             else if (options.Has(delete))
             {
@@ -70,9 +70,9 @@ internal sealed class ClientMetricsVerb : Verb
         }
     }
 
-    private static async Task AlterAsync(VerbContext context, AdminClient admin, string name, Dictionary<string, string?> wanted)
+    private static async Task AlterAsync(VerbContext context, AdminClient admin, string name, Dictionary<string, string?> requested)
     {
-        var changes = wanted
+        var changes = requested
             .Where(w => w.Value is not null)
             .Select(w => new AlterConfig(w.Key, w.Value!.Length == 0 ? AlterConfigOperation.Delete : AlterConfigOperation.Set, w.Value))
             .ToList();

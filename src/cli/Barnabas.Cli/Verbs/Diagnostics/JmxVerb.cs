@@ -29,14 +29,14 @@ internal sealed class JmxVerb : Verb
         parser.Flag("wait", "Wait for the metrics to become available.");
         if (parser.ParseOrPrint(context, arguments) is not { } options)
             return 0;
-        var wanted = options.ValuesOf(name).Select(PatternOf).ToList();
+        var patterns = options.ValuesOf(name).Select(PatternOf).ToList();
         var isOnce = options.IntOf(interval) < 0 || (options.Has(once) && (options.ValueOf(once) ?? "true").Equals("true", StringComparison.OrdinalIgnoreCase));
         using var http = new HttpClient(CertificateValidator.WithDefaultTrust(new()));
         List<string>? header = null;
         while (true)
         {
             var metrics = (await ReadAsync(http, options.Required(url), context.Stop))
-                .Where(m => wanted.Count == 0 || wanted.Exists(w => w.IsMatch(m.Name)))
+                .Where(m => patterns.Count == 0 || patterns.Exists(w => w.IsMatch(m.Name)))
                 .ToList();
             if (metrics.Count == 0)
                 throw new VerbException($"No matched attributes for the queried objects {string.Join(", ", options.ValuesOf(name))}.");
@@ -53,7 +53,7 @@ internal sealed class JmxVerb : Verb
         }
     }
 
-    private bool _headed;
+    private bool _hasPrintedHeader;
 
     private void Print(VerbContext context, string format, string time, List<string> header, Dictionary<string, string> values, bool isFirst)
     {
@@ -65,9 +65,9 @@ internal sealed class JmxVerb : Verb
             return;
         }
         var separator = format == "tsv" ? '\t' : ',';
-        if (!_headed && isFirst)
+        if (!_hasPrintedHeader && isFirst)
             context.Out.WriteLine(string.Join(separator, header.Prepend("time").Select(h => $"\"{h.Replace("\"", "'", StringComparison.Ordinal)}\"")));
-        _headed = true;
+        _hasPrintedHeader = true;
         context.Out.WriteLine(string.Join(separator, header.Select(h => values.GetValueOrDefault(h, "")).Prepend(time)));
     }
 

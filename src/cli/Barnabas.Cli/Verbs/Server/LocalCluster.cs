@@ -124,8 +124,8 @@ internal sealed class LocalCluster(
     private async Task RequirePortsAsync()
     {
         var transport = new SocketTransport();
-        foreach (var wanted in Enumerable.Range(port, nodes).Concat(Enumerable.Range(port + ControllerPortDistance, nodes)))
-            await (await transport.ListenAsync(host, wanted)).DisposeAsync();
+        foreach (var requiredPort in Enumerable.Range(port, nodes).Concat(Enumerable.Range(port + ControllerPortDistance, nodes)))
+            await (await transport.ListenAsync(host, requiredPort)).DisposeAsync();
     }
 
     private string Addresses() => string.Join(",", Enumerable.Range(0, nodes).Select(i => $"{host}:{port + i}"));
@@ -260,7 +260,7 @@ internal sealed class LocalCluster(
 
     private async Task AwaitAllAsync(List<Process> processes)
     {
-        var began = context.Time.GetTimestamp();
+        var startedAt = context.Time.GetTimestamp();
         // Connection failures are expected during startup, so do not log them.
         await using var admin = new AdminClient(
             new AdminClientOptions { BootstrapServers = Addresses().Split(',') },
@@ -285,11 +285,11 @@ internal sealed class LocalCluster(
                 if ((await admin.DescribeClusterAsync(cancellationToken: context.Stop)).Nodes.Count == nodes)
                     return;
             }
-            catch (KafkaException) when (context.Time.GetElapsedTime(began) < StartTimeout)
+            catch (KafkaException) when (context.Time.GetElapsedTime(startedAt) < StartTimeout)
             {
                 // The nodes are not listening yet.
             }
-            if (context.Time.GetElapsedTime(began) > StartTimeout)
+            if (context.Time.GetElapsedTime(startedAt) > StartTimeout)
                 throw new VerbException(
                     $"Timed out after {StartTimeout.TotalSeconds:0} s waiting for {nodes} nodes to start; see the logs in {folder}/s*/logs"
                 );

@@ -6,21 +6,21 @@ namespace Barnabas.Cli.Verbs.Server;
 internal static class Overrides
 {
     /// <exception cref="VerbException">An argument is unexpected, or a property has no value.</exception>
-    public static void Apply(Dictionary<string, string> properties, IReadOnlyList<string> words)
+    public static void Apply(Dictionary<string, string> properties, IReadOnlyList<string> arguments)
     {
-        for (var at = 0; at < words.Count; at++)
+        for (var at = 0; at < arguments.Count; at++)
         {
             string text;
-            if (words[at].StartsWith("--override=", StringComparison.Ordinal))
-                text = words[at]["--override=".Length..];
-            else if (words[at] != "--override")
+            if (arguments[at].StartsWith("--override=", StringComparison.Ordinal))
+                text = arguments[at]["--override=".Length..];
+            else if (arguments[at] != "--override")
                 throw new VerbException(
-                    words[at].StartsWith('-') ? $"{words[at].TrimStart('-')} is not a recognized option" : $"Found non argument parameters: {words[at]}"
+                    arguments[at].StartsWith('-') ? $"{arguments[at].TrimStart('-')} is not a recognized option" : $"Found non argument parameters: {arguments[at]}"
                 );
-            else if (++at == words.Count)
+            else if (++at == arguments.Count)
                 throw new VerbException("Option override requires an argument");
             else
-                text = words[at];
+                text = arguments[at];
             var equals = text.IndexOf('=', StringComparison.Ordinal);
             if (equals <= 0)
                 throw new VerbException($"Invalid command line properties: {text}");

@@ -14,21 +14,21 @@ internal sealed class ServerStartVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var words = arguments.Where(argument => argument is not ("-loggc" or "-daemon")).ToList();
-        if (words is ["-name", _, ..])
-            words.RemoveRange(0, 2);
-        if (words.Count == 0 || words.Contains("--help"))
+        var serverArguments = arguments.Where(argument => argument is not ("-loggc" or "-daemon")).ToList();
+        if (serverArguments is ["-name", _, ..])
+            serverArguments.RemoveRange(0, 2);
+        if (serverArguments.Count == 0 || serverArguments.Contains("--help"))
             throw new UsageException(Usage, 1, toStandardError: true);
-        if (words[0] == "--version")
+        if (serverArguments[0] == "--version")
         {
             context.Out.WriteLine(Versions.Text);
             return 0;
         }
 
-        var file = words[0];
-        var (written, config) = ConfigFile.Read(file, properties =>
+        var file = serverArguments[0];
+        var (fileProperties, config) = ConfigFile.Read(file, properties =>
         {
-            Overrides.Apply(properties, words.Skip(1).ToList());
+            Overrides.Apply(properties, serverArguments.Skip(1).ToList());
             // A full disk can leave the file empty, and the defaults would then start an empty node in /tmp.
             if (properties.Count == 0)
                 throw new VerbException($"{file} is empty: a node needs at least process.roles, node.id and listeners");
@@ -39,7 +39,7 @@ internal sealed class ServerStartVerb : Verb
         });
         string? warning = null;
         if (config.IsZooKeeperEra)
-            (config, warning) = await SingleZooKeeper.OfProcess(context).ResolveAsync(file, written, config, context.Stop);
+            (config, warning) = await SingleZooKeeper.OfProcess(context).ResolveAsync(file, fileProperties, config, context.Stop);
         return await NodeRunner.RunAsync(context, config, file, LogConsole.OfServer(context), warning: warning);
     }
 }

@@ -30,7 +30,7 @@ internal sealed class ServerStopVerb : Verb
         return Task.FromResult(0);
     }
 
-    private static bool Matches(Dictionary<string, string>? properties, string key, string? wanted) =>
-        wanted is null
-        || properties is not null && properties.TryGetValue(key, out var value) && value.Split(',', StringSplitOptions.TrimEntries).Contains(wanted);
+    private static bool Matches(Dictionary<string, string>? properties, string key, string? expected) =>
+        expected is null
+        || properties is not null && properties.TryGetValue(key, out var value) && value.Split(',', StringSplitOptions.TrimEntries).Contains(expected);
 }

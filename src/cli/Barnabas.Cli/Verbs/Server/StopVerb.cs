@@ -27,16 +27,16 @@ internal sealed class StopVerb : Verb
             if (!running.Exists(node => node.Name == name))
                 throw new VerbException($"Node {name} is not running{(names.Length > 0 ? $"; running nodes: {names}" : "")}");
         }
-        var wanted = arguments.Count == 0 ? running : running.FindAll(node => arguments.Contains(node.Name!));
-        if (wanted.Count == 0)
+        var selected = arguments.Count == 0 ? running : running.FindAll(node => arguments.Contains(node.Name!));
+        if (selected.Count == 0)
             throw new VerbException("No nodes are running");
-        foreach (var node in wanted)
+        foreach (var node in selected)
             node.Stop();
         // Wait for the processes to exit, so that a restart finds the ports and directories free.
-        var began = context.Time.GetTimestamp();
-        while (RunningNodes.Find(context).Find(node => wanted.Exists(one => one.ProcessId == node.ProcessId)) is { } slow)
+        var startedAt = context.Time.GetTimestamp();
+        while (RunningNodes.Find(context).Find(node => selected.Exists(one => one.ProcessId == node.ProcessId)) is { } slow)
         {
-            if (context.Time.GetElapsedTime(began) > StopTimeout)
+            if (context.Time.GetElapsedTime(startedAt) > StopTimeout)
                 throw new VerbException(
                     $"{slow.Name ?? "The node"} (process {slow.ProcessId.ToString(CultureInfo.InvariantCulture)}) did not stop within "
                         + $"{StopTimeout.TotalSeconds:0} s; see its log for details"

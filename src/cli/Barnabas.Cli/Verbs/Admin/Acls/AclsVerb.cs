@@ -39,9 +39,9 @@ internal sealed class AclsVerb : Verb
         }
     }
 
-    private static async Task AddAsync(VerbContext context, AdminClient admin, Dictionary<ResourceFilter, List<AclEntry>> wanted)
+    private static async Task AddAsync(VerbContext context, AdminClient admin, Dictionary<ResourceFilter, List<AclEntry>> requested)
     {
-        foreach (var (resource, entries) in wanted)
+        foreach (var (resource, entries) in requested)
         {
             var text = resource.ToText("ResourcePattern");
             var existing = (await admin.DescribeAclsAsync(resource.WithAll(), cancellationToken: context.Stop)).ToHashSet();
@@ -61,17 +61,17 @@ internal sealed class AclsVerb : Verb
         }
     }
 
-    private static async Task RemoveAsync(VerbContext context, AdminClient admin, Dictionary<ResourceFilter, List<AclEntry>> wanted, bool isForced)
+    private static async Task RemoveAsync(VerbContext context, AdminClient admin, Dictionary<ResourceFilter, List<AclEntry>> requested, bool isForced)
     {
-        using var answers = new StreamReader(context.Input, leaveOpen: true);
-        foreach (var (resource, entries) in wanted)
+        using var input = new StreamReader(context.Input, leaveOpen: true);
+        foreach (var (resource, entries) in requested)
         {
             var text = resource.ToText("ResourcePattern");
-            var question =
+            var prompt =
                 entries.Count == 0
                     ? $"Are you sure you want to delete all ACLs for resource filter `{text}`? (y/n)"
                     : $"Are you sure you want to remove ACLs: \n {Lines(entries)}\n from resource filter `{text}`? (y/n)";
-            if (!isForced && !await ConfirmAsync(context, question, answers))
+            if (!isForced && !await ConfirmAsync(context, prompt, input))
                 continue;
             AclBindingFilter[] filters = entries.Count == 0 ? [resource.WithAll()] : [.. entries.Select(entry => entry.FilterOn(resource))];
             foreach (var outcome in (await admin.DeleteAclsAsync(filters, cancellationToken: context.Stop)).Values)
@@ -129,12 +129,12 @@ internal sealed class AclsVerb : Verb
 
     private static string Lines(IEnumerable<AclEntry> entries) => string.Join('\n', entries.Select(entry => "\t" + entry));
 
-    private static async Task<bool> ConfirmAsync(VerbContext context, string question, StreamReader answers)
+    private static async Task<bool> ConfirmAsync(VerbContext context, string prompt, StreamReader input)
     {
-        context.Out.WriteLine(question);
+        context.Out.WriteLine(prompt);
         await context.Out.FlushAsync();
-        var answer = await answers.ReadLineAsync(context.Stop)
+        var reply = await input.ReadLineAsync(context.Stop)
             ?? throw new VerbException("No confirmation on standard input; the ACLs were not removed. Use --force to skip the prompt.");
-        return answer.Trim().ToUpperInvariant() is "Y" or "YES";
+        return reply.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 }

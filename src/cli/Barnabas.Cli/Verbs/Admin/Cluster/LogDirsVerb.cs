@@ -25,7 +25,7 @@ internal sealed class LogDirsVerb : Verb
         options.Require(server, describe);
         await using var admin = ToolClients.Admin(context, options, server, config);
         var existing = await admin.LiveBrokersAsync(context.Stop);
-        var asked =
+        var requestedBrokers =
             options.HasArgument(brokers) && options.Required(brokers).Length > 0
                 ? options
                     .Required(brokers)
@@ -34,7 +34,7 @@ internal sealed class LogDirsVerb : Verb
                     .Distinct()
                     .ToList()
                 : existing.Order().ToList();
-        var missing = asked.Where(id => !existing.Contains(id)).ToList();
+        var missing = requestedBrokers.Where(id => !existing.Contains(id)).ToList();
         if (missing.Count > 0)
             throw new VerbException(
                 $"ERROR: The given brokers do not exist from --broker-list: {string.Join(',', missing)}. Current existent brokers: "
@@ -43,11 +43,11 @@ internal sealed class LogDirsVerb : Verb
         if (!options.Has(bare))
             context.Out.WriteLine("Querying brokers for log directories information");
         await context.Out.FlushAsync();
-        var directories = await admin.DescribeLogDirsAsync(asked, cancellationToken: context.Stop);
+        var directories = await admin.DescribeLogDirsAsync(requestedBrokers, cancellationToken: context.Stop);
         if (!options.Has(bare))
-            context.Out.WriteLine($"Received log directory information from brokers {string.Join(',', asked)}");
-        var wanted = options.Required(topics).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToHashSet();
-        context.Out.WriteLine(JsonText.Of(json => Write(json, directories, wanted)));
+            context.Out.WriteLine($"Received log directory information from brokers {string.Join(',', requestedBrokers)}");
+        var requestedTopics = options.Required(topics).Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToHashSet();
+        context.Out.WriteLine(JsonText.Of(json => Write(json, directories, requestedTopics)));
         return 0;
     }
 

@@ -30,10 +30,10 @@ internal sealed class QuotaConfigs(AdminClient admin, ConfigsEntity entity)
                 $"Quota configs for {string.Join(", ", names)} are {string.Join(", ", quota.Values.Select(v => $"{v.Key}={JavaDouble.ToText(v.Value)}"))}"
             );
 
-            void Add(string type, string spoken)
+            void Add(string type, string displayName)
             {
                 if (quota.Entity.TryGetValue(type, out var name))
-                    names.Add(name is null ? $"the default {spoken}" : $"{spoken} '{name}'");
+                    names.Add(name is null ? $"the default {displayName}" : $"{displayName} '{name}'");
             }
         }
     }

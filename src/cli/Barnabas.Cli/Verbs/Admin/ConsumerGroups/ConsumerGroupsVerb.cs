@@ -115,13 +115,13 @@ internal sealed class ConsumerGroupsVerb : Verb
 
     internal static string Capitalized(string? type) => string.IsNullOrEmpty(type) ? "Unknown" : char.ToUpperInvariant(type[0]) + type[1..].ToLowerInvariant();
 
-    private static List<string> ParseNames(string? text, string[] valid, string what)
+    private static List<string> ParseNames(string? text, string[] valid, string kind)
     {
         var names = new List<string>();
         foreach (var name in (text ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             names.Add(
                 valid.FirstOrDefault(candidate => candidate.Equals(name.Replace("_", "", StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase))
-                    ?? throw new VerbException($"Invalid {what} list '{text}'. Valid {(what == "state" ? "states" : what)} are: {string.Join(", ", valid)}")
+                    ?? throw new VerbException($"Invalid {kind} list '{text}'. Valid {(kind == "state" ? "states" : kind)} are: {string.Join(", ", valid)}")
             );
         return names;
     }

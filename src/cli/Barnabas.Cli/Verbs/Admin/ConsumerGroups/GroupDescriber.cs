@@ -63,7 +63,7 @@ internal sealed class GroupDescriber(VerbContext context, AdminClient admin, Con
         int[] widths = [Width(rows, 0), Width(rows, 1), 10, 15, 15, 15, 15, Width(rows, 7), Width(rows, 8), 0];
         context.Out.WriteLine();
         foreach (var row in rows.Prepend(header))
-            context.Out.WriteLine(Columns.Line(Shown(widths), Shown(row)));
+            context.Out.WriteLine(Columns.Line(VisibleColumns(widths), VisibleColumns(row)));
     }
 
     private bool IsListed(string[] header, List<string[]> rows)
@@ -73,7 +73,7 @@ internal sealed class GroupDescriber(VerbContext context, AdminClient admin, Con
         return context.Listing is not null;
     }
 
-    private T[] Shown<T>(T[] cells) => _verbose ? cells : [.. cells.Take(3), .. cells.Skip(4)];
+    private T[] VisibleColumns<T>(T[] cells) => _verbose ? cells : [.. cells.Take(3), .. cells.Skip(4)];
 
     private async Task<List<string[]>> RowsAsync(
         string group,

@@ -12,14 +12,14 @@ internal sealed class OffsetPlanner(VerbContext context, AdminClient admin, Rese
     public async Task<Dictionary<TopicPartition, long>> FromFileAsync(string group)
     {
         var plan = ResetPlan.Read(options.Required(all.FromFile), options.ValuesOf(all.Group) is [var only] ? only : null);
-        if (!plan.TryGetValue(group, out var wanted))
+        if (!plan.TryGetValue(group, out var targetOffsets))
         {
             context.Out.WriteLine($"\nError: No reset plan for group {group} found");
             return [];
         }
 
-        await TopicPartitions.RequireAsync(admin, wanted.Keys, timeout, context.Stop);
-        return await CheckRangeAsync(wanted);
+        await TopicPartitions.RequireAsync(admin, targetOffsets.Keys, timeout, context.Stop);
+        return await CheckRangeAsync(targetOffsets);
     }
 
     /// <summary>Computes the target offsets for the selected reset scenario.</summary>
@@ -74,21 +74,21 @@ internal sealed class OffsetPlanner(VerbContext context, AdminClient admin, Rese
         return result;
     }
 
-    private async Task<Dictionary<TopicPartition, long>> CheckRangeAsync(Dictionary<TopicPartition, long> wanted)
+    private async Task<Dictionary<TopicPartition, long>> CheckRangeAsync(Dictionary<TopicPartition, long> targetOffsets)
     {
-        var first = await ListAsync(wanted.Keys, OffsetSpec.Earliest);
-        var end = await ListAsync(wanted.Keys, OffsetSpec.Latest);
-        foreach (var (partition, offset) in wanted.ToList())
+        var first = await ListAsync(targetOffsets.Keys, OffsetSpec.Earliest);
+        var end = await ListAsync(targetOffsets.Keys, OffsetSpec.Latest);
+        foreach (var (partition, offset) in targetOffsets.ToList())
         {
             if (offset > end[partition])
-                Warn(partition, offset, "higher than latest", wanted[partition] = end[partition]);
+                Warn(partition, offset, "higher than latest", targetOffsets[partition] = end[partition]);
             else if (offset < first[partition])
-                Warn(partition, offset, "lower than earliest", wanted[partition] = first[partition]);
+                Warn(partition, offset, "lower than earliest", targetOffsets[partition] = first[partition]);
         }
 
-        return wanted;
+        return targetOffsets;
     }
 
-    private void Warn(TopicPartition partition, long offset, string how, long instead) =>
-        context.Error.WriteLine($"WARN New offset ({offset}) is {how} offset for topic partition {partition}. Value will be set to {instead}");
+    private void Warn(TopicPartition partition, long offset, string comparison, long adjusted) =>
+        context.Error.WriteLine($"WARN New offset ({offset}) is {comparison} offset for topic partition {partition}. Value will be set to {adjusted}");
 }

@@ -11,8 +11,8 @@ namespace Barnabas.Cli.Verbs.Admin.Groups;
 /// </summary>
 internal static class ResetPlan
 {
-    private static readonly string[] PartitionHeads = ["partition", "partitions"];
-    private static readonly string[] OffsetHeads = ["offset", "new-offset", "new offset"];
+    private static readonly string[] PartitionHeaders = ["partition", "partitions"];
+    private static readonly string[] OffsetHeaders = ["offset", "new-offset", "new offset"];
 
     /// <exception cref="VerbException">The file does not exist, or a line is malformed.</exception>
     public static Dictionary<string, Dictionary<TopicPartition, long>> Read(string path, string? onlyGroup)
@@ -51,8 +51,8 @@ internal static class ResetPlan
 
     private static bool IsHeader(List<string> cells) =>
         cells.Count >= 3
-        && PartitionHeads.Contains(cells[^2], StringComparer.OrdinalIgnoreCase)
-        && OffsetHeads.Contains(cells[^1], StringComparer.OrdinalIgnoreCase);
+        && PartitionHeaders.Contains(cells[^2], StringComparer.OrdinalIgnoreCase)
+        && OffsetHeaders.Contains(cells[^1], StringComparer.OrdinalIgnoreCase);
 
     // Split on commas, falling back to semicolons and then tabs.
     private static List<string> Cells(string line)

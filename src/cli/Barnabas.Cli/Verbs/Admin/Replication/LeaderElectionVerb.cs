@@ -39,12 +39,12 @@ internal sealed class LeaderElectionVerb(bool preferredOnly) : Verb
             throw new VerbException("One and only one of the following options is required: topic, all-topic-partitions, path-to-json-file");
         if (options.Has(topic) != options.Has(partition))
             throw new VerbException(options.Has(topic) ? "Missing required option(s): partition" : "Option partition is only allowed if topic is used");
-        IReadOnlyCollection<TopicPartition>? wanted =
+        IReadOnlyCollection<TopicPartition>? requested =
             options.Has(file) ? PartitionFile.Read(options.Required(file))
             : options.Has(topic) ? [new TopicPartition(options.Required(topic), options.IntOf(partition))]
             : null;
         await using var admin = ToolClients.Admin(context, options, server, options.Has(oldConfig) ? oldConfig : config);
-        var outcomes = await admin.ElectLeadersAsync(isUnclean ? ElectionType.Unclean : ElectionType.Preferred, wanted, cancellationToken: context.Stop);
+        var outcomes = await admin.ElectLeadersAsync(isUnclean ? ElectionType.Unclean : ElectionType.Preferred, requested, cancellationToken: context.Stop);
         return Report(context, outcomes, isUnclean ? "UNCLEAN" : "PREFERRED");
     }
 

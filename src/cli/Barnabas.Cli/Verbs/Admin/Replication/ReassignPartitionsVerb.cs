@@ -100,21 +100,21 @@ internal sealed class ReassignPartitionsVerb : Verb
             return await new ReassignmentProposal(admin, !options.Has(_noRack)).PrintAsync(context, options.Required(_topicsFile), options.Required(_brokers));
         }
         options.Require(_file);
-        var wanted = Reassignment.Read(options.Required(_file));
+        var requested = Reassignment.Read(options.Required(_file));
         var mover = new ReplicaMover(context, admin);
         if (options.Has(_verify))
         {
             if (options.Has(_wait))
-                await mover.WaitAsync(wanted);
-            return await mover.VerifyAsync(wanted, options.Has(_preserve));
+                await mover.WaitAsync(requested);
+            return await mover.VerifyAsync(requested, options.Has(_preserve));
         }
 
         if (options.Has(_cancel))
-            return await mover.CancelAsync(wanted, options.Has(_preserve));
+            return await mover.CancelAsync(requested, options.Has(_preserve));
         long? between = options.Has(_throttle) ? options.LongOf(_throttle) : null;
         long? directories = options.Has(_directoryThrottle) ? options.LongOf(_directoryThrottle) : null;
         var status = await mover.ExecuteAsync(
-            wanted,
+            requested,
             options.Has(_additional),
             !options.Has(_keepFactor),
             between,
@@ -124,8 +124,8 @@ internal sealed class ReassignPartitionsVerb : Verb
         if (status != 0 || !options.Has(_wait))
             return status;
         await context.Out.FlushAsync();
-        await mover.WaitAsync(wanted);
-        return await mover.VerifyAsync(wanted, options.Has(_preserve));
+        await mover.WaitAsync(requested);
+        return await mover.VerifyAsync(requested, options.Has(_preserve));
     }
 
     private static void WriteIds(Utf8JsonWriter json, string name, IReadOnlyList<int> ids)

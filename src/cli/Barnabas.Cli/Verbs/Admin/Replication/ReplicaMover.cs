@@ -13,7 +13,7 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
     private readonly ReplicationThrottles _throttles = new(context, admin);
 
     public async Task<int> ExecuteAsync(
-        List<Reassignment> wanted,
+        List<Reassignment> requested,
         bool isAdditional,
         bool mayChangeFactor,
         long? throttle,
@@ -25,18 +25,18 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
         if (!isAdditional && moving.Count > 0)
             throw new VerbException("There is an existing assignment running. Use --additional to start this reassignment anyway.");
         var live = await admin.LiveBrokersAsync(context.Stop);
-        if (wanted.SelectMany(w => w.Replicas).FirstOrDefault(r => !live.Contains(r), -1) is >= 0 and var unknown)
+        if (requested.SelectMany(w => w.Replicas).FirstOrDefault(r => !live.Contains(r), -1) is >= 0 and var unknown)
             throw new VerbException($"Unknown broker id {unknown}");
-        var current = await CurrentAsync(wanted);
+        var current = await CurrentAsync(requested);
         var before = await InDirectoriesAsync(current.Values, live);
         context.Out.WriteLine(
             $"Current partition replica assignment\n\n{Reassignment.Write(before)}\n\nSave this to use as the --reassignment-json-file option during rollback"
         );
-        await _throttles.SetAsync(wanted, current, moving, throttle, directoryThrottle);
-        var moves = wanted
+        await _throttles.SetAsync(requested, current, moving, throttle, directoryThrottle);
+        var moves = requested
             .Where(w => !w.Replicas.SequenceEqual(current[w.Partition].Replicas))
             .ToDictionary(w => w.Partition, w => (IReadOnlyList<int>?)w.Replicas);
-        var directories = wanted.Where(w => w.LogDirs.Any(d => d != Reassignment.AnyDirectory)).ToList();
+        var directories = requested.Where(w => w.LogDirs.Any(d => d != Reassignment.AnyDirectory)).ToList();
         if (moves.Count > 0)
         {
             var outcomes = await admin.AlterPartitionReassignmentsAsync(moves, allowReplicationFactorChange: mayChangeFactor, cancellationToken: context.Stop);
@@ -44,21 +44,21 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
                 throw new VerbException($"Error reassigning partition(s):\n{failed.Key}: {error.Message}");
         }
         context.Out.WriteLine(
-            wanted.Count == 1
-                ? $"Successfully started partition reassignment for {wanted[0].Partition}"
-                : $"Successfully started partition reassignments for {string.Join(",", wanted.Select(w => w.Partition))}"
+            requested.Count == 1
+                ? $"Successfully started partition reassignment for {requested[0].Partition}"
+                : $"Successfully started partition reassignments for {string.Join(",", requested.Select(w => w.Partition))}"
         );
         await MoveDirectoriesAsync(directories, timeout);
         return 0;
     }
 
-    public async Task<int> VerifyAsync(List<Reassignment> wanted, bool keepsThrottles)
+    public async Task<int> VerifyAsync(List<Reassignment> requested, bool keepsThrottles)
     {
         var moving = await admin.ListPartitionReassignmentsAsync(null, cancellationToken: context.Stop);
-        var current = await CurrentAsync(wanted);
+        var current = await CurrentAsync(requested);
         context.Out.WriteLine("Status of partition reassignment:");
         var isDone = true;
-        foreach (var each in wanted)
+        foreach (var each in requested)
         {
             var isMoving = moving.ContainsKey(each.Partition);
             isDone &= !isMoving;
@@ -69,19 +69,19 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
                     + $"{string.Join(",", current[each.Partition].Replicas)} rather than {string.Join(",", each.Replicas)}."
             );
         }
-        isDone &= await VerifyDirectoriesAsync(wanted);
+        isDone &= await VerifyDirectoriesAsync(requested);
         if (!isDone && context.IsTerminal)
-            context.Out.WriteLine($"\n{await MoveProgress.ReadAsync(admin, wanted, context.Stop)}");
+            context.Out.WriteLine($"\n{await MoveProgress.ReadAsync(admin, requested, context.Stop)}");
         if (isDone && !keepsThrottles)
-            await _throttles.ClearAsync(wanted);
+            await _throttles.ClearAsync(requested);
         return 0;
     }
 
     /// <summary>Waits until all reassignments complete or the command is cancelled.</summary>
-    public async Task WaitAsync(List<Reassignment> wanted)
+    public async Task WaitAsync(List<Reassignment> requested)
     {
         var status = new StatusLine(context);
-        while (await MoveProgress.ReadAsync(admin, wanted, context.Stop) is { Moving: > 0 } progress)
+        while (await MoveProgress.ReadAsync(admin, requested, context.Stop) is { Moving: > 0 } progress)
         {
             status.Show(progress.ToString);
             await Task.Delay(PollInterval, context.Time, context.Stop);
@@ -90,10 +90,10 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
         status.Clear();
     }
 
-    public async Task<int> CancelAsync(List<Reassignment> wanted, bool keepsThrottles)
+    public async Task<int> CancelAsync(List<Reassignment> requested, bool keepsThrottles)
     {
         var moving = await admin.ListPartitionReassignmentsAsync(null, cancellationToken: context.Stop);
-        var cancelled = wanted.Where(w => moving.ContainsKey(w.Partition)).ToDictionary(w => w.Partition, _ => (IReadOnlyList<int>?)null);
+        var cancelled = requested.Where(w => moving.ContainsKey(w.Partition)).ToDictionary(w => w.Partition, _ => (IReadOnlyList<int>?)null);
         if (cancelled.Count > 0)
         {
             foreach (var (partition, outcome) in await admin.AlterPartitionReassignmentsAsync(cancelled, cancellationToken: context.Stop))
@@ -108,15 +108,15 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
             context.Out.WriteLine("None of the specified partition reassignments are active.");
         }
         if (!keepsThrottles)
-            await _throttles.ClearAsync(wanted);
+            await _throttles.ClearAsync(requested);
         return 0;
     }
 
-    private async Task<Dictionary<TopicPartition, Reassignment>> CurrentAsync(List<Reassignment> wanted)
+    private async Task<Dictionary<TopicPartition, Reassignment>> CurrentAsync(List<Reassignment> requested)
     {
-        var topics = await admin.DescribeTopicsAsync([.. wanted.Select(w => w.Partition.Topic).Distinct()], cancellationToken: context.Stop);
+        var topics = await admin.DescribeTopicsAsync([.. requested.Select(w => w.Partition.Topic).Distinct()], cancellationToken: context.Stop);
         var current = new Dictionary<TopicPartition, Reassignment>();
-        foreach (var each in wanted)
+        foreach (var each in requested)
         {
             var partition = topics[each.Partition.Topic].Value.Partitions.FirstOrDefault(p => p.Partition == each.Partition.Partition)
                 ?? throw new VerbException($"Unable to find partition: {each.Partition}");
@@ -136,17 +136,17 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
         return [.. current.Select(each => each with { LogDirs = [.. each.Replicas.Select(broker => DirectoryOf(broker, each.Partition))] })];
 
         string DirectoryOf(int broker, TopicPartition partition) =>
-            !brokers.TryGetValue(broker, out var answer) || answer is not { Error: null, Value: var directories }
+            !brokers.TryGetValue(broker, out var response) || response is not { Error: null, Value: var directories }
                 ? Reassignment.AnyDirectory
                 : directories.FirstOrDefault(d => d.Value.Replicas.TryGetValue(partition, out var replica) && !replica.IsFuture).Key
                     ?? Reassignment.AnyDirectory;
     }
 
     // A broker that does not host the replica yet rejects the move, but remembers the target directory.
-    private async Task MoveDirectoriesAsync(List<Reassignment> wanted, TimeSpan timeout)
+    private async Task MoveDirectoriesAsync(List<Reassignment> requested, TimeSpan timeout)
     {
         var begin = context.Time.GetTimestamp();
-        var waiting = ByBroker(wanted).SelectMany(b => b.Moves.Select(move => (b.Broker, Partition: move.Key, Directory: move.Value))).ToList();
+        var waiting = ByBroker(requested).SelectMany(b => b.Moves.Select(move => (b.Broker, Partition: move.Key, Directory: move.Value))).ToList();
         while (waiting.Count > 0)
         {
             var started = new List<(int Broker, TopicPartition Partition, string Directory)>();
@@ -184,10 +184,10 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
         static string Name((int Broker, TopicPartition Partition, string Directory) move) => $"{move.Partition}-{move.Broker}";
     }
 
-    private async Task<bool> VerifyDirectoriesAsync(List<Reassignment> wanted)
+    private async Task<bool> VerifyDirectoriesAsync(List<Reassignment> requested)
     {
         var isDone = true;
-        foreach (var (broker, moves) in ByBroker(wanted))
+        foreach (var (broker, moves) in ByBroker(requested))
         {
             var directories = (await admin.DescribeLogDirsAsync([broker], cancellationToken: context.Stop))[broker].Value;
             foreach (var (partition, target) in moves)
@@ -208,8 +208,8 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
         return isDone;
     }
 
-    private static IEnumerable<(int Broker, Dictionary<TopicPartition, string> Moves)> ByBroker(List<Reassignment> wanted) =>
-        wanted
+    private static IEnumerable<(int Broker, Dictionary<TopicPartition, string> Moves)> ByBroker(List<Reassignment> requested) =>
+        requested
             .SelectMany(w => w.Replicas.Zip(w.LogDirs, (broker, directory) => (w.Partition, Broker: broker, Directory: directory)))
             .Where(m => m.Directory != Reassignment.AnyDirectory)
             .GroupBy(m => m.Broker)

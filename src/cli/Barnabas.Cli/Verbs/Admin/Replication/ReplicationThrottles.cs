@@ -15,13 +15,13 @@ internal sealed class ReplicationThrottles(VerbContext context, AdminClient admi
     private const string FollowerReplicas = "follower.replication.throttled.replicas";
 
     /// <summary>Sets the throttle rates. Call before starting the reassignment.</summary>
-    /// <param name="wanted">The target assignments.</param>
+    /// <param name="requested">The target assignments.</param>
     /// <param name="current">The current assignments.</param>
     /// <param name="moving">The reassignments already in progress.</param>
     /// <param name="between">The inter-broker rate in bytes per second, or null to leave it unchanged.</param>
     /// <param name="directories">The rate between log directories in bytes per second, or null to leave it unchanged.</param>
     public async Task SetAsync(
-        List<Reassignment> wanted,
+        List<Reassignment> requested,
         IReadOnlyDictionary<TopicPartition, Reassignment> current,
         IReadOnlyDictionary<TopicPartition, PartitionReassignment> moving,
         long? between,
@@ -37,9 +37,9 @@ internal sealed class ReplicationThrottles(VerbContext context, AdminClient admi
                 m => m.Key,
                 m => (From: (IReadOnlyList<int>)[.. m.Value.Replicas.Except(m.Value.AddingReplicas)], To: m.Value.AddingReplicas)
             );
-            foreach (var each in wanted)
+            foreach (var each in requested)
             {
-                var from = moves.TryGetValue(each.Partition, out var begun) ? begun.From : current[each.Partition].Replicas;
+                var from = moves.TryGetValue(each.Partition, out var inProgress) ? inProgress.From : current[each.Partition].Replicas;
                 moves[each.Partition] = (from, [.. each.Replicas.Except(from)]);
             }
 
@@ -70,17 +70,17 @@ internal sealed class ReplicationThrottles(VerbContext context, AdminClient admi
             context.Out.WriteLine($"The inter-broker throttle limit was set to {text} B/s");
         }
 
-        if (directories is { } most)
+        if (directories is { } directoryRate)
         {
-            var text = most.ToString(CultureInfo.InvariantCulture);
-            var brokers = wanted.SelectMany(w => w.Replicas.Where((_, at) => w.LogDirs[at] != Reassignment.AnyDirectory));
+            var text = directoryRate.ToString(CultureInfo.InvariantCulture);
+            var brokers = requested.SelectMany(w => w.Replicas.Where((_, at) => w.LogDirs[at] != Reassignment.AnyDirectory));
             await AlterBrokersAsync(brokers, [new AlterConfig(DirectoryRate, AlterConfigOperation.Set, text)]);
             context.Out.WriteLine($"The replica-alter-dir throttle limit was set to {text} B/s");
         }
     }
 
     /// <summary>Clears the throttles on all live brokers, because any of them may have been a source.</summary>
-    public async Task ClearAsync(List<Reassignment> wanted)
+    public async Task ClearAsync(List<Reassignment> requested)
     {
         var brokers = (await admin.LiveBrokersAsync(context.Stop)).Order().ToList();
         context.Out.WriteLine($"\nClearing broker-level throttles on broker{(brokers.Count == 1 ? "" : "s")} {string.Join(",", brokers)}");
@@ -88,7 +88,7 @@ internal sealed class ReplicationThrottles(VerbContext context, AdminClient admi
             brokers,
             [.. new[] { LeaderRate, FollowerRate, DirectoryRate }.Select(key => new AlterConfig(key, AlterConfigOperation.Delete, ""))]
         );
-        var topics = wanted.Select(w => w.Partition.Topic).Distinct(StringComparer.Ordinal).ToList();
+        var topics = requested.Select(w => w.Partition.Topic).Distinct(StringComparer.Ordinal).ToList();
         context.Out.WriteLine($"Clearing topic-level throttles on topic{(topics.Count == 1 ? "" : "s")} {string.Join(",", topics)}");
         await AlterAsync(
             topics.Select(topic => new ConfigResource(ConfigResourceType.Topic, topic)),

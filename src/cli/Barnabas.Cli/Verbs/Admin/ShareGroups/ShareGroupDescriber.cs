@@ -66,7 +66,7 @@ internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin
                     ]
             );
         int[] widths = [Width(group.GroupId, 15), offsets.Keys.Select(partition => partition.Topic.Length).Append(15).Max(), 10, 13, 13, 0];
-        Print(widths, ["GROUP", "TOPIC", "PARTITION", "LEADER-EPOCH", "START-OFFSET", "LAG"], rows, leftOut: 3);
+        Print(widths, ["GROUP", "TOPIC", "PARTITION", "LEADER-EPOCH", "START-OFFSET", "LAG"], rows, verboseColumn: 3);
     }
 
     private void PrintMembers(GroupDescription group)
@@ -97,7 +97,7 @@ internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin
             13,
             0,
         ];
-        Print(widths, ["GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS", "MEMBER-EPOCH", "ASSIGNMENT"], rows, leftOut: 5);
+        Print(widths, ["GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS", "MEMBER-EPOCH", "ASSIGNMENT"], rows, verboseColumn: 5);
     }
 
     private void PrintState(GroupDescription group)
@@ -116,7 +116,7 @@ internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin
         int[] widths = [Width(group.GroupId, 15), Width(coordinator, 25), 15, 12, 17, 0];
         string[] header = ["GROUP", "COORDINATOR (ID)", "STATE", "GROUP-EPOCH", "ASSIGNMENT-EPOCH", "#MEMBERS"];
         if (_verbose)
-            Print(widths, header, [row], leftOut: -1);
+            Print(widths, header, [row], verboseColumn: -1);
         else
             Print(
                 [.. widths[..3], 0],
@@ -124,11 +124,11 @@ internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin
                 [
                     [.. row[..3], row[5]],
                 ],
-                leftOut: -1
+                verboseColumn: -1
             );
     }
 
-    private void Print(int[] widths, string[] header, IEnumerable<string[]> rows, int leftOut)
+    private void Print(int[] widths, string[] header, IEnumerable<string[]> rows, int verboseColumn)
     {
         if (context.Listing is { } listing)
         {
@@ -139,11 +139,11 @@ internal sealed class ShareGroupDescriber(VerbContext context, AdminClient admin
 
         context.Out.WriteLine();
         foreach (var row in rows.Prepend(header))
-            context.Out.WriteLine(Columns.Line(Shown(widths, leftOut), Shown(row, leftOut)));
+            context.Out.WriteLine(Columns.Line(VisibleColumns(widths, verboseColumn), VisibleColumns(row, verboseColumn)));
     }
 
     /// <summary>Omits the verbose-only column unless --verbose is set.</summary>
-    private T[] Shown<T>(T[] cells, int leftOut) => _verbose ? cells : [.. cells.Where((_, at) => at != leftOut)];
+    private T[] VisibleColumns<T>(T[] cells, int verboseColumn) => _verbose ? cells : [.. cells.Where((_, at) => at != verboseColumn)];
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 

@@ -17,7 +17,7 @@ internal sealed class StreamsOffsetDeleter(VerbContext context, AdminClient admi
         var groupId = options.Required(all.Group);
         var results = new Dictionary<TopicPartition, KafkaException?>();
         var partitions = await PartitionsAsync(groupId, results);
-        KafkaException? refused = null;
+        KafkaException? groupError = null;
         try
         {
             foreach (var (partition, outcome) in await admin.DeleteGroupOffsetsAsync(groupId, partitions, _timeout, context.Stop))
@@ -25,16 +25,16 @@ internal sealed class StreamsOffsetDeleter(VerbContext context, AdminClient admi
         }
         catch (KafkaException error)
         {
-            refused = error;
+            groupError = error;
             foreach (var partition in partitions)
                 results[partition] = error;
         }
 
-        refused ??= results.Values.FirstOrDefault(error =>
+        groupError ??= results.Values.FirstOrDefault(error =>
             error is { ErrorCode: ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId or ErrorCode.GroupAuthorizationFailed or ErrorCode.NonEmptyGroup }
         );
         context.Out.WriteLine(
-            refused is not null ? $"\nError: {ErrorCodes.Message(refused.ErrorCode)}"
+            groupError is not null ? $"\nError: {ErrorCodes.Message(groupError.ErrorCode)}"
             : results.Values.Any(error => error is not null) ? "\nError: Encountered some partition-level error, see the follow-up details."
             : $"Request succeeded for deleting offsets from group {groupId}."
         );

@@ -110,23 +110,23 @@ internal sealed class StreamsResetVerb : Verb
         var first = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.Earliest);
         var last = await GroupOffsets.ListAsync(context, admin, partitions, OffsetSpec.Latest);
         var reset = partitions.FindAll(p => inputs.Found.Contains(p.Topic));
-        var wanted = reset.Count == 0 ? [] : await TargetOffsetsAsync(context, admin, options, group, reset, first, last);
+        var targetOffsets = reset.Count == 0 ? [] : await TargetOffsetsAsync(context, admin, options, group, reset, first, last);
         if (reset.Count > 0)
             context.Out.WriteLine($"Reset-offsets for input topics [{string.Join(", ", inputs.Found)}]");
         foreach (var partition in reset)
         {
-            wanted[partition] = Math.Clamp(wanted[partition], first[partition], last[partition]);
-            context.Out.WriteLine($"Topic: {partition.Topic} Partition: {partition.Partition} Offset: {wanted[partition]}");
+            targetOffsets[partition] = Math.Clamp(targetOffsets[partition], first[partition], last[partition]);
+            context.Out.WriteLine($"Topic: {partition.Topic} Partition: {partition.Partition} Offset: {targetOffsets[partition]}");
         }
         if (intermediates.Found.Count > 0)
             context.Out.WriteLine($"Seek-to-end for intermediate topics [{string.Join(", ", intermediates.Found)}]");
         foreach (var partition in partitions.Except(reset))
-            wanted[partition] = last[partition];
+            targetOffsets[partition] = last[partition];
         if (isDry)
             return isMissing ? 1 : 0;
         foreach (
             var outcome in (
-                await admin.AlterGroupOffsetsAsync(group, wanted.ToDictionary(w => w.Key, w => new OffsetAndMetadata(w.Value)), null, context.Stop)
+                await admin.AlterGroupOffsetsAsync(group, targetOffsets.ToDictionary(w => w.Key, w => new OffsetAndMetadata(w.Value)), null, context.Stop)
             ).Values
         )
             _ = outcome.Value;
@@ -208,13 +208,13 @@ internal sealed class StreamsResetVerb : Verb
                 $"Invalid topic specified in '--internal-topics': {foreign} is not an internal topic of {group}. "
                     + $"Ensure that the topics specified are all internal topics. Do a dry run without '--internal-topics' to list all of them."
             );
-        var doomed = named.Count > 0 ? named : own;
-        if (doomed.Count == 0)
+        var toDelete = named.Count > 0 ? named : own;
+        if (toDelete.Count == 0)
             return;
-        context.Out.WriteLine($"Deleting {(named.Count > 0 ? "" : "inferred ")}internal topics [{string.Join(", ", doomed)}]");
+        context.Out.WriteLine($"Deleting {(named.Count > 0 ? "" : "inferred ")}internal topics [{string.Join(", ", toDelete)}]");
         if (isDry)
             return;
-        foreach (var (topic, outcome) in await admin.DeleteTopicsAsync(doomed, cancellationToken: context.Stop))
+        foreach (var (topic, outcome) in await admin.DeleteTopicsAsync(toDelete, cancellationToken: context.Stop))
         {
             if (outcome.Error is { } error)
                 throw new VerbException($"ERROR: Deleting topic {topic} failed: {error.Message}");

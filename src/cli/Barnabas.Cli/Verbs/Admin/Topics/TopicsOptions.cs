@@ -134,5 +134,5 @@ internal sealed class TopicsOptions
         options.Forbid(ExcludeInternal, Except(actions, List, Describe));
     }
 
-    private static OptionSpec[] Except(OptionSpec[] all, params OptionSpec[] some) => all.Where(option => !some.Contains(option)).ToArray();
+    private static OptionSpec[] Except(OptionSpec[] all, params OptionSpec[] excluded) => all.Where(option => !excluded.Contains(option)).ToArray();
 }

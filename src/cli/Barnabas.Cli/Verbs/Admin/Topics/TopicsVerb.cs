@@ -129,15 +129,15 @@ internal sealed class TopicsVerb : Verb
         return topics.Contains(name) ? [name] : topics;
     }
 
-    private static Dictionary<string, string?> ReadConfigs(IReadOnlyList<string> words)
+    private static Dictionary<string, string?> ReadConfigs(IReadOnlyList<string> settings)
     {
         var configs = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var word in words)
+        foreach (var setting in settings)
         {
-            var equals = word.IndexOf('=', StringComparison.Ordinal);
-            if (equals < 0 || equals == word.Length - 1)
+            var equals = setting.IndexOf('=', StringComparison.Ordinal);
+            if (equals < 0 || equals == setting.Length - 1)
                 throw new VerbException("requirement failed: Invalid topic config: all configs to be added must be in the format \"key=val\".");
-            configs[word[..equals].Trim()] = word[(equals + 1)..].Trim();
+            configs[setting[..equals].Trim()] = setting[(equals + 1)..].Trim();
         }
 
         TopicConfig.Validate(configs);

@@ -97,7 +97,7 @@ internal sealed class TransactionsVerb : Verb
         return 0;
     }
 
-    internal static VerbException Failed(string what, Exception error) => new($"{what}: {error.Message}. Enable debug logging for additional detail.");
+    internal static VerbException Failed(string problem, Exception error) => new($"{problem}: {error.Message}. Enable debug logging for additional detail.");
 
     internal static string Text(long value) => value.ToString(CultureInfo.InvariantCulture);
 

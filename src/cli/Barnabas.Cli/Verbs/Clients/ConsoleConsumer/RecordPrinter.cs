@@ -11,9 +11,9 @@ namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 /// <param name="context">The command context.</param>
 /// <param name="formatter">The record formatter.</param>
 /// <param name="logger">Logs records that cannot be formatted.</param>
-/// <param name="most">The maximum number of records to print, or null for no limit.</param>
+/// <param name="maxRecords">The maximum number of records to print, or null for no limit.</param>
 /// <param name="skipsErrors">Whether to skip records that cannot be formatted.</param>
-internal sealed class RecordPrinter(VerbContext context, IMessageFormatter formatter, ILogger logger, int? most, bool skipsErrors)
+internal sealed class RecordPrinter(VerbContext context, IMessageFormatter formatter, ILogger logger, int? maxRecords, bool skipsErrors)
 {
     private const int FlushBytes = 64 * 1024;
 
@@ -24,7 +24,7 @@ internal sealed class RecordPrinter(VerbContext context, IMessageFormatter forma
     public int Count { get; private set; }
 
     /// <summary>True if the limit was reached or the output is closed.</summary>
-    public bool IsDone => _isClosed || (most >= 0 && Count >= most);
+    public bool IsDone => _isClosed || (maxRecords >= 0 && Count >= maxRecords);
 
     /// <summary>The position of the first unprinted record, or null until printing stops.</summary>
     public (TopicPartition Partition, long Offset)? StoppedAt { get; private set; }

@@ -45,7 +45,7 @@ internal static class BomDetectingInput
     /// <summary>Replays the bytes already read, then reads from the underlying stream.</summary>
     private sealed class PrefixedStream(byte[] begin, Stream rest) : Stream
     {
-        private int _taken;
+        private int _consumed;
 
         public override bool CanRead => true;
 
@@ -63,13 +63,13 @@ internal static class BomDetectingInput
 
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            if (_taken == begin.Length)
+            if (_consumed == begin.Length)
                 return rest.ReadAsync(buffer, cancellationToken);
             return ValueTask.FromResult(Take(buffer.Span));
         }
 
         public override int Read(byte[] buffer, int offset, int count) =>
-            _taken == begin.Length ? rest.Read(buffer, offset, count) : Take(buffer.AsSpan(offset, count));
+            _consumed == begin.Length ? rest.Read(buffer, offset, count) : Take(buffer.AsSpan(offset, count));
 
         public override void Flush() { }
 
@@ -81,9 +81,9 @@ internal static class BomDetectingInput
 
         private int Take(Span<byte> buffer)
         {
-            var count = Math.Min(buffer.Length, begin.Length - _taken);
-            begin.AsSpan(_taken, count).CopyTo(buffer);
-            _taken += count;
+            var count = Math.Min(buffer.Length, begin.Length - _consumed);
+            begin.AsSpan(_consumed, count).CopyTo(buffer);
+            _consumed += count;
             return count;
         }
     }

@@ -70,9 +70,9 @@ internal sealed class LineRecordReader
         return new LineRecord(OrNull(key), OrNull(line[valueStart..]), OrNull(headers) is { } text ? SplitHeaders(text) : null);
     }
 
-    private ReadOnlyMemory<byte>? TakeUpTo(bool isWanted, ReadOnlyMemory<byte> line, int start, byte[] separator, string name)
+    private ReadOnlyMemory<byte>? TakeUpTo(bool isEnabled, ReadOnlyMemory<byte> line, int start, byte[] separator, string name)
     {
-        if (!isWanted)
+        if (!isEnabled)
             return null;
         var at = line.Span[start..].IndexOf(separator);
         if (at >= 0)

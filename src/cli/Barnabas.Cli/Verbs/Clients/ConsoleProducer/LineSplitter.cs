@@ -13,7 +13,7 @@ internal sealed class LineSplitter(Stream input)
     private int _scanned;
     private int _end;
     private bool _afterReturn;
-    private bool _isOver;
+    private bool _isEndOfStream;
 
     /// <summary>Returns the next buffered line, if there is one.</summary>
     public bool TryTake(out ReadOnlyMemory<byte> line)
@@ -37,7 +37,7 @@ internal sealed class LineSplitter(Stream input)
 
         _scanned = _end;
         line = _buffer.AsMemory(_start, _end - _start);
-        if (!_isOver || line.IsEmpty)
+        if (!_isEndOfStream || line.IsEmpty)
             return false;
         _start = _end;
         return true;
@@ -47,15 +47,15 @@ internal sealed class LineSplitter(Stream input)
     /// <returns>False at the end of the stream. One final line may still be buffered.</returns>
     public async ValueTask<bool> FillAsync(CancellationToken cancellationToken)
     {
-        if (_isOver)
+        if (_isEndOfStream)
             return false;
         EnsureCapacity();
         var reading = input.ReadAsync(_buffer.AsMemory(_end), cancellationToken);
         // A terminal read cannot be cancelled, so cancel only the wait.
         var read = reading.IsCompleted ? await reading : await reading.AsTask().WaitAsync(cancellationToken);
         _end += read;
-        _isOver = read == 0;
-        return !_isOver;
+        _isEndOfStream = read == 0;
+        return !_isEndOfStream;
     }
 
     private void EnsureCapacity()

@@ -13,7 +13,7 @@ internal sealed class DemoVerb : Verb
             "usage: barnabas demo fms [OPTION...]\nRuns factory monitoring: a node with Kafka Connect, simulated devices, an analyser, a keyword filter "
                 + "and a live view. Stores the readings in a database and in Parquet files, and optionally in HDFS, S3 and MongoDB."
         );
-        var plant = new PipelineOptionSet(parser);
+        var pipelineOptions = new PipelineOptionSet(parser);
         var sinks = new SinkOptionSet(parser);
         var duration = parser.Value("for", "Integer: seconds", "Stop after this time. By default, the demo runs until Ctrl+C.");
         if (arguments.Count > 0 && arguments[0] is not "fms" && !arguments[0].StartsWith('-'))
@@ -24,7 +24,7 @@ internal sealed class DemoVerb : Verb
         var limit = options.Has(duration) ? TimeSpan.FromSeconds(FmsRun.Number(options, duration, 1, 1_000_000)) : Timeout.InfiniteTimeSpan;
         return FmsRun.GuardProcessesAsync(context, async stop =>
         {
-            await FmsDemo.RunAsync(FmsRun.CreateEnvironment(context), plant.Read(options), sinks.Read(options), limit, stop);
+            await FmsDemo.RunAsync(FmsRun.CreateEnvironment(context), pipelineOptions.Read(options), sinks.Read(options), limit, stop);
             return 0;
         });
     }

@@ -21,17 +21,17 @@ internal sealed class FiguresCommand : Verb
         var partitions = parser.Value("partitions", "Integer: count", "Partitions of each topic.", Text(defaults.Partitions));
         if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
             return 0;
-        const int most = 100_000_000;
-        var figures = new FiguresOptions
+        const int maximum = 100_000_000;
+        var benchmarkOptions = new FiguresOptions
         {
-            Readings = FmsRun.Number(options, readings, 1, most),
+            Readings = FmsRun.Number(options, readings, 1, maximum),
             PacedPerSecond = FmsRun.Number(options, rate, 1, 1_000_000),
             PacedDuration = TimeSpan.FromSeconds(FmsRun.Number(options, seconds, 1, 100)),
-            StoredReadings = FmsRun.Number(options, stored, 0, most),
+            StoredReadings = FmsRun.Number(options, stored, 0, maximum),
             Devices = FmsRun.Number(options, devices, 1, 10_000),
             Partitions = FmsRun.Number(options, partitions, 1, 1_000),
         };
-        return await FmsRun.GuardProcessesAsync(context, async stop => await FmsFigures.RunAsync(FmsRun.CreateEnvironment(context), figures, stop) ? 0 : 1);
+        return await FmsRun.GuardProcessesAsync(context, async stop => await FmsFigures.RunAsync(FmsRun.CreateEnvironment(context), benchmarkOptions, stop) ? 0 : 1);
     }
 
     private static string Text(int number) => number.ToString(System.Globalization.CultureInfo.InvariantCulture);

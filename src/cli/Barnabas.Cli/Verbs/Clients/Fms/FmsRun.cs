@@ -64,14 +64,14 @@ internal static class FmsRun
 
     /// <summary>Parses an integer option and checks its range.</summary>
     /// <exception cref="OptionException">The value is not an integer or is out of range.</exception>
-    public static int Number(OptionSet options, OptionSpec option, int least, int most)
+    public static int Number(OptionSet options, OptionSpec option, int minimum, int maximum)
     {
         var value = options.IntOf(option);
-        return value >= least && value <= most
+        return value >= minimum && value <= maximum
             ? value
             : throw new OptionException(
                 $"Invalid value for --{option.Names[0]}: "
-                    + $"it must be from {least.ToString(CultureInfo.InvariantCulture)} to {most.ToString(CultureInfo.InvariantCulture)}."
+                    + $"it must be from {minimum.ToString(CultureInfo.InvariantCulture)} to {maximum.ToString(CultureInfo.InvariantCulture)}."
             );
     }
 

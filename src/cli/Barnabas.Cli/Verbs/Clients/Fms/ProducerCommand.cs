@@ -23,7 +23,7 @@ internal sealed class ProducerCommand : Verb
             return 0;
         if (!Uri.TryCreate(options.Required(api).TrimEnd('/') + "/", UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
             throw new OptionException($"Invalid value for --api: {options.Required(api)}; it must be http://HOST:PORT/");
-        var pause = TimeSpan.FromMilliseconds(FmsRun.Number(options, interval, 10, 3_600_000));
+        var pollInterval = TimeSpan.FromMilliseconds(FmsRun.Number(options, interval, 10, 3_600_000));
         await using var producer = new ReadingProducer(
             FmsRun.Servers(options, servers),
             options.Required(topic),
@@ -34,7 +34,7 @@ internal sealed class ProducerCommand : Verb
         );
         if (options.Has(test))
             return await producer.RunRoundAsync(context.Stop) == 0 ? 0 : 1;
-        await producer.RunAsync(pause, context.Stop);
+        await producer.RunAsync(pollInterval, context.Stop);
         return 0;
     }
 }

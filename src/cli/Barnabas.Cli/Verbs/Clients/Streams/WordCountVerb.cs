@@ -19,7 +19,7 @@ internal sealed partial class WordCountVerb : Verb
         var builder = new StreamsBuilder();
         builder
             .Stream<string?, string?>("streams-plaintext-input")
-            .FlatMapValues<string?>(line => line is null ? [] : Words(line))
+            .FlatMapValues<string?>(line => line is null ? [] : SplitWords(line))
             .GroupBy((_, word) => word)
             .Count()
             .ToStream()
@@ -42,14 +42,14 @@ internal sealed partial class WordCountVerb : Verb
     }
 
     // As in Java's String.split, drop trailing empty strings but keep a leading one.
-    private static IEnumerable<string> Words(string line)
+    private static IEnumerable<string> SplitWords(string line)
     {
-        var words = Other().Split(line.ToLowerInvariant()).ToList();
+        var words = NonWordCharacters().Split(line.ToLowerInvariant()).ToList();
         while (words.Count > 1 && words[^1].Length == 0)
             words.RemoveAt(words.Count - 1);
         return words;
     }
 
     [GeneratedRegex("[^a-zA-Z0-9_]+")]
-    private static partial Regex Other();
+    private static partial Regex NonWordCharacters();
 }

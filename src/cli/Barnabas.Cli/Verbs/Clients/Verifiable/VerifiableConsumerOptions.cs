@@ -23,7 +23,7 @@ internal sealed class VerifiableConsumerOptions
     private readonly Argument _assignmentStrategy;
     private readonly Argument _consumerConfig;
     private readonly Argument _commandConfig;
-    private ArgumentSet _given = new();
+    private ArgumentSet _parsed = new();
 
     public VerifiableConsumerOptions()
     {
@@ -63,47 +63,47 @@ internal sealed class VerifiableConsumerOptions
         );
     }
 
-    public string Topic => _given.Required(_topic);
+    public string Topic => _parsed.Required(_topic);
 
     /// <summary>The maximum number of records, or negative for no limit.</summary>
-    public int MaxMessages => _given.IntOf(_maxMessages);
+    public int MaxMessages => _parsed.IntOf(_maxMessages);
 
-    public bool IsVerbose => _given.Has(_verbose);
+    public bool IsVerbose => _parsed.Has(_verbose);
 
-    public bool IsAutoCommitEnabled => _given.Has(_autoCommit);
+    public bool IsAutoCommitEnabled => _parsed.Has(_autoCommit);
 
     /// <exception cref="VerbException">The arguments are invalid or conflict.</exception>
     public void Parse(IReadOnlyList<string> arguments, TextWriter output)
     {
-        _given = _parser.ParseOrHelp(arguments);
-        if (_given.Has(_consumerConfig) && _given.Has(_commandConfig))
+        _parsed = _parser.ParseOrHelp(arguments);
+        if (_parsed.Has(_consumerConfig) && _parsed.Has(_commandConfig))
             throw _parser.Error($"Options {_consumerConfig} and {_commandConfig} are mutually exclusive.");
-        if (_given.Has(_consumerConfig))
+        if (_parsed.Has(_consumerConfig))
             output.WriteLine($"Option {_consumerConfig} has been deprecated and will be removed in a future version. Use {_commandConfig} instead.");
     }
 
     public Dictionary<string, string> ConsumerProperties()
     {
-        var properties = ToolClients.LoadProperties(_given.ValueOf(_given.Has(_consumerConfig) ? _consumerConfig : _commandConfig));
-        if (_given.Required(_groupProtocol).Equals("consumer", StringComparison.OrdinalIgnoreCase))
+        var properties = ToolClients.LoadProperties(_parsed.ValueOf(_parsed.Has(_consumerConfig) ? _consumerConfig : _commandConfig));
+        if (_parsed.Required(_groupProtocol).Equals("consumer", StringComparison.OrdinalIgnoreCase))
         {
             properties["group.protocol"] = "consumer";
-            if (_given.ValueOf(_groupRemoteAssignor) is { } assignor)
+            if (_parsed.ValueOf(_groupRemoteAssignor) is { } assignor)
                 properties["group.remote.assignor"] = assignor;
         }
         else
         {
-            properties["partition.assignment.strategy"] = _given.Required(_assignmentStrategy);
-            if (_given.Has(_sessionTimeout))
-                properties["session.timeout.ms"] = _given.Required(_sessionTimeout);
+            properties["partition.assignment.strategy"] = _parsed.Required(_assignmentStrategy);
+            if (_parsed.Has(_sessionTimeout))
+                properties["session.timeout.ms"] = _parsed.Required(_sessionTimeout);
         }
 
-        properties["group.id"] = _given.Required(_groupId);
-        if (_given.ValueOf(_groupInstanceId) is { } instance)
+        properties["group.id"] = _parsed.Required(_groupId);
+        if (_parsed.ValueOf(_groupInstanceId) is { } instance)
             properties["group.instance.id"] = instance;
-        properties["bootstrap.servers"] = _given.Required(_bootstrapServer);
+        properties["bootstrap.servers"] = _parsed.Required(_bootstrapServer);
         properties["enable.auto.commit"] = IsAutoCommitEnabled ? "true" : "false";
-        properties["auto.offset.reset"] = _given.Required(_resetPolicy);
+        properties["auto.offset.reset"] = _parsed.Required(_resetPolicy);
         return properties;
     }
 }

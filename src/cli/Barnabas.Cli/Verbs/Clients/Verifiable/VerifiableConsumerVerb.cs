@@ -24,14 +24,14 @@ internal sealed class VerifiableConsumerVerb : Verb
         var environment = ToolEnvironment.Of(context);
         var events = new ConsumerEvents(new ToolEvents(context));
         var status = 0;
-        var isTold = 0;
-        void TellRequested()
+        var isReported = 0;
+        void ReportShutdownRequested()
         {
-            if (Interlocked.Exchange(ref isTold, 1) == 0)
+            if (Interlocked.Exchange(ref isReported, 1) == 0)
                 events.Print("shutdown_requested");
         }
 
-        await using (context.Stop.Register(TellRequested))
+        await using (context.Stop.Register(ReportShutdownRequested))
         {
             try
             {
@@ -51,7 +51,7 @@ internal sealed class VerifiableConsumerVerb : Verb
             }
 
             events.Print("shutdown_complete");
-            TellRequested();
+            ReportShutdownRequested();
         }
 
         return status;

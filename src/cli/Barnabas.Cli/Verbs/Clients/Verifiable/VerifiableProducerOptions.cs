@@ -19,7 +19,7 @@ internal sealed class VerifiableProducerOptions
     private readonly Argument _valuePrefix;
     private readonly Argument _repeatingKeys;
     private readonly Argument _commandConfig;
-    private ArgumentSet _given = new();
+    private ArgumentSet _parsed = new();
 
     public VerifiableProducerOptions()
     {
@@ -67,27 +67,27 @@ internal sealed class VerifiableProducerOptions
         );
     }
 
-    public string Topic => _given.Required(_topic);
+    public string Topic => _parsed.Required(_topic);
 
-    public int MaxMessages => _given.IntOf(_maxMessages);
+    public int MaxMessages => _parsed.IntOf(_maxMessages);
 
-    public int Throughput => _given.IntOf(_throughput);
+    public int Throughput => _parsed.IntOf(_throughput);
 
-    public long? CreateTimeMs => _given.LongOf(_createTime) is var time and not -1 ? time : null;
+    public long? CreateTimeMs => _parsed.LongOf(_createTime) is var time and not -1 ? time : null;
 
-    public int? ValuePrefix => _given.Has(_valuePrefix) ? _given.IntOf(_valuePrefix) : null;
+    public int? ValuePrefix => _parsed.Has(_valuePrefix) ? _parsed.IntOf(_valuePrefix) : null;
 
-    public int? RepeatingKeys => _given.Has(_repeatingKeys) ? _given.IntOf(_repeatingKeys) : null;
+    public int? RepeatingKeys => _parsed.Has(_repeatingKeys) ? _parsed.IntOf(_repeatingKeys) : null;
 
     /// <exception cref="VerbException">The arguments are invalid or conflict.</exception>
     public void Parse(IReadOnlyList<string> arguments, TextWriter output)
     {
-        _given = _parser.ParseOrHelp(arguments);
-        if (_given.Required(_acks) is not ("0" or "1" or "-1"))
-            throw _parser.Error($"argument {_acks}: invalid choice: '{_given.ValueOf(_acks)}' (choose from {{0,1,-1}})");
-        if (_given.Has(_producerConfig) && _given.Has(_commandConfig))
+        _parsed = _parser.ParseOrHelp(arguments);
+        if (_parsed.Required(_acks) is not ("0" or "1" or "-1"))
+            throw _parser.Error($"argument {_acks}: invalid choice: '{_parsed.ValueOf(_acks)}' (choose from {{0,1,-1}})");
+        if (_parsed.Has(_producerConfig) && _parsed.Has(_commandConfig))
             throw _parser.Error($"Options {_producerConfig} and {_commandConfig} are mutually exclusive.");
-        if (_given.Has(_producerConfig))
+        if (_parsed.Has(_producerConfig))
             output.WriteLine($"Option {_producerConfig} has been deprecated and will be removed in a future version. Use {_commandConfig} instead.");
     }
 
@@ -95,11 +95,11 @@ internal sealed class VerifiableProducerOptions
     {
         var properties = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["bootstrap.servers"] = _given.Required(_bootstrapServer),
-            ["acks"] = _given.Required(_acks),
+            ["bootstrap.servers"] = _parsed.Required(_bootstrapServer),
+            ["acks"] = _parsed.Required(_acks),
             ["retries"] = "0",
         };
-        foreach (var (key, value) in ToolClients.LoadProperties(_given.ValueOf(_given.Has(_producerConfig) ? _producerConfig : _commandConfig)))
+        foreach (var (key, value) in ToolClients.LoadProperties(_parsed.ValueOf(_parsed.Has(_producerConfig) ? _producerConfig : _commandConfig)))
             properties[key] = value;
         properties.Remove("key.serializer");
         properties.Remove("value.serializer");

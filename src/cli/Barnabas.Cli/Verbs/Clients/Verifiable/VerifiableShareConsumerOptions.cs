@@ -22,7 +22,7 @@ internal sealed class VerifiableShareConsumerOptions
     private readonly Argument _acknowledgementMode;
     private readonly Argument _offsetReset;
     private readonly Argument _commandConfig;
-    private ArgumentSet _given = new();
+    private ArgumentSet _parsed = new();
 
     public VerifiableShareConsumerOptions()
     {
@@ -57,26 +57,26 @@ internal sealed class VerifiableShareConsumerOptions
         );
     }
 
-    public string Topic => _given.Required(_topic);
+    public string Topic => _parsed.Required(_topic);
 
-    public string GroupId => _given.Required(_groupId);
+    public string GroupId => _parsed.Required(_groupId);
 
     /// <summary>The maximum number of records, or negative for no limit.</summary>
-    public int MaxMessages => _given.IntOf(_maxMessages);
+    public int MaxMessages => _parsed.IntOf(_maxMessages);
 
-    public bool IsVerbose => _given.Has(_verbose);
+    public bool IsVerbose => _parsed.Has(_verbose);
 
     /// <summary>Whether records are acknowledged as soon as they are read, and not by the next poll.</summary>
     public bool CommitsAtOnce { get; private set; }
 
     /// <summary>The group's offset reset strategy, or empty to leave it unchanged.</summary>
-    public string OffsetReset => _given.Required(_offsetReset).ToLowerInvariant();
+    public string OffsetReset => _parsed.Required(_offsetReset).ToLowerInvariant();
 
     /// <exception cref="VerbException">The arguments do not parse.</exception>
     public void Parse(IReadOnlyList<string> arguments)
     {
-        _given = _parser.ParseOrHelp(arguments);
-        var mode = _given.Required(_acknowledgementMode).ToUpperInvariant();
+        _parsed = _parser.ParseOrHelp(arguments);
+        var mode = _parsed.Required(_acknowledgementMode).ToUpperInvariant();
         CommitsAtOnce = mode switch
         {
             "AUTO" => false,
@@ -87,9 +87,9 @@ internal sealed class VerifiableShareConsumerOptions
 
     public Dictionary<string, string> ConsumerProperties()
     {
-        var properties = ToolClients.LoadProperties(_given.ValueOf(_commandConfig));
+        var properties = ToolClients.LoadProperties(_parsed.ValueOf(_commandConfig));
         properties["group.id"] = GroupId;
-        properties["bootstrap.servers"] = _given.Required(_bootstrapServer);
+        properties["bootstrap.servers"] = _parsed.Required(_bootstrapServer);
         return properties;
     }
 }

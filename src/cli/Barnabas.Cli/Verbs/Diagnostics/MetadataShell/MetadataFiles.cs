@@ -10,7 +10,7 @@ namespace Barnabas.Cli.Verbs.Diagnostics.MetadataShell;
 /// <summary>Loads a metadata image from a snapshot, a metadata log segment or a log directory.</summary>
 internal sealed class MetadataFiles
 {
-    private readonly List<(IMetadataRecord Record, long Offset)> _held = [];
+    private readonly List<(IMetadataRecord Record, long Offset)> _pending = [];
     private MetadataImage _image = MetadataImage.Empty;
     private bool _isInTransaction;
     private long _nextOffset;
@@ -81,7 +81,7 @@ internal sealed class MetadataFiles
                 _isInTransaction = true;
                 break;
             case EndTransactionRecord:
-                foreach (var (held, heldOffset) in _held)
+                foreach (var (held, heldOffset) in _pending)
                     delta.Replay(held, heldOffset);
                 EndTransaction();
                 break;
@@ -89,7 +89,7 @@ internal sealed class MetadataFiles
                 EndTransaction();
                 break;
             case var _ when _isInTransaction:
-                _held.Add((record, offset));
+                _pending.Add((record, offset));
                 break;
             default:
                 delta.Replay(record, offset);
@@ -100,6 +100,6 @@ internal sealed class MetadataFiles
     private void EndTransaction()
     {
         _isInTransaction = false;
-        _held.Clear();
+        _pending.Clear();
     }
 }

@@ -23,13 +23,13 @@ internal sealed class MetadataShellVerb : Verb
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         var given = _parser.Parse(arguments);
-        var words = given.ValuesOf(_command);
-        if (words.Count == 0)
+        var tokens = given.ValuesOf(_command);
+        if (tokens.Count == 0)
             context.Out.WriteLine("Loading...");
         var image = given.ValueOf(_snapshot) is { } file ? MetadataFiles.ReadFile(file) : MetadataFiles.ReadDirectory(given.Required(_directory));
         var root = MetadataTree.Root(image);
-        if (words.Count > 0)
-            new ShellSession(root, context.Out, isShell: false, width: null).Run(words);
+        if (tokens.Count > 0)
+            new ShellSession(root, context.Out, isShell: false, width: null).Run(tokens);
         else
             await InteractAsync(context, root);
         return 0;
@@ -41,7 +41,7 @@ internal sealed class MetadataShellVerb : Verb
         context.Out.WriteLine("[ Kafka Metadata Shell ]");
         var session = new ShellSession(root, context.Out, isShell: true, context.IsTerminal ? Console.WindowWidth : null);
         using var input = new StreamReader(context.Input, new UTF8Encoding(false), leaveOpen: true);
-        while (!session.IsOver)
+        while (!session.HasExited)
         {
             context.Out.Write(">> ");
             await context.Out.FlushAsync();
@@ -50,7 +50,7 @@ internal sealed class MetadataShellVerb : Verb
                 break;
             if (line.Trim().Length > 0)
                 session.AddToHistory(line.Trim());
-            session.Run(ShellWords.Split(line));
+            session.Run(ShellTokenizer.Split(line));
         }
     }
 }

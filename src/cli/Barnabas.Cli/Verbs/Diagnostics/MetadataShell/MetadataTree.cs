@@ -12,30 +12,30 @@ internal static class MetadataTree
     private static readonly (sbyte Id, string Name)[] ScramMechanisms = [(1, "SCRAM-SHA-256"), (2, "SCRAM-SHA-512")];
 
     public static ShellNode Root(MetadataImage image) =>
-        ShellFolder.Of(
-            ("local", () => ShellFolder.OfTexts([new("version", Versions.Kafka), new("commitId", $"Barnabas {Versions.Barnabas}")])),
+        ShellDirectory.Of(
+            ("local", () => ShellDirectory.OfTexts([new("version", Versions.Kafka), new("commitId", $"Barnabas {Versions.Barnabas}")])),
             ("image", () => Image(image))
         );
 
-    private static ShellFolder Image(MetadataImage image) =>
-        ShellFolder.Of(
+    private static ShellDirectory Image(MetadataImage image) =>
+        ShellDirectory.Of(
             ("provenance", () => new ShellFile(Provenance(image.Provenance))),
             ("features", () => Features(image.Features)),
             ("cluster", () => Cluster(image.Cluster)),
             ("topics", () => Topics(image.Topics)),
             ("configs", () => Configs(image.Configs)),
             ("clientQuotas", () => Quotas(image.ClientQuotas)),
-            ("producerIds", () => ShellFolder.OfTexts([new("nextProducerId", Text(image.NextProducerId))])),
+            ("producerIds", () => ShellDirectory.OfTexts([new("nextProducerId", Text(image.NextProducerId))])),
             ("acls", () =>
-                ShellFolder.Of(
+                ShellDirectory.Of(
                     ("byId", () =>
-                        ShellFolder.OfTexts(image.Acls.Entries.Select(entry => KeyValuePair.Create(entry.Key.ToString(), SecurityTexts.Of(entry.Value))))
+                        ShellDirectory.OfTexts(image.Acls.Entries.Select(entry => KeyValuePair.Create(entry.Key.ToString(), SecurityTexts.Of(entry.Value))))
                     )
                 )
             ),
             ("scram", () => Scram(image.Scram)),
             ("delegationToken", () =>
-                ShellFolder.OfTexts(image.DelegationTokens.Tokens.Select(token => KeyValuePair.Create(token.Key, SecurityTexts.Of(token.Value))))
+                ShellDirectory.OfTexts(image.DelegationTokens.Tokens.Select(token => KeyValuePair.Create(token.Key, SecurityTexts.Of(token.Value))))
             )
         );
 
@@ -47,46 +47,46 @@ internal static class MetadataTree
         return $"offset {provenance.LastContainedOffset}, epoch {provenance.LastContainedEpoch}, time {time}Z[UTC]";
     }
 
-    private static ShellFolder Features(FeaturesImage features)
+    private static ShellDirectory Features(FeaturesImage features)
     {
         var version = MetadataVersion.TryFromLevel(features.MetadataVersion, out var known) ? $"Optional[{known}]" : "Optional.empty";
-        return ShellFolder.OfTexts(
+        return ShellDirectory.OfTexts(
             features
                 .Finalized.Select(feature => KeyValuePair.Create($"finalized_{feature.Key}", Text(feature.Value)))
                 .Append(KeyValuePair.Create("metadataVersion", version))
         );
     }
 
-    private static ShellFolder Cluster(ClusterImage cluster) =>
-        ShellFolder.Of(
-            ("brokers", () => ShellFolder.OfTexts(cluster.Brokers.Select(broker => KeyValuePair.Create(Text(broker.Key), RegistrationTexts.Of(broker.Value))))),
+    private static ShellDirectory Cluster(ClusterImage cluster) =>
+        ShellDirectory.Of(
+            ("brokers", () => ShellDirectory.OfTexts(cluster.Brokers.Select(broker => KeyValuePair.Create(Text(broker.Key), RegistrationTexts.Of(broker.Value))))),
             ("controllers", () =>
-                ShellFolder.OfTexts(cluster.Controllers.Select(controller => KeyValuePair.Create(Text(controller.Key), RegistrationTexts.Of(controller.Value))))
+                ShellDirectory.OfTexts(cluster.Controllers.Select(controller => KeyValuePair.Create(Text(controller.Key), RegistrationTexts.Of(controller.Value))))
             )
         );
 
-    private static ShellFolder Topics(TopicsImage topics) =>
-        ShellFolder.Of(
-            ("byName", () => new ShellFolder(topics.ByName.Keys, name => topics.Find(name) is { } topic ? Topic(topic) : null)),
+    private static ShellDirectory Topics(TopicsImage topics) =>
+        ShellDirectory.Of(
+            ("byName", () => new ShellDirectory(topics.ByName.Keys, name => topics.Find(name) is { } topic ? Topic(topic) : null)),
             ("byId", () =>
-                new ShellFolder(topics.ById.Keys.Select(id => id.ToString()), name =>
+                new ShellDirectory(topics.ById.Keys.Select(id => id.ToString()), name =>
                     topics.ById.Values.FirstOrDefault(topic => topic.Id.ToString() == name) is { } topic ? Topic(topic) : null
                 )
             )
         );
 
-    private static ShellFolder Topic(TopicImage topic) =>
-        ShellFolder.OfTexts(
+    private static ShellDirectory Topic(TopicImage topic) =>
+        ShellDirectory.OfTexts(
             topic
                 .Partitions.Select(partition => KeyValuePair.Create(Text(partition.Key), RegistrationTexts.Of(partition.Value)))
                 .Append(KeyValuePair.Create("name", topic.Name))
                 .Append(KeyValuePair.Create("id", topic.Id.ToString()))
         );
 
-    private static ShellFolder Configs(ConfigsImage configs)
+    private static ShellDirectory Configs(ConfigsImage configs)
     {
         var resources = configs.Resources.ToDictionary(resource => ResourceName(resource.Key), resource => resource.Value, StringComparer.Ordinal);
-        return new ShellFolder(resources.Keys, name => resources.TryGetValue(name, out var values) ? ShellFolder.OfTexts(values) : null);
+        return new ShellDirectory(resources.Keys, name => resources.TryGetValue(name, out var values) ? ShellDirectory.OfTexts(values) : null);
     }
 
     private static string ResourceName(ConfigResource resource)
@@ -103,20 +103,20 @@ internal static class MetadataTree
         return resource.Name.Length == 0 ? type : $"{type}:{resource.Name}";
     }
 
-    private static ShellFolder Quotas(ClientQuotasImage quotas)
+    private static ShellDirectory Quotas(ClientQuotasImage quotas)
     {
         var entities = quotas.Entities.ToDictionary(entity => SecurityTexts.Of(entity.Key), entity => entity.Value, StringComparer.Ordinal);
-        return new ShellFolder(entities.Keys, name =>
+        return new ShellDirectory(entities.Keys, name =>
             entities.TryGetValue(name, out var values)
-                ? ShellFolder.OfTexts(values.Select(value => KeyValuePair.Create(value.Key, Configuration.Validation.JavaDouble.ToText(value.Value))))
+                ? ShellDirectory.OfTexts(values.Select(value => KeyValuePair.Create(value.Key, Configuration.Validation.JavaDouble.ToText(value.Value))))
                 : null
         );
     }
 
-    private static ShellFolder Scram(ScramImage scram) =>
+    private static ShellDirectory Scram(ScramImage scram) =>
         new(ScramMechanisms.Select(mechanism => mechanism.Name), name =>
             ScramMechanisms.FirstOrDefault(mechanism => mechanism.Name == name) is { Name: not null } found
-                ? ShellFolder.OfTexts(
+                ? ShellDirectory.OfTexts(
                     scram
                         .Credentials.Where(credential => credential.Key.Mechanism == found.Id)
                         .Select(credential => KeyValuePair.Create(credential.Key.User, SecurityTexts.Of(credential.Value)))

@@ -4,10 +4,10 @@ namespace Barnabas.Cli.Verbs.Diagnostics.MetadataShell;
 /// <param name="Name">The command name.</param>
 /// <param name="Summary">A one-sentence description.</param>
 /// <param name="Argument">The argument name, or empty if the command takes no arguments.</param>
-/// <param name="Fewest">The minimum number of arguments.</param>
-/// <param name="Most">The maximum number of arguments.</param>
+/// <param name="MinArguments">The minimum number of arguments.</param>
+/// <param name="MaxArguments">The maximum number of arguments.</param>
 /// <param name="NeedsShell">True if the command is available only in interactive mode.</param>
-internal sealed record ShellCommand(string Name, string Summary, string Argument, int Fewest, int Most, bool NeedsShell)
+internal sealed record ShellCommand(string Name, string Summary, string Argument, int MinArguments, int MaxArguments, bool NeedsShell)
 {
     public static IReadOnlyList<ShellCommand> All { get; } =
     [
@@ -25,7 +25,7 @@ internal sealed record ShellCommand(string Name, string Summary, string Argument
 
     /// <summary>The command's usage line.</summary>
     public string Usage =>
-        (Argument.Length, Fewest, Most) switch
+        (Argument.Length, MinArguments, MaxArguments) switch
         {
             (0, _, _) => $"usage: {Name}",
             (_, 0, 1) => $"usage: {Name} [{Argument}]",

@@ -41,13 +41,13 @@ internal sealed class ShellFile(string text) : ShellNode
 }
 
 /// <summary>A directory whose children are created on demand.</summary>
-internal sealed class ShellFolder : ShellNode
+internal sealed class ShellDirectory : ShellNode
 {
     private readonly Func<string, ShellNode?> _child;
 
     /// <param name="names">The names, in any order.</param>
     /// <param name="child">Returns the child with the given name, or null if it does not exist.</param>
-    public ShellFolder(IEnumerable<string> names, Func<string, ShellNode?> child)
+    public ShellDirectory(IEnumerable<string> names, Func<string, ShellNode?> child)
     {
         Names = [.. names.Order(StringComparer.Ordinal)];
         _child = child;
@@ -58,14 +58,14 @@ internal sealed class ShellFolder : ShellNode
     public override string? Text => null;
 
     /// <summary>Creates a directory from named child factories.</summary>
-    public static ShellFolder Of(params IReadOnlyList<(string Name, Func<ShellNode> Node)> children) =>
+    public static ShellDirectory Of(params IReadOnlyList<(string Name, Func<ShellNode> Node)> children) =>
         new(children.Select(child => child.Name), name => children.FirstOrDefault(child => child.Name == name).Node?.Invoke());
 
     /// <summary>Creates a directory of text files.</summary>
-    public static ShellFolder OfTexts(IEnumerable<KeyValuePair<string, string>> texts)
+    public static ShellDirectory OfTexts(IEnumerable<KeyValuePair<string, string>> texts)
     {
         var all = texts.ToDictionary(StringComparer.Ordinal);
-        return new ShellFolder(all.Keys, name => all.TryGetValue(name, out var text) ? new ShellFile(text) : null);
+        return new ShellDirectory(all.Keys, name => all.TryGetValue(name, out var text) ? new ShellFile(text) : null);
     }
 
     public override ShellNode? Child(string name) => _child(name);

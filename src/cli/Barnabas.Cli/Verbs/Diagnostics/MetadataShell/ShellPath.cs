@@ -15,10 +15,10 @@ internal readonly record struct FoundNode(IReadOnlyList<string> Path, ShellNode 
 internal static class ShellPath
 {
     /// <summary>Returns the nodes that match a path, in order.</summary>
-    public static List<FoundNode> Find(ShellNode root, string workingFolder, string path)
+    public static List<FoundNode> Find(ShellNode root, string workingDirectory, string path)
     {
         var found = new List<FoundNode>();
-        Walk(root, Normalize(path.StartsWith('/') ? path : $"{workingFolder}/{path}"), [], found);
+        Walk(root, Normalize(path.StartsWith('/') ? path : $"{workingDirectory}/{path}"), [], found);
         return found;
     }
 

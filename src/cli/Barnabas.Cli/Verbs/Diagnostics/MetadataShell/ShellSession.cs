@@ -11,7 +11,7 @@ internal sealed class ShellSession(ShellNode root, TextWriter output, bool isShe
     private string _folder = "/";
 
     /// <summary>True after <c>exit</c>.</summary>
-    public bool IsOver { get; private set; }
+    public bool HasExited { get; private set; }
 
     /// <summary>Adds a line to the history, unless it repeats the previous line.</summary>
     public void AddToHistory(string line)
@@ -21,20 +21,20 @@ internal sealed class ShellSession(ShellNode root, TextWriter output, bool isShe
     }
 
     /// <summary>Runs a command and prints any error.</summary>
-    public void Run(IReadOnlyList<string> words)
+    public void Run(IReadOnlyList<string> tokens)
     {
-        words = [.. words.Reverse().SkipWhile(word => word.Length == 0).Reverse()];
-        if (words.Count == 0)
+        tokens = [.. tokens.Reverse().SkipWhile(word => word.Length == 0).Reverse()];
+        if (tokens.Count == 0)
             return;
         var known = ShellCommand.All.Where(command => isShell || !command.NeedsShell).ToList();
-        if (known.Find(candidate => candidate.Name == words[0]) is not { } command)
-            output.WriteLine($"invalid choice: '{words[0]}' (choose from {string.Join(", ", known.Select(candidate => $"'{candidate.Name}'"))})");
-        else if (words.Count - 1 < command.Fewest)
+        if (known.Find(candidate => candidate.Name == tokens[0]) is not { } command)
+            output.WriteLine($"invalid choice: '{tokens[0]}' (choose from {string.Join(", ", known.Select(candidate => $"'{candidate.Name}'"))})");
+        else if (tokens.Count - 1 < command.MinArguments)
             output.WriteLine("too few arguments");
-        else if (words.Count - 1 > command.Most)
-            output.WriteLine($"unrecognized arguments: '{string.Join(' ', words.Skip(1 + command.Most))}'");
+        else if (tokens.Count - 1 > command.MaxArguments)
+            output.WriteLine($"unrecognized arguments: '{string.Join(' ', tokens.Skip(1 + command.MaxArguments))}'");
         else
-            Run(command.Name, [.. words.Skip(1)]);
+            Run(command.Name, [.. tokens.Skip(1)]);
     }
 
     private void Run(string command, List<string> arguments)
@@ -45,10 +45,10 @@ internal sealed class ShellSession(ShellNode root, TextWriter output, bool isShe
                 Cat(arguments);
                 break;
             case "cd":
-                ChangeFolder(arguments.Count == 0 ? "/" : arguments[0]);
+                ChangeDirectory(arguments.Count == 0 ? "/" : arguments[0]);
                 break;
             case "exit":
-                IsOver = true;
+                HasExited = true;
                 break;
             case "find":
                 FindAll(Paths(arguments));
@@ -107,7 +107,7 @@ internal sealed class ShellSession(ShellNode root, TextWriter output, bool isShe
             ForEach(target, $"tree: {target}: No such file or directory.", found => found.Node.Print(output));
     }
 
-    private void ChangeFolder(string target) => ForEach(target, $"cd: {target}: no such directory.", found =>
+    private void ChangeDirectory(string target) => ForEach(target, $"cd: {target}: no such directory.", found =>
         {
             if (found.Node.Names is null)
                 output.WriteLine($"cd: {target}: not a directory.");
@@ -181,12 +181,12 @@ internal sealed class ShellSession(ShellNode root, TextWriter output, bool isShe
         output.WriteLine(command.Usage);
     }
 
-    private void History(string? wanted)
+    private void History(string? countText)
     {
         var count = _history.Count;
-        if (wanted is not null && !int.TryParse(wanted, out count))
+        if (countText is not null && !int.TryParse(countText, out count))
         {
-            output.WriteLine($"argument numEntriesToShow: could not convert '{wanted}' to Integer ('{wanted}' is not a number)");
+            output.WriteLine($"argument numEntriesToShow: could not convert '{countText}' to Integer ('{countText}' is not a number)");
             return;
         }
 

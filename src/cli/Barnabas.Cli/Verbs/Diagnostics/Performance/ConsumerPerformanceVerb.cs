@@ -52,11 +52,11 @@ internal sealed class ConsumerPerformanceVerb : Verb
 
     private async Task ReadAsync(VerbContext context, BatchConsumer consumer, OptionSet options, ConsumerProgress progress, JoinTimes joins)
     {
-        var wanted = _all.Records(options);
+        var targetCount = _all.Records(options);
         var timeout = _all.Timeout(options);
         var lastRecord = context.Time.GetTimestamp();
         var status = new StatusLine(context);
-        while (progress.Records < wanted && context.Time.GetElapsedTime(lastRecord) <= timeout && !context.Stop.IsCancellationRequested)
+        while (progress.Records < targetCount && context.Time.GetElapsedTime(lastRecord) <= timeout && !context.Stop.IsCancellationRequested)
         {
             long? next = null;
             using (var batches = await consumer.PollBatchesAsync(PollTimeout, CancellationToken.None))
@@ -64,7 +64,7 @@ internal sealed class ConsumerPerformanceVerb : Verb
                 if (batches is null)
                     continue;
                 lastRecord = context.Time.GetTimestamp();
-                next = Count(batches, progress, wanted);
+                next = Count(batches, progress, targetCount);
                 if (next is { } offset)
                 {
                     var partition = batches.TopicPartition;
@@ -75,16 +75,16 @@ internal sealed class ConsumerPerformanceVerb : Verb
 
             progress.Report(joins);
             if (!_all.IsDetailed(options))
-                status.Show(() => $"{progress.Records:N0} of {wanted:N0} records");
+                status.Show(() => $"{progress.Records:N0} of {targetCount:N0} records");
         }
 
         status.Clear();
-        if (progress.Records < wanted)
+        if (progress.Records < targetCount)
             context.Out.WriteLine(_all.TimeoutWarning(options));
     }
 
     // Returns the next offset once the target count is reached; otherwise null.
-    private static long? Count(FetchedBatches batches, ConsumerProgress progress, long wanted)
+    private static long? Count(FetchedBatches batches, ConsumerProgress progress, long targetCount)
     {
         var records = progress.Records;
         var bytes = progress.Bytes;
@@ -96,7 +96,7 @@ internal sealed class ConsumerPerformanceVerb : Verb
                     continue;
                 records++;
                 bytes += Math.Max(0, record.KeySizeInBytes) + Math.Max(0, record.ValueSizeInBytes);
-                if (records < wanted)
+                if (records < targetCount)
                     continue;
                 next = record.Offset + 1;
                 break;

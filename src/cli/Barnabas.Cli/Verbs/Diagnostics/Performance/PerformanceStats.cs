@@ -43,7 +43,7 @@ internal sealed class PerformanceStats
     }
 
     /// <summary>Stops printing interval reports, because the steady-state reports replace them.</summary>
-    public void Silence()
+    public void SuppressIntervalReports()
     {
         lock (_gate)
             _isQuiet = true;

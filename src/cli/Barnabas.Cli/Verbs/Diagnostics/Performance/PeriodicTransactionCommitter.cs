@@ -8,7 +8,7 @@ internal sealed class PeriodicTransactionCommitter
     private readonly PerfProducer _producer;
     private readonly TimeSpan? _duration;
     private readonly TimeProvider _time;
-    private long? _began;
+    private long? _startedAt;
 
     private PeriodicTransactionCommitter(PerfProducer producer, TimeSpan? duration, TimeProvider time)
     {
@@ -32,23 +32,23 @@ internal sealed class PeriodicTransactionCommitter
     /// <summary>Ensures that a transaction is open, first committing the current one if its duration has elapsed.</summary>
     public ValueTask BeforeRecordAsync(CancellationToken cancellationToken)
     {
-        if (_duration is not { } duration || (_began is { } began && _time.GetElapsedTime(began) < duration))
+        if (_duration is not { } duration || (_startedAt is { } startedAt && _time.GetElapsedTime(startedAt) < duration))
             return ValueTask.CompletedTask;
         return new ValueTask(RenewAsync(cancellationToken));
     }
 
     public async Task EndAsync(CancellationToken cancellationToken)
     {
-        if (_began is null)
+        if (_startedAt is null)
             return;
         await _producer.CommitTransactionAsync(cancellationToken);
-        _began = null;
+        _startedAt = null;
     }
 
     private async Task RenewAsync(CancellationToken cancellationToken)
     {
         await EndAsync(cancellationToken);
         _producer.BeginTransaction();
-        _began = _time.GetTimestamp();
+        _startedAt = _time.GetTimestamp();
     }
 }

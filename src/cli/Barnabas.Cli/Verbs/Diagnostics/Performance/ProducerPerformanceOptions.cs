@@ -29,7 +29,7 @@ internal sealed class ProducerPerformanceOptions
     private readonly Argument _recordSize;
     private readonly Argument _payloadFile;
     private readonly Argument _payloadMonotonic;
-    private ArgumentSet _given = new();
+    private ArgumentSet _parsed = new();
 
     public ProducerPerformanceOptions()
     {
@@ -92,46 +92,46 @@ internal sealed class ProducerPerformanceOptions
         _parser.OneOf(required: true, _recordSize, _payloadFile, _payloadMonotonic);
     }
 
-    public string Topic => _given.Required(_topic);
+    public string Topic => _parsed.Required(_topic);
 
-    public long Records => _given.LongOf(_records);
+    public long Records => _parsed.LongOf(_records);
 
-    public long WarmupRecords => _given.LongOf(_warmup);
+    public long WarmupRecords => _parsed.LongOf(_warmup);
 
-    public TimeSpan ReportingInterval => TimeSpan.FromMilliseconds(_given.LongOf(_interval));
+    public TimeSpan ReportingInterval => TimeSpan.FromMilliseconds(_parsed.LongOf(_interval));
 
-    public bool PrintsMetrics => _given.Has(_printMetrics);
+    public bool PrintsMetrics => _parsed.Has(_printMetrics);
 
-    public double Throughput => _given.DoubleOf(_throughput);
+    public double Throughput => _parsed.DoubleOf(_throughput);
 
     /// <summary>Parses and validates the arguments, and warns about deprecated ones.</summary>
     /// <exception cref="VerbException">The arguments are invalid or conflict.</exception>
     public void Parse(IReadOnlyList<string> arguments, TextWriter output)
     {
-        _given = _parser.ParseOrHelp(arguments);
+        _parsed = _parser.ParseOrHelp(arguments);
         if (Records <= 0)
             throw _parser.Error("--num-records should be greater than zero.");
         if (WarmupRecords >= Records)
             throw _parser.Error("The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.");
-        if (_given.Has(_recordSize) && _given.IntOf(_recordSize) <= 0)
+        if (_parsed.Has(_recordSize) && _parsed.IntOf(_recordSize) <= 0)
             throw _parser.Error("--record-size should be greater than zero.");
         if (
-            !_given.Has(_bootstrapServer)
-            && !_given.Has(_commandProperty)
-            && !_given.Has(_producerProps)
-            && !_given.Has(_producerConfig)
-            && !_given.Has(_commandConfig)
+            !_parsed.Has(_bootstrapServer)
+            && !_parsed.Has(_commandProperty)
+            && !_parsed.Has(_producerProps)
+            && !_parsed.Has(_producerConfig)
+            && !_parsed.Has(_commandConfig)
         )
             throw _parser.Error(
                 "At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified."
             );
-        if (_given.Has(_commandProperty) && _given.Has(_producerProps))
+        if (_parsed.Has(_commandProperty) && _parsed.Has(_producerProps))
             throw _parser.Error("--command-property and --producer-props cannot be specified together.");
-        if (_given.Has(_commandConfig) && _given.Has(_producerConfig))
+        if (_parsed.Has(_commandConfig) && _parsed.Has(_producerConfig))
             throw _parser.Error("--command-config and --producer.config cannot be specified together.");
-        if (_given.Has(_transactionDuration) && _given.LongOf(_transactionDuration) <= 0)
+        if (_parsed.Has(_transactionDuration) && _parsed.LongOf(_transactionDuration) <= 0)
             throw _parser.Error("--transaction-duration-ms should be greater than zero.");
-        if (_given.LongOf(_interval) <= 0)
+        if (_parsed.LongOf(_interval) <= 0)
             throw _parser.Error("--reporting-interval should be greater than zero.");
         Warn(output, _producerProps, _commandProperty);
         Warn(output, _producerConfig, _commandConfig);
@@ -140,23 +140,23 @@ internal sealed class ProducerPerformanceOptions
     /// <summary>The transaction duration, or null if transactions are disabled.</summary>
     public TimeSpan? TransactionDuration(ProducerOptions options) =>
         options.TransactionalId is null ? null
-        : _given.Has(_transactionDuration) ? TimeSpan.FromMilliseconds(_given.LongOf(_transactionDuration))
+        : _parsed.Has(_transactionDuration) ? TimeSpan.FromMilliseconds(_parsed.LongOf(_transactionDuration))
         : DefaultTransactionDuration;
 
     public Payloads NewPayloads(TextWriter output)
     {
-        if (_given.Has(_recordSize))
-            return Payloads.Random(_given.IntOf(_recordSize));
-        if (_given.Has(_payloadMonotonic))
+        if (_parsed.Has(_recordSize))
+            return Payloads.Random(_parsed.IntOf(_recordSize));
+        if (_parsed.Has(_payloadMonotonic))
             return Payloads.Numbers();
-        var delimiter = _given.Required(_delimiter);
-        return Payloads.FromFile(_given.Required(_payloadFile), delimiter == "\\n" ? "\n" : delimiter, output);
+        var delimiter = _parsed.Required(_delimiter);
+        return Payloads.FromFile(_parsed.Required(_payloadFile), delimiter == "\\n" ? "\n" : delimiter, output);
     }
 
     public Dictionary<string, string> ProducerProperties(Random random)
     {
-        var properties = ToolClients.LoadProperties(_given.ValueOf(_given.Has(_producerConfig) ? _producerConfig : _commandConfig));
-        foreach (var word in _given.ValuesOf(_given.Has(_producerProps) ? _producerProps : _commandProperty))
+        var properties = ToolClients.LoadProperties(_parsed.ValueOf(_parsed.Has(_producerConfig) ? _producerConfig : _commandConfig));
+        foreach (var word in _parsed.ValuesOf(_parsed.Has(_producerProps) ? _producerProps : _commandProperty))
         {
             var pieces = word.Split('=');
             if (pieces.Length != 2)
@@ -164,11 +164,11 @@ internal sealed class ProducerPerformanceOptions
             properties[pieces[0]] = pieces[1];
         }
 
-        if (_given.ValueOf(_bootstrapServer) is { } servers)
+        if (_parsed.ValueOf(_bootstrapServer) is { } servers)
             properties["bootstrap.servers"] = servers;
-        if (_given.ValueOf(_transactionalId) is { } transactionalId)
+        if (_parsed.ValueOf(_transactionalId) is { } transactionalId)
             properties["transactional.id"] = transactionalId;
-        else if (_given.Has(_transactionDuration))
+        else if (_parsed.Has(_transactionDuration))
             properties.TryAdd("transactional.id", $"performance-producer-{Uuid.Random(random)}");
         properties.TryAdd("client.id", "perf-producer-client");
         // The tool always uses its own serializers.
@@ -179,7 +179,7 @@ internal sealed class ProducerPerformanceOptions
 
     private void Warn(TextWriter output, Argument former, Argument present)
     {
-        if (_given.Has(former))
+        if (_parsed.Has(former))
             output.WriteLine($"Option {former} has been deprecated and will be removed in a future version. Use {present} instead.");
     }
 }

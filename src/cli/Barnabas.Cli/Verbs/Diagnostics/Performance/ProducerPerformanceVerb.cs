@@ -61,7 +61,7 @@ internal sealed class ProducerPerformanceVerb : Verb
             if (warmup > 0 && sent == warmup)
             {
                 steadyState = new PerformanceStats(records - warmup, _all.ReportingInterval, isSteadyState: true, context.Out, context.Time);
-                stats.Silence();
+                stats.SuppressIntervalReports();
             }
 
             await transactions.BeforeRecordAsync(context.Stop);

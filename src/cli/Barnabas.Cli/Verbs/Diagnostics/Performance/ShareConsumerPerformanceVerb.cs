@@ -88,11 +88,11 @@ internal sealed class ShareConsumerPerformanceVerb : Verb
         StatusLine status
     )
     {
-        var (wanted, timeout, interval) = (_all.Records(options), _all.Timeout(options), _all.Interval(options));
+        var (targetCount, timeout, interval) = (_all.Records(options), _all.Timeout(options), _all.Interval(options));
         var lastRecord = context.Time.GetTimestamp();
         var lastReport = context.Time.GetUtcNow();
         var (records, bytes, lastRecords, lastBytes) = (0L, 0L, 0L, 0L);
-        while (Interlocked.Read(ref _records) < wanted && context.Time.GetElapsedTime(lastRecord) <= timeout && !context.Stop.IsCancellationRequested)
+        while (Interlocked.Read(ref _records) < targetCount && context.Time.GetElapsedTime(lastRecord) <= timeout && !context.Stop.IsCancellationRequested)
         {
             var polled = await consumer.PollAsync(PollTimeout, CancellationToken.None);
             if (polled.Count == 0)
@@ -103,7 +103,7 @@ internal sealed class ShareConsumerPerformanceVerb : Verb
             Interlocked.Add(ref _records, polled.Count);
             Interlocked.Add(ref _bytes, size);
             if (!_all.IsDetailed(options))
-                status.Show(() => $"{Interlocked.Read(ref _records):N0} of {wanted:N0} records");
+                status.Show(() => $"{Interlocked.Read(ref _records):N0} of {targetCount:N0} records");
             var now = context.Time.GetUtcNow();
             if (now - lastReport < interval)
                 continue;

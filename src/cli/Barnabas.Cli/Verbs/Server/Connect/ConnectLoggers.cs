@@ -33,15 +33,15 @@ internal sealed class ConnectLoggers(NodeLoggerFactory loggers, TimeProvider tim
         var isRoot = logger == Barnabas.Configuration.Logging.ILoggerLevels.Root;
         // Create the logger so that the level applies even if it has not been used yet.
         _ = loggers.CreateLogger(logger);
-        var concerned = loggers.Levels.Keys.Where(name => isRoot || name == logger || name.StartsWith(logger + ".", StringComparison.Ordinal)).ToList();
+        var affected = loggers.Levels.Keys.Where(name => isRoot || name == logger || name.StartsWith(logger + ".", StringComparison.Ordinal)).ToList();
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (var name in concerned)
+        foreach (var name in affected)
         {
             loggers.TrySet(name, level == "ALL" ? "TRACE" : level);
             _modified[name] = now;
         }
 
-        return concerned;
+        return affected;
     }
 
     /// <inheritdoc/>

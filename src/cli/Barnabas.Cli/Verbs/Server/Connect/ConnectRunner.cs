@@ -26,7 +26,7 @@ namespace Barnabas.Cli.Verbs.Server.Connect;
 internal static class ConnectRunner
 {
     // An idle worker is not latency-sensitive, so its GC threshold is lower than a node's.
-    private const long WorthwhileBytes = 2 * 1024 * 1024;
+    private const long TrimThresholdBytes = 2 * 1024 * 1024;
 
     /// <summary>The connectors that are built in.</summary>
     public static PluginCatalog Plugins { get; } =
@@ -92,7 +92,7 @@ internal static class ConnectRunner
         ProcessThreading.DisableInlineCompletions();
         ManagedRuntime.ExecIfNeeded(config.Values.GetList("plugin.path"));
         var levels = LogLevels.Load(Path.Combine(context.Home, "config"), "connect-log4j");
-        using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, WorthwhileBytes);
+        using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, TrimThresholdBytes);
         await context.Out.FlushAsync();
         await using var sink = new LogSink(LogConsole.OfServer(context), Path.Combine(context.LogDirectory, "connect.log"), context.Time);
         using var loggers = new NodeLoggerFactory(levels, new TextLayout(), sink, context.Time);

@@ -13,7 +13,7 @@ internal static class ManagedRuntime
     private const string Framework = "Microsoft.AspNetCore.App";
 
     // Install locations used by Microsoft's and Linux distributions' packages.
-    private static readonly string[] UsualFolders = ["/usr/share/dotnet", "/usr/lib/dotnet", "/usr/local/share/dotnet"];
+    private static readonly string[] DefaultInstallDirectories = ["/usr/share/dotnet", "/usr/lib/dotnet", "/usr/local/share/dotnet"];
 
     /// <summary>Re-executes on the .NET runtime if needed. Returns only if there are no plugins or this process can already load them.</summary>
     /// <param name="pluginPath">The folders of <c>plugin.path</c>.</param>
@@ -38,7 +38,7 @@ internal static class ManagedRuntime
             yield return named;
         foreach (var dotnet in SearchPath.Find("dotnet"))
             yield return Path.GetDirectoryName(dotnet)!;
-        foreach (var folder in UsualFolders)
+        foreach (var folder in DefaultInstallDirectories)
             yield return folder;
     }
 

@@ -108,14 +108,14 @@ internal sealed record NodeConsoleAccess(string Listener, IReadOnlyDictionary<st
     private static string PrefixOf(Endpoint listener) => $"listener.name.{listener.ListenerName}.";
 
     // A later prefix takes precedence.
-    private static void Copy(BrokerConfig config, Dictionary<string, string> properties, string[] prefixes, Func<string, bool> isWanted)
+    private static void Copy(BrokerConfig config, Dictionary<string, string> properties, string[] prefixes, Func<string, bool> includesKey)
     {
         foreach (var prefix in prefixes)
         {
             foreach (var (name, value) in config.StaticProperties.Where(pair => pair.Key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)))
             {
                 var key = name[prefix.Length..];
-                if (isWanted(key) && ConfigDefinitions.Admin.TryGet(key, out _))
+                if (includesKey(key) && ConfigDefinitions.Admin.TryGet(key, out _))
                     properties[key] = value;
             }
         }

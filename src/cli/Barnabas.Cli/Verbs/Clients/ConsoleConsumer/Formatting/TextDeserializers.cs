@@ -31,11 +31,11 @@ internal static class TextDeserializers
         name switch
         {
             "StringDeserializer" => Encoding.UTF8.GetString,
-            "ShortDeserializer" => bytes => BinaryPrimitives.ReadInt16BigEndian(Sized(bytes, 2, name)).ToString(CultureInfo.InvariantCulture),
-            "IntegerDeserializer" => bytes => BinaryPrimitives.ReadInt32BigEndian(Sized(bytes, 4, name)).ToString(CultureInfo.InvariantCulture),
-            "LongDeserializer" => bytes => BinaryPrimitives.ReadInt64BigEndian(Sized(bytes, 8, name)).ToString(CultureInfo.InvariantCulture),
-            "FloatDeserializer" => bytes => Text(BinaryPrimitives.ReadSingleBigEndian(Sized(bytes, 4, name))),
-            "DoubleDeserializer" => bytes => JavaDouble.ToText(BinaryPrimitives.ReadDoubleBigEndian(Sized(bytes, 8, name))),
+            "ShortDeserializer" => bytes => BinaryPrimitives.ReadInt16BigEndian(RequireSize(bytes, 2, name)).ToString(CultureInfo.InvariantCulture),
+            "IntegerDeserializer" => bytes => BinaryPrimitives.ReadInt32BigEndian(RequireSize(bytes, 4, name)).ToString(CultureInfo.InvariantCulture),
+            "LongDeserializer" => bytes => BinaryPrimitives.ReadInt64BigEndian(RequireSize(bytes, 8, name)).ToString(CultureInfo.InvariantCulture),
+            "FloatDeserializer" => bytes => Text(BinaryPrimitives.ReadSingleBigEndian(RequireSize(bytes, 4, name))),
+            "DoubleDeserializer" => bytes => JavaDouble.ToText(BinaryPrimitives.ReadDoubleBigEndian(RequireSize(bytes, 8, name))),
             "BooleanDeserializer" => ReadBoolean,
             "UUIDDeserializer" => ReadUuid,
             "BytesDeserializer" => ReadBytes,
@@ -44,7 +44,7 @@ internal static class TextDeserializers
             _ => null,
         };
 
-    private static ReadOnlySpan<byte> Sized(ReadOnlySpan<byte> bytes, int size, string name) =>
+    private static ReadOnlySpan<byte> RequireSize(ReadOnlySpan<byte> bytes, int size, string name) =>
         bytes.Length == size ? bytes : throw new SerializationException($"Size of data received by {name} is not {size}");
 
     // The shortest digits that round-trip the float, in Java's double notation.
@@ -52,7 +52,7 @@ internal static class TextDeserializers
         JavaDouble.ToText(float.IsFinite(value) ? double.Parse(value.ToString("R", CultureInfo.InvariantCulture), CultureInfo.InvariantCulture) : value);
 
     private static string ReadBoolean(ReadOnlySpan<byte> bytes) =>
-        Sized(bytes, 1, "BooleanDeserializer")[0] switch
+        RequireSize(bytes, 1, "BooleanDeserializer")[0] switch
         {
             0 => "false",
             1 => "true",

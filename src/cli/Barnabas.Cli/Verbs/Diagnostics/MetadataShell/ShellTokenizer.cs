@@ -3,11 +3,11 @@ using System.Text;
 namespace Barnabas.Cli.Verbs.Diagnostics.MetadataShell;
 
 /// <summary>Splits a line into arguments, with shell-style quoting and escaping.</summary>
-internal static class ShellWords
+internal static class ShellTokenizer
 {
     public static List<string> Split(string line)
     {
-        var words = new List<string>();
+        var tokens = new List<string>();
         var word = new StringBuilder();
         var quote = '\0';
         var isOpen = false;
@@ -26,7 +26,7 @@ internal static class ShellWords
             else if (quote == '\0' && char.IsWhiteSpace(letter))
             {
                 if (isOpen)
-                    words.Add(word.ToString());
+                    tokens.Add(word.ToString());
                 word.Clear();
                 isOpen = false;
             }
@@ -38,7 +38,7 @@ internal static class ShellWords
         }
 
         if (isOpen)
-            words.Add(word.ToString());
-        return words;
+            tokens.Add(word.ToString());
+        return tokens;
     }
 }
