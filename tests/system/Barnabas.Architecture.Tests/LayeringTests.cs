@@ -20,13 +20,14 @@ public sealed class LayeringTests
         ["Client"] = ["Transport", "Configuration", "Protocol"],
         ["Hosting"] = ["Client"],
         ["SchemaRegistry"] = ["Client"],
-        ["Connect"] = ["Client", "Web", "Configuration", "Protocol"],
-        ["Connect.File"] = ["Connect"],
-        ["Connect.Http"] = ["Connect"],
-        ["Connect.Jdbc"] = ["Connect"],
-        ["Connect.Mqtt"] = ["Connect"],
-        ["Connect.MongoDb"] = ["Connect"],
-        ["Connect.Storage"] = ["Connect"],
+        ["Connect.Api"] = ["Client"],
+        ["Connect"] = ["Connect.Api", "Client", "Web", "Configuration", "Protocol"],
+        ["Connect.File"] = ["Connect.Api"],
+        ["Connect.Http"] = ["Connect.Api"],
+        ["Connect.Jdbc"] = ["Connect.Api"],
+        ["Connect.Mqtt"] = ["Connect.Api"],
+        ["Connect.MongoDb"] = ["Connect.Api"],
+        ["Connect.Storage"] = ["Connect.Api"],
         ["Confluent"] = ["Client"],
         ["Fms"] = ["Client"],
         ["Streams"] = ["Client"],
@@ -34,6 +35,7 @@ public sealed class LayeringTests
         ["WebConsole"] = ["Client", "Web"],
         ["WebConsole.Pages"] = [],
         ["Broker"] = ["Coordination", "Client", "Web", "Metadata", "Raft", "Configuration", "Storage", "Transport", "Protocol"],
+        ["Server"] = ["Broker"],
         ["Testing"] = ["Broker", "Streams", "Client", "Configuration", "Storage", "Transport", "Protocol"],
         ["Connect.Testing"] = ["Connect", "Testing"],
         ["Cli"] =
@@ -48,6 +50,7 @@ public sealed class LayeringTests
             "Connect.Mqtt",
             "Connect.Storage",
             "Fms",
+            "Server",
             "Streams",
             "WebConsole",
             "Metadata",
@@ -93,6 +96,7 @@ public sealed class LayeringTests
         var projects = new[] { "src", "samples", "tests" }
             .SelectMany(folder => Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.csproj", SearchOption.AllDirectories))
             .Select(file => Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'));
-        Assert.Empty(projects.Except(solution));
+        // This third-party client is built separately, because it needs librdkafka from BARNABAS_PEERS.
+        Assert.Empty(projects.Except(solution).Except(["samples/sensors/clients/confluent-dotnet/confluent-dotnet.csproj"]));
     }
 }

@@ -173,6 +173,7 @@ public sealed class PackageTests
             })
             .ToList();
         Assert.Contains("lib/net10.0/Barnabas.Protocol.dll", assemblies);
+        Assert.Contains("lib/net10.0/Barnabas.Connect.Api.dll", assemblies);
         Assert.Distinct(assemblies);
     }
 

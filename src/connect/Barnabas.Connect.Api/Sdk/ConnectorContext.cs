@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Barnabas.Client;
-using Barnabas.Connect.Worker;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Sdk;
@@ -30,5 +29,5 @@ public sealed record ConnectorContext
     public ClientEnvironment ClientEnvironment { get; init; } = ClientEnvironment.ForProgram();
 
     /// <summary>The meter for the connector's own instruments. The worker disposes it when the connector has stopped.</summary>
-    public Meter Metrics { get; init; } = PluginServices.DefaultMetrics;
+    public Meter Metrics { get; init; } = PluginMeter.Default;
 }

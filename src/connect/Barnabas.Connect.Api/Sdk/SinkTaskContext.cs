@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using Barnabas.Client;
 using Barnabas.Connect.Errors;
-using Barnabas.Connect.Worker;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -65,7 +64,7 @@ public sealed class SinkTaskContext
     [AllowNull]
     public Meter Metrics
     {
-        get => field ?? PluginServices.DefaultMetrics;
+        get => field ?? PluginMeter.Default;
         init;
     }
 

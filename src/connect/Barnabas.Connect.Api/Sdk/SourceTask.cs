@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using Barnabas.Client;
 using Barnabas.Connect.Records;
-using Barnabas.Connect.Worker;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Sdk;
@@ -81,7 +80,7 @@ public sealed record SourceTaskContext
     public ClientEnvironment ClientEnvironment { get; init; } = DefaultEnvironment;
 
     /// <summary>The meter for the task's own instruments, tagged with the connector and the task. The worker disposes it when the task has stopped.</summary>
-    public Meter Metrics { get; init; } = PluginServices.DefaultMetrics;
+    public Meter Metrics { get; init; } = PluginMeter.Default;
 
     /// <summary>Defines the transaction boundaries; null unless <c>transaction.boundary=connector</c> with exactly-once delivery (KIP-618).</summary>
     public TransactionContext? Transactions { get; init; }

@@ -51,9 +51,6 @@ internal static partial class CoordinatorLogMessages
     [LoggerMessage(Level = LogLevel.Information, Message = "Distributed a new session key ({Algorithm}) to all workers.")]
     public static partial void SessionKeyWritten(ILogger logger, string algorithm);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{What} failed for connector {Name}: {Reason}. Retrying in {Delay}.")]
-    public static partial void LeaderNotReached(ILogger logger, string what, string name, string reason, TimeSpan delay);
-
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "The leader's write was rejected: {Reason}. Reclaiming write privileges if this worker is still the leader."

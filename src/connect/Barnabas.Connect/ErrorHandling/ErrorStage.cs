@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Barnabas.Connect.ErrorHandling;
 
 /// <summary>The pipeline stage in which a record failed. Its name appears in the headers of dead letter records.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ErrorStage
 {
     /// <summary>Key conversion.</summary>

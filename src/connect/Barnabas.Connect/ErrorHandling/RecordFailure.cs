@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace Barnabas.Connect.ErrorHandling;
 
 /// <summary>Describes a failure to process a record.</summary>
@@ -5,4 +7,5 @@ namespace Barnabas.Connect.ErrorHandling;
 /// <param name="PluginName">The class that failed.</param>
 /// <param name="Error">The exception.</param>
 /// <param name="Attempts">The number of attempts.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordFailure(ErrorStage Stage, string PluginName, Exception Error, int Attempts);

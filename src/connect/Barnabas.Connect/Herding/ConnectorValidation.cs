@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
@@ -18,6 +19,7 @@ public sealed record ValidationResult(string Name, IReadOnlyList<string> Groups,
 }
 
 /// <summary>Validates connector configurations.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ConnectorValidation
 {
     /// <summary>Validates the connector-specific keys, common keys, converters, transforms and client overrides of a configuration.</summary>

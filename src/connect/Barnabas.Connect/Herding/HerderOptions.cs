@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Barnabas.Configuration.Providers;
 
 namespace Barnabas.Connect.Herding;
 
 /// <summary>Options for a herder.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HerderOptions
 {
     /// <summary>This worker's ID, as host:port.</summary>
@@ -39,4 +41,5 @@ public sealed record HerderOptions
 /// <param name="KeyLifetime">How long a key is used before it is rotated.</param>
 /// <param name="SignatureAlgorithm">The algorithm that this worker signs with.</param>
 /// <param name="Accepted">The signature algorithms that this worker accepts.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SigningOptions(string KeyAlgorithm, int? KeyBits, TimeSpan KeyLifetime, string SignatureAlgorithm, IReadOnlyList<string> Accepted);

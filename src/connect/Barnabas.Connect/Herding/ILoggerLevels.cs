@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Barnabas.Connect.Herding;
 
 /// <summary>The logger levels that <c>/admin/loggers</c> reads and sets (KIP-495). Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ILoggerLevels
 {
     /// <summary>The loggers with an explicit level, and the time of the last change in Unix epoch milliseconds (null if unchanged since startup).</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 using Barnabas.Configuration;
@@ -11,6 +12,7 @@ namespace Barnabas.Connect.Rest;
 /// HTTP Basic authentication (RFC 7617) for the REST API, compatible with Kafka Connect's <c>BasicAuthSecurityRestExtension</c>. The <c>KafkaConnect</c> entry
 /// of the JAAS file names a credentials file with one <c>name=password</c> line per user. Immutable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class BasicAuthentication
 {
     /// <summary>The configuration key that enables authentication.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Barnabas.Connect.Errors;
 
 namespace Barnabas.Connect.Stores;
@@ -5,6 +6,7 @@ namespace Barnabas.Connect.Stores;
 /// <summary>
 /// Source offsets in a file, <c>offset.storage.file.filename</c>, for a standalone worker: Java's serialized map of byte arrays, as Kafka Connect writes it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FileOffsetStore(string path) : IOffsetStore
 {
     private const int MaxLinks = 40;

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Tasks;
 
 namespace Barnabas.Connect.Stores;
 
 /// <summary>Stores the configurations of all connectors. A write is visible in <see cref="State"/> once it has completed. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IConfigStore
 {
     /// <summary>Raised on the store's thread when the configuration changes.</summary>

@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Barnabas.Connect.Tasks;
 
 namespace Barnabas.Connect.Stores;
 
 /// <summary>Stores the statuses of connectors and tasks. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStatusStore
 {
     /// <summary>Starts the store and loads the existing statuses.</summary>

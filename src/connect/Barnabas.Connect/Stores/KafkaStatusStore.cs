@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using Barnabas.Client;
 using Barnabas.Connect.Converters;
@@ -12,6 +13,7 @@ namespace Barnabas.Connect.Stores;
 /// Statuses in the topic <c>status.storage.topic</c>, in Kafka Connect's records: <c>status-connector-N</c>, <c>status-task-N-0</c>,
 /// <c>status-topic-T:connector-N</c>. A change is visible on this worker at once, and is written in the background.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KafkaStatusStore : IStatusStore
 {
     private const string ConnectorPrefix = "status-connector-";

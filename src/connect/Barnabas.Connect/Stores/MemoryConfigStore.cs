@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using Barnabas.Connect.Tasks;
 
 namespace Barnabas.Connect.Stores;
 
 /// <summary>In-memory configurations for standalone mode.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryConfigStore : IConfigStore
 {
     private readonly Lock _gate = new();

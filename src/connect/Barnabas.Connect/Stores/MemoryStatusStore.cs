@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.ComponentModel;
 using Barnabas.Connect.Tasks;
 
 namespace Barnabas.Connect.Stores;
 
 /// <summary>In-memory statuses for standalone mode.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MemoryStatusStore : IStatusStore
 {
     private readonly ConcurrentDictionary<string, Status> _connectors = new();

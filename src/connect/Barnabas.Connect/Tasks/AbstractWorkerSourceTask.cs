@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Barnabas.Client.Producer;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
@@ -11,6 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>The poll loop of a source task. Subclasses decide how records and offsets are written. Only the loop calls the plugin.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class AbstractWorkerSourceTask : WorkerTask
 {
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(1);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Barnabas.Client.Producer;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
@@ -13,6 +14,7 @@ namespace Barnabas.Connect.Tasks;
 /// Runs a source task that writes its records and their offsets in transactions (KIP-618). Delivery is exactly-once if the source returns the same
 /// records again from the same offset. A transaction ends between two polls, or where the connector requests it; anything else is aborted.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandler
 {
     // An interval ends early at this share of transaction.timeout.ms. Both default to one minute, and a timeout fails the task.

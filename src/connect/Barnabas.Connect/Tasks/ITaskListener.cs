@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>Receives task state changes and topic usage. May be called from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ITaskListener
 {
     /// <summary>

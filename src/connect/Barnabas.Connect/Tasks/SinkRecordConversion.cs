@@ -54,7 +54,7 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
         return (SinkRecord?)_progress.Record;
     }
 
-    private static bool IsBuiltIn(IConverter converter) => converter.GetType().Assembly == typeof(IConverter).Assembly;
+    private static bool IsBuiltIn(IConverter converter) => converter is JsonConverter || converter.GetType().Assembly == typeof(StringConverter).Assembly;
 
     private static ConnectHeaders RawHeaders(in ConsumeResult<byte[]?, byte[]?> result) =>
         result.Headers.Count == 0

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using Barnabas.Client.Consumer;
 using Barnabas.Connect.ErrorHandling;
 
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>The configuration and clients of a sink task.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SinkTaskSetup
 {
     /// <summary>The task configuration that the connector generated.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Barnabas.Client.Producer;
 using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Stores;
@@ -6,6 +7,7 @@ using Barnabas.Connect.Worker;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>The configuration and clients of a source task.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SourceTaskSetup
 {
     /// <summary>The task configuration that the connector generated.</summary>
@@ -40,6 +42,7 @@ public sealed record SourceTaskSetup
 }
 
 /// <summary>The transaction settings of an exactly-once source task (KIP-618).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionSetup
 {
     /// <summary>The checks to run before the first poll.</summary>
@@ -56,6 +59,7 @@ public sealed record TransactionSetup
 }
 
 /// <summary>When a source task commits its transactions.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransactionBoundary
 {
     /// <summary>After each poll.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Networking;
 using Barnabas.Connect.ErrorHandling;
@@ -15,6 +16,7 @@ namespace Barnabas.Connect.Tasks;
 /// Runs a sink task: polls records, converts them, puts them, and commits the offsets that the sink reports as durable. Delivery is at least once.
 /// While the task is paused or waits for a retry, it pauses its partitions and keeps polling, so that it stays in its consumer group.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
 {
     private static readonly TimeSpan MinPollTime = TimeSpan.FromMilliseconds(1);

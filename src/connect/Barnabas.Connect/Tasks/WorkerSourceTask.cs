@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Barnabas.Client.Producer;
 using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
@@ -12,6 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>Runs a source task with at-least-once delivery: the offsets of a poll are committed in the background once all its records are stored.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandler
 {
     private const long MinUnacknowledgedBytes = 64 * 1024 * 1024;

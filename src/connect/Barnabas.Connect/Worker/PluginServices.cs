@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Barnabas.Client;
+using Barnabas.Connect.Sdk;
 
 namespace Barnabas.Connect.Worker;
 
@@ -8,9 +9,6 @@ namespace Barnabas.Connect.Worker;
 /// <param name="Metrics">The meter for the plugin's own instruments.</param>
 internal sealed record PluginServices(ClientEnvironment Clients, Meter Metrics) : IDisposable
 {
-    /// <summary>The meter of a context that was created without a worker.</summary>
-    public static Meter DefaultMetrics { get; } = new("Barnabas.Connect.Plugins");
-
     /// <summary>Creates the services of a connector, or of one of its tasks.</summary>
     public static PluginServices Create(ClientEnvironment environment, string connector, int? task)
     {
@@ -19,7 +17,7 @@ internal sealed record PluginServices(ClientEnvironment Clients, Meter Metrics) 
             tags.Add(new("task", task));
 
         // A plugin's clients authenticate with their own options, never with the worker's certificate or login.
-        return new PluginServices(environment with { Security = null, Authenticator = null }, new Meter("Barnabas.Connect.Plugins", null, tags));
+        return new PluginServices(environment with { Security = null, Authenticator = null }, new Meter(PluginMeter.Name, null, tags));
     }
 
     public void Dispose() => Metrics.Dispose();

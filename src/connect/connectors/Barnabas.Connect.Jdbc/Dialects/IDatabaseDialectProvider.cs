@@ -4,7 +4,7 @@ namespace Barnabas.Connect.Jdbc.Dialects;
 
 /// <summary>
 /// Adds a database to the JDBC source and sink. The worker finds public implementations with a parameterless constructor in <c>plugin.path</c>; an
-/// application that embeds a worker passes them to <see cref="PluginCatalog.WithExtensions"/>. Implementations must be thread-safe.
+/// application that embeds a worker passes them to <c>PluginCatalog.WithExtensions</c>. Implementations must be thread-safe.
 /// </summary>
 public interface IDatabaseDialectProvider : IConnectorExtension
 {
