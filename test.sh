@@ -1,128 +1,206 @@
 #!/usr/bin/env bash
-# Installs what the tests need, builds, and runs every test. Last line: N passed, N failed, N skipped.
-# usage: ./test.sh [PROJECT...]    PROJECT is a part of a test project's name, such as Storage; none means all.
-# BARNABAS_PEERS names the folder with real counterparts (Apache Kafka, foreign clients); without it those tests are skipped and say so.
-# BARNABAS_PACKAGES names a folder with packages that tools/package.sh has made; without it they are made, which takes some minutes.
-# BARNABAS_TEST_JOBS is how many projects run at a time (2), BARNABAS_TEST_TIMEOUT how many seconds each may take (2400).
+# usage: ./test.sh [--all [--allow-missing]] [PROJECT...]
+#   (no arguments)   Runs the tests that need only the .NET SDK, and lists what it skipped. Installs no system packages.
+#   PROJECT          Builds and runs one test project, such as Storage, or else all projects whose name contains PROJECT.
+#   --all            Installs the test dependencies, and adds analyzers, linters, packages, system tests and all simulation seeds.
+#                    A test that is skipped because a dependency is missing counts as a failure.
+#   --allow-missing  Reports such tests as skipped instead.
+# The last line is "N passed, N failed, N skipped". CONTRIBUTING.md describes the environment variables.
 set -uo pipefail
+shopt -s extglob
 cd "$(dirname "$(readlink -f "$0")")" || exit 1
-export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
-# One compiler process for all projects: it is warm from the second project on.
-export UseSharedCompilation=true MSBUILDDISABLENODEREUSE=1
-work=$(mktemp -d "${TMPDIR:-/tmp}/barnabas-test.XXXXXX")
-# shellcheck disable=SC2046
+
+system_projects='@(Browser|Interop|Operations|Pipeline)'
+# In these projects, only the *ProcessTests classes run bin/barnabas.
+process_projects='@(Connect.Jdbc|Connect.MongoDb|Connect.Storage|Fms)'
+# The skip reasons that indicate a missing dependency, as opposed to an operating system, a privilege or an opt-in test.
+missing_dependency='not installed|is missing|^no |requires python3|javac|BARNABAS_(PEERS|DATA_TOOLS|TEST_PYTHON|SENSORS|PACKAGES)'
+
+usage() { sed -n '2,8s/^# //p' test.sh; }
+all='' allow_missing='' quick='' patterns=()
+for argument in "$@"; do
+  case $argument in
+    --all) all=1 ;;
+    --allow-missing) allow_missing=1 ;;
+    -h | --help) usage; exit 0 ;;
+    -*) usage >&2; exit 2 ;;
+    *) patterns+=("$argument") ;;
+  esac
+done
+[ -n "$all" ] || [ ${#patterns[@]} -gt 0 ] || quick=1
+[[ ${BARNABAS_TEST_JOBS:-2} == [1-9]*([0-9]) ]] || { echo "BARNABAS_TEST_JOBS must be a positive integer." >&2; exit 2; }
+
+# Projects are identified by their short names: Storage is Barnabas.Storage.Tests.
+known=$(printf '%s\n' tests/*/*/Barnabas.*.Tests.csproj | LC_ALL=C sort -t/ -k3 | sed -E 's|.*/Barnabas\.(.*)\.Tests\.csproj|\1|')
+projects=()
+for pattern in "${patterns[@]:-}"; do
+  matches=$(grep -Fx -- "$pattern" <<< "$known" || for name in $known; do [[ Barnabas.$name.Tests != *"$pattern"* ]] || echo "$name"; done)
+  [ -n "$matches" ] || { echo "No test project matches $pattern. The projects are: ${known//$'\n'/ }" >&2; exit 2; }
+  for name in $matches; do
+    [[ -n $quick && $name == @($system_projects) || " ${projects[*]:-} " == *" $name "* ]] || projects+=("$name")
+  done
+done
+is_selected() { local name; for name in "${projects[@]}"; do [[ $name != @($1) ]] || return 0; done; return 1; }
+directory() { echo tests/*/"Barnabas.$1.Tests"; }
+
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 UseSharedCompilation=true MSBUILDDISABLENODEREUSE=1
+work=$(mktemp -d "${TMPDIR:-/tmp}/barnabas-test.XXXXXX") || exit 1
 trap 'kill $(jobs -rp) 2>/dev/null; wait; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
-passed=0 failed=0 skipped=0 begin=$(date +%s)
-: > "$work/skips"; : > "$work/failures"
-step() { printf '== %s (%s s)\n' "$1" "${2:-$(($(date +%s) - begin))}"; }
-note() { case $1 in pass) passed=$((passed + 1)) ;; fail) failed=$((failed + 1)); echo "$2" >> "$work/failures" ;; skip) skipped=$((skipped + 1)); echo "$2" >> "$work/skips" ;; esac; }
+# After a run by another user, such as root, the tests could not open their port lock files.
+port_locks=${TMPDIR:-/tmp}/barnabas-test-ports
+[ ! -e "$port_locks" ] || [ -w "$port_locks" ] || export TMPDIR=$work
 
-. tests/setup.sh
+passed=0 failed=0 skipped=0 SECONDS=0
+step() { printf '== %s (%s s)\n' "$1" "${2:-$SECONDS}"; }
+fail() { failed=$((failed + 1)); echo "$1" >> "$work/failures"; }
+is_strict() { [ -n "$all" ] && [ -z "$allow_missing" ]; }
+skip() { # NAME REASON
+  if is_strict && [[ $2 =~ $missing_dependency ]]; then fail "$1: missing dependency: $2"
+  else skipped=$((skipped + 1)); printf '%s\t%s\n' "$2" "$1" >> "$work/skips"; fi
+}
+finish() {
+  if [ -s "$work/skips" ]; then
+    printf '\nSkipped:\n'
+    LC_ALL=C sort "$work/skips" | uniq -c | sed -E 's/^ *([0-9]+) (.*)/\2 (\1)/' | awk -F'\t' '$1 != reason { print "  " (reason = $1) } { print "    " $2 }'
+  fi
+  if [ -n "$quick" ]; then
+    printf '\nNot run, and not counted below (./test.sh --all runs them):\n'
+    printf '  %s\n' "the projects ${system_projects//[@()]/}" "the *ProcessTests classes of ${process_projects//[@()]/}" \
+      "the remaining simulation seeds of Storage, Streams and Testing" "packaging, analyzers, ruff, mypy and shellcheck" | sed 's/|/, /g'
+  fi
+  [ ! -s "$work/failures" ] || { printf '\nFailed:\n'; cat "$work/failures"; }
+  printf '\n%s s\n%s passed, %s failed, %s skipped\n' "$SECONDS" "$passed" "$failed" "$skipped"
+  exit $((failed > 0))
+}
+
+step "setup"
+. tests/peers.sh
+if [ -n "$all" ]; then . tests/setup.sh; else link_peers "$work/peers"; fi
+if [ -z "${BARNABAS_PEERS:-}" ]; then
+  if is_strict && [ ${#patterns[@]} = 0 ]; then fail "--all needs Apache Kafka. See tools/README.md, or add --allow-missing."; finish; fi
+elif is_selected Interop; then
+  build_kbench
+  build_suite_runner
+fi
 
 step "build"
-if ! dotnet build Barnabas.slnx -c Release -v q -nologo > "$work/build.log" 2>&1; then
-  grep -E 'error|warning' "$work/build.log" | sort -u | head -40
-  echo "0 passed, 1 failed, 0 skipped"; exit 1
+require() { # COMMAND...
+  "$@" > "$work/build.log" 2>&1 && return
+  { grep -E 'error|warning' "$work/build.log" || tail -20 "$work/build.log"; } | sort -u | head -40
+  fail "$*"; finish
+}
+build=(dotnet build -c Release -v q -nologo)
+[ -n "$all" ] || build+=(-p:RunAnalyzers=false)
+if [ ${#patterns[@]} = 0 ]; then
+  require "${build[@]}" Barnabas.slnx
+else
+  for name in "${projects[@]}"; do require "${build[@]}" "$(directory "$name")"; done
+  if is_selected Interop; then require "${build[@]}" samples/sensors; require "${build[@]}" bench/Barnabas.Bench; fi
 fi
-BARNABAS_BUILD_ONLY=1 bin/barnabas > "$work/publish.log" 2>&1 || { tail -20 "$work/publish.log"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
-# The web console's pages; without them each node that the tests start would have them built.
-(home=$PWD; . bin/.build-pages.sh) > "$work/pages.log" 2>&1 || { tail -20 "$work/pages.log"; echo "0 passed, 1 failed, 0 skipped"; exit 1; }
+if [ -z "$quick" ] && is_selected "$system_projects|$process_projects"; then
+  require env BARNABAS_BUILD_ONLY=1 bin/barnabas
+  # Otherwise the first node that a test starts would build the web console's pages.
+  require env home="$PWD" sh bin/.build-pages.sh
+fi
 
-if [ $# = 0 ]; then
+check() { # COMMAND...
+  if ! command -v "$1" > /dev/null; then skip "${1##*/}" "${1##*/} is not installed"
+  elif "$@" > "$work/check.log" 2>&1; then passed=$((passed + 1))
+  else head -40 "$work/check.log"; fail "$*"; fi
+}
+if [ ${#patterns[@]} = 0 ]; then
   step "format"
-  if { dotnet tool restore && dotnet csharpier check .; } > "$work/format.log" 2>&1; then note pass
-  else head -20 "$work/format.log"; note fail "dotnet csharpier check ."; fi
-  ruff=${BARNABAS_DATA_TOOLS:-}/python/bin/ruff
-  if [ ! -x "$ruff" ]; then note skip "ruff check: tests/setup.sh needs micromamba to install ruff"
-  elif "$ruff" check --no-cache --quiet .; then note pass
-  else note fail "ruff check"; fi
-  mypy=${BARNABAS_DATA_TOOLS:-}/python/bin/mypy
-  if [ ! -x "$mypy" ]; then note skip "mypy: tests/setup.sh needs micromamba to install mypy"
-  elif "$mypy" --cache-dir /dev/null --no-error-summary; then note pass
-  else note fail "mypy"; fi
-  # Scripts that predate the check are not listed.
-  if ! command -v shellcheck >/dev/null; then note skip "shellcheck is not installed"
-  elif shellcheck samples/*/*.sh; then note pass
-  else note fail "shellcheck"; fi
+  check sh -c 'dotnet tool restore && dotnet csharpier check .'
+  if [ -n "$all" ]; then
+    check "${BARNABAS_DATA_TOOLS:-}/python/bin/ruff" check --no-cache --quiet .
+    check "${BARNABAS_DATA_TOOLS:-}/python/bin/mypy" --cache-dir /dev/null --no-error-summary
+    # Scripts that predate the check are not listed.
+    check shellcheck -x samples/*/*.sh test.sh tests/peers.sh tools/fetch-peers.sh
+  fi
 fi
 
-# A project's log, and when its time is over its status, in files of its own.
+# Runs as a background job. The status file appears when the project has finished.
 run() {
+  local options=(-noLogo -noColor) child
   trap 'kill "$child" 2>/dev/null; exit 143' TERM
-  echo "$(($(date +%s) - begin))" > "$work/$1.begin"
-  timeout -k 10 "${BARNABAS_TEST_TIMEOUT:-2400}" "$(executable "$1")" -noLogo -noColor > "$work/$1.log" 2>&1 </dev/null & child=$!
+  if [ -n "$quick" ]; then
+    case $1 in
+      Storage) export BARNABAS_SEEDS=${BARNABAS_SEEDS:-300} ;;
+      Streams) export BARNABAS_STREAMS_SEEDS=${BARNABAS_STREAMS_SEEDS:-3} ;;
+      Testing) export BARNABAS_SEEDS=${BARNABAS_SEEDS:-50} ;;
+      @($process_projects)) options+=(-class- '*ProcessTests') ;;
+    esac
+  fi
+  echo "$SECONDS" > "$work/$1.begin"
+  timeout -k 10 "${BARNABAS_TEST_TIMEOUT:-2400}" "$(directory "$1")/bin/Release/net10.0/Barnabas.$1.Tests" "${options[@]}" > "$work/$1.log" 2>&1 < /dev/null &
+  child=$!
   wait "$child"
   echo $? > "$work/$1.status.new"; mv "$work/$1.status.new" "$work/$1.status"
 }
-executable() { echo tests/*/"$1/bin/Release/net10.0/$1"; }
 report() {
-  step "$1" "$(cat "$work/$1.begin")"
-  code=$(cat "$work/$1.status" 2>/dev/null || echo 'that nobody knows')
-  line=$(grep -E 'Total: [0-9]+,' "$work/$1.log" | tail -1)
-  count() { printf '%s' "$line" | grep -oE "$1: [0-9]+" | grep -oE '[0-9]+$' || echo 0; }
-  if [ -z "$line" ]; then
-    tail -40 "$work/$1.log"; note fail "$1 ended with status $code before its summary (124 is a time-out)"; return
+  local project=Barnabas.$1.Tests log=$work/$1.log code summary failures class reason
+  step "$project" "$(cat "$work/$1.begin")"
+  code=$(cat "$work/$1.status" 2>/dev/null || echo unknown)
+  summary=$(grep -aE 'Total: [0-9]+,' "$log" | tail -1)
+  [ -n "$summary" ] || { tail -40 "$log"; fail "$project exited with code $code before its summary (124 is a timeout)"; return; }
+  count() { [[ $summary =~ $1:\ ([0-9]+) ]] && echo "${BASH_REMATCH[1]}" || echo 0; }
+  failures=$(($(count Failed) + $(count Errors)))
+  passed=$((passed + $(count Total) - $(count Failed) - $(count Skipped) - $(count 'Not Run'))) failed=$((failed + failures))
+  if [ "$failures" -gt 0 ]; then
+    { grep -aF -A60 '[FAIL]' "$log" || tail -40 "$log"; } | head -400
+    { grep -aF '[FAIL]' "$log" || echo "error outside a test"; } | sed "s/^ */$project: /" >> "$work/failures"
+  elif [ "$code" != 0 ]; then
+    tail -20 "$log"; fail "$project exited with code $code after its summary"
   fi
-  total=$(count Total) errors=$(count Errors) bad=$(count Failed) left=$(count Skipped) notrun=$(count 'Not Run')
-  if [ "$code" != 0 ] && [ $((errors + bad)) = 0 ]; then
-    tail -20 "$work/$1.log"; errors=1; echo "$1 ended with status $code after its summary" >> "$work/failures"
-  fi
-  passed=$((passed + total - bad - left - notrun)) failed=$((failed + bad + errors)) skipped=$((skipped + left))
-  grep -A2 -E '\[SKIP\]' "$work/$1.log" | grep -vE '^--$' >> "$work/skips"
-  if [ $((errors + bad)) -gt 0 ]; then
-    grep -A60 -E '\[FAIL\]' "$work/$1.log" | head -400
-    grep -E '\[FAIL\]' "$work/$1.log" | sed "s/^ */$1: /" >> "$work/failures"
-  fi
-  echo "$line"
+  # xUnit prints "Class.Method(arguments) [SKIP]", and the reason on the next line.
+  while read -r class reason; do skip "$class" "$reason"; done \
+    < <(awk '/ \[SKIP\]$/ { class = $1; sub(/\(.*/, "", class); sub(/\.[^.]*$/, "", class); getline; print class, $0 }' "$log")
+  echo "$summary"
 }
 
-# Packages are tested as users install them, and third-party clients and tools run against the native program.
-packaging=
-if [ -z "${BARNABAS_PACKAGES:-}" ] && { [ $# = 0 ] || [[ " $* " == *" Interop "* ]]; }; then
-  step "packages"
-  BARNABAS_PACKAGES=$work/packages timeout 3600 tools/package.sh linux-x64 deb container nuget > "$work/packages.log" 2>&1 & packaging=$!
-fi
+# Packages are tested as users install them, and third-party clients and tools run against the Native AOT binary.
+unpack_distribution() {
+  export BARNABAS_DISTRIBUTION=$work/distribution
+  mkdir "$BARNABAS_DISTRIBUTION"
+  tar -xzf "$BARNABAS_PACKAGES"/barnabas-*-linux-x64.tar.gz --strip-components=1 -C "$BARNABAS_DISTRIBUTION" || fail "unpacking the distribution"
+}
 await_packages() {
   [ -n "$packaging" ] || return 0
-  if wait "$packaging"; then
-    export BARNABAS_PACKAGES=$work/packages BARNABAS_DISTRIBUTION=$work/distribution
-    mkdir "$BARNABAS_DISTRIBUTION" && tar -xzf "$BARNABAS_PACKAGES"/barnabas-*-linux-x64.tar.gz --strip-components=1 -C "$BARNABAS_DISTRIBUTION"
+  # A failed build must not leave an incomplete set of packages for the next run to reuse.
+  if wait "$packaging" && mkdir -p "$packages" && cp -a "$work/new-packages"/* "$packages/"; then
+    export BARNABAS_PACKAGES=$packages
+    unpack_distribution
   else
-    tail -20 "$work/packages.log"; note fail "tools/package.sh"
+    tail -20 "$work/packages.log"; fail "tools/package.sh"
   fi
-  packaging=
+  packaging=''
 }
+packaging='' packages=${BARNABAS_PACKAGES:-$work/packages}
+[[ $packages == /* ]] || packages=$PWD/$packages
+unset BARNABAS_PACKAGES
+if compgen -G "$packages/*.@(tar.gz|deb|nupkg)" > /dev/null; then
+  export BARNABAS_PACKAGES=$packages
+  if [ -z "${BARNABAS_DISTRIBUTION:-}" ] && compgen -G "$packages/barnabas-*-linux-x64.tar.gz" > /dev/null; then unpack_distribution; fi
+elif [ -n "$all" ] && is_selected Interop; then
+  step "packages"
+  BARNABAS_PACKAGES=$work/new-packages timeout 3600 tools/package.sh linux-x64 deb container nuget > "$work/packages.log" 2>&1 & packaging=$!
+fi
 
-# Two jobs run at a time. Projects that need no packages run while those are built. Interop.Tests take the longest and start next.
-projects=() early=() queue=() begun=0
-for project in tests/*/*.Tests; do
-  name=$(basename "$project")
-  [ $# = 0 ] || { match=; for want in "$@"; do case $name in *"$want"*) match=1 ;; esac; done; [ -n "$match" ] || continue; }
-  [ -x "$(executable "$name")" ] || { note fail "$name was not built"; continue; }
-  projects+=("$name")
-  case $name in
-    Barnabas.Streams.Tests | Barnabas.Testing.Tests) early=("$name" "${early[@]}") ;;
-    Barnabas.Broker.Tests | Barnabas.Coordination.Tests | Barnabas.Protocol.Tests | Barnabas.Raft.Tests | Barnabas.Storage.Tests) early+=("$name") ;;
-    Barnabas.Interop.Tests) queue=("$name" "${queue[@]}") ;;
-    *) queue+=("$name") ;;
-  esac
+# The early projects need no packages and run while those are built. The longest of the others start next.
+early='Testing Streams Broker Coordination Protocol Raft Storage' queue=() started=0
+for name in $early Interop ${quick:+Connect Transport} "${projects[@]}"; do
+  if is_selected "$name" && [[ " ${queue[*]:-} " != *" $name "* ]]; then queue+=("$name"); fi
 done
-queue=("${early[@]}" "${queue[@]}")
-for name in "${projects[@]}"; do
+for name in "${queue[@]}"; do
   until [ -e "$work/$name.status" ]; do
-    while [ "$begun" -lt ${#queue[@]} ] && [ "$(jobs -rp | wc -l)" -lt "${BARNABAS_TEST_JOBS:-2}" ]; do
-      [ "$begun" -lt ${#early[@]} ] || await_packages
-      run "${queue[begun]}" & begun=$((begun + 1))
+    while [ "$started" -lt ${#queue[@]} ] && [ "$(jobs -rp | wc -l)" -lt "${BARNABAS_TEST_JOBS:-2}" ]; do
+      [[ " $early " == *" ${queue[started]} "* ]] || await_packages
+      run "${queue[started]}" & started=$((started + 1))
     done
-    [ -n "$(jobs -rp)" ] || break
+    [ "$started" -lt ${#queue[@]} ] || [ -n "$(jobs -rp)" ] || break
     sleep 0.5
   done
   report "$name"
 done
-
-[ ! -s "$work/skips" ] || { echo; echo "Did not run, and why:"; cat "$work/skips"; }
-[ ! -s "$work/failures" ] || { echo; echo "Failed:"; cat "$work/failures"; }
-echo; echo "$(($(date +%s) - begin)) s"
-echo "$passed passed, $failed failed, $skipped skipped"
-[ "$failed" = 0 ]
+finish

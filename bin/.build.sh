@@ -12,24 +12,35 @@ if [ ! -x "$exe" ] || [ ! -e "$build/stamp" ] || [ -n "$(find "$home/src" "$home
   command -v dotnet > /dev/null || { echo "barnabas: the .NET 10 SDK is needed to build it (dotnet is not on the PATH)" >&2; exit 1; }
   case $(uname -s) in Darwin) os=osx ;; *) os=linux ;; esac
   case $(uname -m) in aarch64 | arm64) cpu=arm64 ;; *) cpu=x64 ;; esac
-  echo "Building barnabas; this happens on first use and after changes, and takes about three minutes on two cores ..." >&2
+  echo "Building barnabas. The first build takes about two minutes on two cores, plus package downloads." >&2
   begin=$(date +%s)
   : > "$build/begin"
-  next=$build/$begin-$$ alive=
-  # On a terminal a line shows that it is alive.
-  if [ -t 2 ]; then
-    while sleep 1; do printf '\r%s s ' $(($(date +%s) - begin)) >&2; done &
-    alive=$!
-    trap 'kill $alive 2>/dev/null; rm -rf "$build/lock"' EXIT
-  fi
-  if ! DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 dotnet publish "$home/src/cli/Barnabas.Cli" -c Release \
-      -r "$os-$cpu" --self-contained false -p:PublishReadyToRun=true -p:DebugType=none -p:RunAnalyzers=false -v q -nologo \
+  next=$build/$begin-$$
+  : > "$build/log"
+  # Progress: one updating line on a terminal, otherwise a line every 15 seconds.
+  ticks=0
+  while sleep 1 && kill -0 $$ 2>/dev/null; do
+    ticks=$((ticks + 1))
+    if [ -t 2 ]; then format='\r%4s s  %s\033[K'; elif [ $((ticks % 15)) = 0 ]; then format='%4s s  %s\n'; else continue; fi
+    printf "$format" $(($(date +%s) - begin)) "$(awk '$2 == "->" { count++; last = $1 } END {
+      if (!count) print "[1/3] Restoring packages"
+      else if (last == "Barnabas.Cli") print "[3/3] Generating native code"
+      else print "[2/3] Compiling: " count " done (" last ")" }' "$build/log")" >&2
+  done > /dev/null &
+  alive=$!
+  trap 'kill $alive 2>/dev/null; rm -rf "$build/lock"' EXIT
+  end_progress() { kill "$alive"; [ ! -t 2 ] || printf '\r\033[K' >&2; }
+  # The compilers do not run long enough to benefit from profile-guided optimization. Directory.Build.props defines LauncherBuild.
+  if ! DOTNET_TieredPGO=0 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 dotnet publish "$home/src/cli/Barnabas.Cli" -c Release \
+      -r "$os-$cpu" --self-contained false -p:PublishReadyToRun=true -p:DebugType=none -p:RunAnalyzers=false -v m -tl:off -nologo \
+      -p:LauncherBuild=true -p:UseSharedCompilation=true -p:GenerateDocumentationFile=false -p:Nullable=annotations \
       --artifacts-path "$build/obj" -o "$next" > "$build/log" 2>&1; then
+    end_progress
     grep -E 'error' "$build/log" | sort -u | head -n 5 >&2
     echo "barnabas: the build failed; $build/log has all of it" >&2
     exit 1
   fi
-  [ -z "$alive" ] || { kill "$alive"; printf '\r' >&2; }
+  end_progress
   ln -sfn "$(basename "$next")" "$build/current.new" && mv -Tf "$build/current.new" "$build/current" 2>/dev/null || { rm -f "$build/current"; mv -f "$build/current.new" "$build/current"; }
   mv -f "$build/begin" "$build/stamp"
   # A node that runs may still load files of the build before this one.

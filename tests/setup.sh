@@ -1,5 +1,7 @@
-# Sourced by test.sh: installs what the tests need and finds the real counterparts. Uses $work and step.
-step "set-up"
+# Sourced by test.sh --all: installs what the tests need and finds the reference implementations. Uses $work.
+. tests/peers.sh
+# A failed download would fail the whole run.
+retry() { "$@" || { sleep 5; "$@"; }; }
 apt_install() {
   missing=
   for package in "$@"; do dpkg -s "$package" >/dev/null 2>&1 || missing="$missing $package"; done
@@ -8,7 +10,7 @@ apt_install() {
   echo "installing$missing"
   apt-get update -qq >/dev/null 2>&1
   # shellcheck disable=SC2086
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >"$work/apt.log" 2>&1 || { tail -3 "$work/apt.log"; return 1; }
+  DEBIAN_FRONTEND=noninteractive retry apt-get install -y -qq --no-install-recommends $missing >"$work/apt.log" 2>&1 || { tail -3 "$work/apt.log"; return 1; }
 }
 apt_install gcc libc6-dev zlib1g-dev
 apt_install ansible-core openssh-server openssh-client iproute2
@@ -19,44 +21,32 @@ apt_install chromium fonts-nanum
 apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit
 # What is not Debian's: deploy/container and deploy/kubernetes are tried with their own tools.
 if ! { command -v docker-compose && command -v kube-apiserver && command -v kubectl && command -v etcd; } >/dev/null && command -v micromamba >/dev/null; then
-  if micromamba create -y -q -p "$work/tools" -c conda-forge docker-compose kubernetes-client kubernetes-server etcd >"$work/tools.log" 2>&1; then PATH=$PATH:$work/tools/bin; else tail -3 "$work/tools.log"; fi
+  if retry micromamba create -y -q -p "$work/tools" -c conda-forge docker-compose kubernetes-client kubernetes-server etcd >"$work/tools.log" 2>&1; then PATH=$PATH:$work/tools/bin; else tail -3 "$work/tools.log"; fi
 fi
 # Servers and independent readers for the connector tests and samples/pipeline. HDFS runs on PySpark's jars.
 if [ -z "${BARNABAS_DATA_TOOLS:-}" ] && command -v micromamba >/dev/null; then
-  if micromamba create -y -q --no-pyc -p "$work/data-tools/servers" -c conda-forge mongodb minio-server >"$work/data-tools.log" 2>&1 \
-    && micromamba create -y -q --no-pyc -p "$work/data-tools/python" -c conda-forge python=3.13 pyspark=4.1.2 pyarrow pymongo fastavro ruff mypy \
+  if retry micromamba create -y -q --no-pyc -p "$work/data-tools/servers" -c conda-forge mongodb minio-server >"$work/data-tools.log" 2>&1 \
+    && retry micromamba create -y -q --no-pyc -p "$work/data-tools/python" -c conda-forge python=3.13 pyspark=4.1.2 pyarrow pymongo fastavro ruff mypy \
       psycopg2 python-confluent-kafka requests pandas matplotlib-base nbconvert-core ipykernel >>"$work/data-tools.log" 2>&1
   then export BARNABAS_DATA_TOOLS=$work/data-tools; else tail -3 "$work/data-tools.log"; fi
 fi
-if [ -n "${BARNABAS_PEERS:-}" ] && [ -d "$BARNABAS_PEERS/kafka" ]; then
-  BARNABAS_PEERS=$(readlink -f "$BARNABAS_PEERS"); export BARNABAS_PEERS
+if [ -n "${BARNABAS_PEERS:-}${KAFKA_HOME:-}" ]; then
   for package in openjdk-17-jdk-headless kcat python3-kafka python3-venv; do
     case $package in openjdk*) command -v javac >/dev/null && continue ;; esac
     apt_install $package
   done
   command -v npm >/dev/null || apt_install nodejs npm
-  # A copy that lost its symbolic links (bin/NAME.sh -> ../run.sh became text) does not run: make a view of it that does.
-  if [ ! -x "$BARNABAS_PEERS/kafka/bin/kafka-topics.sh" ]; then
-    view=$work/peers; mkdir -p "$view/kafka/bin"
-    for entry in "$BARNABAS_PEERS"/*; do [ "$(basename "$entry")" = kafka ] || ln -s "$entry" "$view/"; done
-    for entry in "$BARNABAS_PEERS"/kafka/*; do
-      case $(basename "$entry") in bin) ;; *.sh) cp "$entry" "$view/kafka/" ;; *) ln -s "$entry" "$view/kafka/" ;; esac
-    done
-    chmod +x "$view"/kafka/*.sh
-    for entry in "$BARNABAS_PEERS"/kafka/bin/*; do ln -s "$(cat "$entry")" "$view/kafka/bin/$(basename "$entry")"; done
-    BARNABAS_PEERS=$view
-  fi
+fi
+if link_peers "$work/peers"; then
   if [ -d "$BARNABAS_PEERS/wheels" ]; then
     for python in python3.11 /usr/bin/python3 python3; do command -v $python >/dev/null && $python -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))' && break; python=; done
     if [ -n "$python" ] && $python -m venv "$work/venv" >/dev/null 2>&1 && "$work/venv/bin/pip" install -q --no-index --find-links "$BARNABAS_PEERS/wheels" confluent-kafka kafka-python aiokafka >"$work/pip.log" 2>&1; then
       export BARNABAS_TEST_PYTHON=$work/venv/bin/python
     fi
   fi
-  if command -v npm >/dev/null; then (cd samples/sensors/clients && npm install --silent --no-audit --no-fund >"$work/npm.log" 2>&1) || tail -3 "$work/npm.log"; fi
+  if command -v npm >/dev/null; then (cd samples/sensors/clients && retry npm install --silent --no-audit --no-fund >"$work/npm.log" 2>&1) || tail -3 "$work/npm.log"; fi
   if [ -d "$BARNABAS_PEERS/nuget" ]; then
     LIBRDKAFKA_SOURCE=$(readlink -f "$BARNABAS_PEERS/nuget") dotnet build samples/sensors/clients/confluent-dotnet -c Release -v q -nologo >"$work/confluent.log" 2>&1 || tail -3 "$work/confluent.log"
   fi
   data=$(readlink -f "${BARNABAS_SENSORS:-../shared/data/sensors}" 2>/dev/null); [ ! -d "$data" ] || export BARNABAS_SENSORS=$data
-else
-  echo "BARNABAS_PEERS is not set to a folder with real counterparts: tests that need them are skipped."
 fi

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs Apache Kafka's own integration suites against a copy of this checkout's commands, and compares with what Apache Kafka itself passes.
 # usage: tests/suites.sh [--one-node] [--suite clients|tools|server|core|storage|all] [--class REGEX] [--method REGEX] [--home DIR] [--out DIR] [--timeout-per-test S] [--jobs N]
-#   BARNABAS_PEERS  names the folder with kafka/ (Apache Kafka's jars) and kafka-suites/ (the runner, its README says what it does)
+#   BARNABAS_PEERS  contains kafka-suites/libs (Apache Kafka's test jars), and kafka/ unless KAFKA_HOME is set; see tools/README.md
 #   --one-node      only what needs one broker and one controller, on one combined node
 #   --home          a distribution to run as it is; without it one is made of this checkout
 #   --out           where results.txt, traces.txt and the nodes' logs go
@@ -9,8 +9,6 @@
 # docs/deviations.md, one invocation a line. Exit status 0 when nothing is missing but what is named there.
 set -uo pipefail
 root=$(dirname "$(dirname "$(readlink -f "$0")")")
-peers=${BARNABAS_PEERS:?set BARNABAS_PEERS to the folder with kafka/ and kafka-suites/}
-suites=$(readlink -f "$peers/kafka-suites") && [ -x "$suites/run.sh" ] || { echo "suites.sh: no kafka-suites/run.sh in $peers" >&2; exit 2; }
 suite=all class=. method=. home= out= timeout=120 jobs=1 one=
 while [ $# -gt 0 ]; do
   case $1 in
@@ -23,6 +21,9 @@ done
 work=$(mktemp -d "${TMPDIR:-/tmp}/barnabas-suites.XXXXXX") || exit 1
 trap 'rm -rf "$work"' EXIT
 out=${out:-$work/out}
+. "$root/tests/peers.sh"
+link_peers "$work/peers" && build_suite_runner || exit 2
+suites=$BARNABAS_PEERS/kafka-suites
 if [ -z "$home" ]; then
   # A copy that never rebuilds itself: the checkout may change under the run.
   BARNABAS_BUILD_ONLY=1 "$root/bin/barnabas" || exit 1

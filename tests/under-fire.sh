@@ -5,7 +5,10 @@
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.." || exit 1
 case ${1:-50} in *[!0-9]*) sed -n '2,4p' "$0" >&2; exit 2 ;; esac
-: "${BARNABAS_PEERS:?set BARNABAS_PEERS to the folder with kafka/, whose client the groups have}"
+work=$(mktemp -d) || exit 1
+trap 'rm -rf "$work"' EXIT
+. tests/peers.sh
+link_peers "$work/peers" || exit 2
 BARNABAS_BUILD_ONLY=1 bin/barnabas && dotnet build tests/system/Barnabas.Interop.Tests -c Release -v q -nologo || exit 1
 export BARNABAS_STRIKES=${1:-50} BARNABAS_EXACTLY_ONCE_KILLS=${1:-50}
 run() { tests/system/Barnabas.Interop.Tests/bin/Release/net10.0/Barnabas.Interop.Tests -noLogo -noColor -parallel none -showLiveOutput "$@"; }
