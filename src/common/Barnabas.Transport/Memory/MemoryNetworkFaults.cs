@@ -7,14 +7,14 @@ public sealed class MemoryNetworkFaults
     private readonly List<WeakReference<ITransportConnection>> _connections = [];
     private long _delayTicks;
     private int _maxBytesPerReceive = int.MaxValue;
-    private volatile bool _refuses;
+    private volatile bool _refusesConnections;
     private volatile bool _drops;
 
     /// <summary>New connections are refused.</summary>
     public bool RefusesConnections
     {
-        get => _refuses;
-        set => _refuses = value;
+        get => _refusesConnections;
+        set => _refusesConnections = value;
     }
 
     /// <summary>
@@ -48,14 +48,14 @@ public sealed class MemoryNetworkFaults
     /// <returns>The number of connections that were open.</returns>
     public int CutAll()
     {
-        List<WeakReference<ITransportConnection>> cut;
+        List<WeakReference<ITransportConnection>> connections;
         lock (_lock)
         {
-            cut = [.. _connections];
+            connections = [.. _connections];
             _connections.Clear();
         }
         var open = 0;
-        foreach (var reference in cut)
+        foreach (var reference in connections)
         {
             if (reference.TryGetTarget(out var connection))
             {

@@ -49,12 +49,12 @@ internal sealed class MemoryPipe(MemoryNetworkFaults faults, TimeProvider time)
                     throw new TransportException($"The connection is broken: {reason}");
                 if (faults.DropsBytes)
                     return;
-                var room = Math.Min(Capacity - _buffered, bytes.Length);
-                if (room > 0)
+                var writableBytes = Math.Min(Capacity - _buffered, bytes.Length);
+                if (writableBytes > 0)
                 {
-                    _chunks.Enqueue(new Chunk(bytes[..room].ToArray(), time.GetTimestamp() + Ticks(faults.Delay)));
-                    _buffered += room;
-                    bytes = bytes[room..];
+                    _chunks.Enqueue(new Chunk(bytes[..writableBytes].ToArray(), time.GetTimestamp() + Ticks(faults.Delay)));
+                    _buffered += writableBytes;
+                    bytes = bytes[writableBytes..];
                     Wake(ref _readable);
                     continue;
                 }

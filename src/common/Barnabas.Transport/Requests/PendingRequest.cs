@@ -32,12 +32,12 @@ internal abstract class PendingRequest(ApiDescriptor api, short version, Message
         var reader = new MessageReader(memory);
         new ResponseHeader().Read(ref reader, Api.ResponseHeaderVersion(Version));
         var response = new TResponse();
-        response.Read(ref reader, RefusedVersion(memory) ? (short)0 : Version);
+        response.Read(ref reader, IsUnsupportedVersionResponse(memory) ? (short)0 : Version);
         return response;
     }
 
     // A node that does not support our ApiVersions version returns the error in version 0, which any client can read (KIP-511).
-    private bool RefusedVersion(ReadOnlyMemory<byte> frame) =>
+    private bool IsUnsupportedVersionResponse(ReadOnlyMemory<byte> frame) =>
         Api.Key == ApiKey.ApiVersions && frame.Length >= 6 && BinaryPrimitives.ReadInt16BigEndian(frame.Span[4..]) == (short)ErrorCode.UnsupportedVersion;
 }
 

@@ -10,7 +10,7 @@ public sealed class ConnectionQuotas
     private readonly Dictionary<ConnectionSource, int> _perAddress = [];
     private readonly Dictionary<string, int> _perListener = new(StringComparer.Ordinal);
     private ConnectionLimits _limits;
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _capacityAvailable;
     private int _total;
     private int _unprotected;
     private long _lastId;
@@ -79,8 +79,8 @@ public sealed class ConnectionQuotas
         {
             if (HasCapacityLocked(listener))
                 return Task.CompletedTask;
-            _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _room.Task;
+            _capacityAvailable ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _capacityAvailable.Task;
         }
     }
 
@@ -123,8 +123,8 @@ public sealed class ConnectionQuotas
 
     private void WakeLocked()
     {
-        _room?.TrySetResult();
-        _room = null;
+        _capacityAvailable?.TrySetResult();
+        _capacityAvailable = null;
     }
 
     private bool HasCapacityLocked(string listener) =>

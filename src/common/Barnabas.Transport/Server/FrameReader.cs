@@ -72,10 +72,10 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
         // A peer that has not authenticated has a lower frame limit instead, so that it cannot make other clients wait for memory.
         if (growth > Math.Max(MaxReceiveBytes, _reservedBytes) && MaxFrameBytes >= _listenerMaxFrameBytes)
             await ReserveAsync(growth, cancellationToken);
-        var room = MakeRoom(growth);
-        var received = await connection.ReceiveAsync(room, cancellationToken);
+        var freeSpace = EnsureFreeSpace(growth);
+        var received = await connection.ReceiveAsync(freeSpace, cancellationToken);
         _end += received;
-        if (received == room.Length)
+        if (received == freeSpace.Length)
             _receiveBytes = Math.Min(MaxReceiveBytes, _receiveBytes * 2);
         else if (received < _receiveBytes / 4)
             _receiveBytes = Math.Max(MinReceiveBytes, _receiveBytes / 2);
@@ -121,13 +121,13 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     {
         if (!HasPartialFrame)
             return 0;
-        var wanted = TryReadLength(out var length) ? (long)PrefixBytes + length : MinReceiveBytes;
-        return _buffer!.Capacity - _start >= wanted || (_start == 0 && _end < _buffer.Capacity)
+        var requiredBytes = TryReadLength(out var length) ? (long)PrefixBytes + length : MinReceiveBytes;
+        return _buffer!.Capacity - _start >= requiredBytes || (_start == 0 && _end < _buffer.Capacity)
             ? 0
-            : (int)Math.Min(wanted, Math.Max(Math.Max(MinGrowthBytes, _provenBytes), (long)(_end - _start) * GrowthFactor));
+            : (int)Math.Min(requiredBytes, Math.Max(Math.Max(MinGrowthBytes, _provenBytes), (long)(_end - _start) * GrowthFactor));
     }
 
-    private Memory<byte> MakeRoom(int growth)
+    private Memory<byte> EnsureFreeSpace(int growth)
     {
         if (!HasPartialFrame)
         {
@@ -141,9 +141,9 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
         {
             MoveTo(new FrameBuffer(growth));
         }
-        var room = _buffer!.Memory[_end..];
+        var freeSpace = _buffer!.Memory[_end..];
         // The next frame stays out of a reserved buffer, so that the reservation ends with its frame.
-        return _reservedBytes > 0 && TryReadLength(out var length) ? room[..Math.Min(room.Length, length - (_end - PrefixBytes))] : room;
+        return _reservedBytes > 0 && TryReadLength(out var length) ? freeSpace[..Math.Min(freeSpace.Length, length - (_end - PrefixBytes))] : freeSpace;
     }
 
     private void MoveTo(FrameBuffer larger)

@@ -129,11 +129,11 @@ public sealed class Listener : IAsyncDisposable
         {
             try
             {
-                if (_quotas.WaitForCapacityAsync(Name) is { IsCompleted: false } room)
+                if (_quotas.WaitForCapacityAsync(Name) is { IsCompleted: false } capacityAvailable)
                 {
                     TransportLogMessages.AtMaxConnections(_logger, Name, _quotas.MaxConnectionsOf(Name));
-                    do await room.WaitAsync(_stopping.Token);
-                    while (!(room = _quotas.WaitForCapacityAsync(Name)).IsCompleted);
+                    do await capacityAvailable.WaitAsync(_stopping.Token);
+                    while (!(capacityAvailable = _quotas.WaitForCapacityAsync(Name)).IsCompleted);
                 }
                 var accepted = await _transport.AcceptAsync(_stopping.Token);
                 // First, so that the rejected connections of one address do not use up the rate of all others.

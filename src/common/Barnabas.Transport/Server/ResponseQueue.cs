@@ -20,7 +20,7 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
     private bool _closed;
     private bool _writerWaits;
     private int _processingCount;
-    private TaskCompletionSource? _room;
+    private TaskCompletionSource? _capacityAvailable;
     private TaskCompletionSource? _idle;
     private ManualResetValueTaskSourceCore<bool> _ready;
 
@@ -64,8 +64,8 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
         {
             if (_closed || HasCapacityLocked())
                 return Task.CompletedTask;
-            _room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _room.Task;
+            _capacityAvailable ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _capacityAvailable.Task;
         }
     }
 
@@ -195,7 +195,7 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
             _slots = [];
             _head = _tail = 0;
             _processingCount = 0;
-            _room?.TrySetResult();
+            _capacityAvailable?.TrySetResult();
         }
         foreach (var frame in dropped)
             frame.Dispose();
@@ -215,10 +215,10 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
 
     private void SignalCapacityLocked()
     {
-        if (_room is not null && HasCapacityLocked())
+        if (_capacityAvailable is not null && HasCapacityLocked())
         {
-            _room.TrySetResult();
-            _room = null;
+            _capacityAvailable.TrySetResult();
+            _capacityAvailable = null;
         }
     }
 

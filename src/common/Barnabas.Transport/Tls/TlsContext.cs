@@ -16,7 +16,7 @@ public sealed class TlsContext
     private readonly ILogger _logger;
     private TlsSettings _settings;
     private TlsMaterial _material;
-    private long _lastLook;
+    private long _lastReloadCheck;
 
     /// <summary>Reads the stores.</summary>
     /// <exception cref="TlsException">A store cannot be read, or a setting is not known.</exception>
@@ -26,7 +26,7 @@ public sealed class TlsContext
         _time = time;
         _logger = logger;
         _material = TlsMaterial.Read(settings, _time);
-        _lastLook = time.GetTimestamp();
+        _lastReloadCheck = time.GetTimestamp();
         LogWarnings(_material);
     }
 
@@ -103,9 +103,9 @@ public sealed class TlsContext
     {
         lock (_lock)
         {
-            if (_time.GetElapsedTime(_lastLook) < ReloadCheckInterval)
+            if (_time.GetElapsedTime(_lastReloadCheck) < ReloadCheckInterval)
                 return _material;
-            _lastLook = _time.GetTimestamp();
+            _lastReloadCheck = _time.GetTimestamp();
             // Take the stamp before reading, so that a partially written file is read again later.
             var stamp = TlsMaterial.StampOf(_settings);
             if (stamp == _material.Stamp)

@@ -14,13 +14,13 @@ namespace Barnabas.Broker.Apis;
 // next batch cannot overtake one whose partition is still being added.
 internal sealed partial class ProduceApi
 {
-    private readonly TransactionalRequestSequencer _turns = new();
+    private readonly TransactionalRequestSequencer _sequencer = new();
 
     private async ValueTask<ProduceResponse?> HandleTransactionalAsync(RequestContext context, ProduceRequest request, string transactionalId)
     {
         var response = new ProduceResponse();
         List<PendingAppend>? pending;
-        using (var turn = _turns.Enter(context.Connection))
+        using (var turn = _sequencer.Enter(context.Connection))
         {
             await turn.Previous;
             var verified = new Dictionary<TopicPartition, VerificationResult>();

@@ -75,7 +75,7 @@ internal sealed class FetchApi(
     )
     {
         context.ReleaseFrame();
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         var maxWait = TimeSpan.FromMilliseconds(request.MaxWaitMs);
         var remaining = maxWait;
         for (var rereads = 1; ; rereads++)
@@ -103,7 +103,7 @@ internal sealed class FetchApi(
             }
             var image = metadata.Image;
             pass = await ReadAllAsync(context, image, fetch, request, client, isReread: true);
-            remaining = maxWait - time.GetElapsedTime(began);
+            remaining = maxWait - time.GetElapsedTime(startedAt);
             if (pass.IsEnough || mustRespond || remaining <= TimeSpan.Zero || (rereads >= MaxRereads && pass.Bytes > 0))
                 return Respond(context, image, fetch, pass, client);
         }

@@ -70,25 +70,25 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
     private async ValueTask<ListOffsetsResponse.ListOffsetsPartitionResponse> LookUpAsync(
         RequestContext context,
         TopicPartition topicPartition,
-        ListOffsetsRequest.ListOffsetsPartition asked,
+        ListOffsetsRequest.ListOffsetsPartition requested,
         FetchIsolation isolation,
         bool mustLead
     )
     {
         var version = context.ApiVersion;
-        if (asked.Timestamp < 0 && version < FirstVersionWith(asked.Timestamp))
-            return Failed(asked, ErrorCode.UnsupportedVersion);
-        var error = replicas.Find(topicPartition.Topic, topicPartition.Partition, asked.CurrentLeaderEpoch, mustLead, out var partition);
+        if (requested.Timestamp < 0 && version < FirstVersionWith(requested.Timestamp))
+            return Failed(requested, ErrorCode.UnsupportedVersion);
+        var error = replicas.Find(topicPartition.Topic, topicPartition.Partition, requested.CurrentLeaderEpoch, mustLead, out var partition);
         if (error != ErrorCode.None)
-            return Failed(asked, error);
+            return Failed(requested, error);
         // Records committed under the previous leader may be above the new leader's initial high watermark.
         var isEndUnknown = isolation != FetchIsolation.LogEnd && !partition!.HighWatermarkReachedEpochStart;
         try
         {
-            var found = await FindAsync(partition!.Log, asked.Timestamp, isolation, context.Cancellation);
-            if (isEndUnknown && (found is null || asked.Timestamp == UnifiedLog.LatestTimestamp))
-                return Failed(asked, version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable);
-            var result = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = asked.PartitionIndex };
+            var found = await FindAsync(partition!.Log, requested.Timestamp, isolation, context.Cancellation);
+            if (isEndUnknown && (found is null || requested.Timestamp == UnifiedLog.LatestTimestamp))
+                return Failed(requested, version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable);
+            var result = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = requested.PartitionIndex };
             if (version == 0)
             {
                 if (found is { } single)
@@ -105,7 +105,7 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
         }
         catch (KafkaException e)
         {
-            return Failed(asked, e.ErrorCode);
+            return Failed(requested, e.ErrorCode);
         }
     }
 

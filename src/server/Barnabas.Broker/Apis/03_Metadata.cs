@@ -64,8 +64,8 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
         }
         else
         {
-            foreach (var asked in request.Topics!)
-                response.Topics.Add(DescribeRequestedTopic(image, asked, created!, AllowsCreation(context, request) && autoCreation.IsEnabled, context));
+            foreach (var requested in request.Topics!)
+                response.Topics.Add(DescribeRequestedTopic(image, requested, created!, AllowsCreation(context, request) && autoCreation.IsEnabled, context));
         }
         if (request.IncludeTopicAuthorizedOperations && context.ApiVersion >= FirstVersionWithOperations)
         {
@@ -125,29 +125,29 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
 
     private MetadataResponse.MetadataResponseTopic DescribeRequestedTopic(
         MetadataImage image,
-        MetadataRequest.MetadataRequestTopic asked,
+        MetadataRequest.MetadataRequestTopic requested,
         IReadOnlyDictionary<string, ErrorCode> created,
         bool allowsCreation,
         RequestContext context
     )
     {
-        if (asked.TopicId != Uuid.Zero)
+        if (requested.TopicId != Uuid.Zero)
         {
-            if (image.Topics.Find(asked.TopicId) is not { } byId)
-                return Failed(null, asked.TopicId, ErrorCode.UnknownTopicId, context);
+            if (image.Topics.Find(requested.TopicId) is not { } byId)
+                return Failed(null, requested.TopicId, ErrorCode.UnknownTopicId, context);
             return context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, byId.Name)
                 ? Describe(image, byId, context)
-                : Failed(null, asked.TopicId, ErrorCode.TopicAuthorizationFailed, context);
+                : Failed(null, requested.TopicId, ErrorCode.TopicAuthorizationFailed, context);
         }
-        if (!context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, asked.Name!))
-            return Failed(asked.Name, Uuid.Zero, ErrorCode.TopicAuthorizationFailed, context);
-        if (image.Topics.Find(asked.Name!) is { } topic)
+        if (!context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, requested.Name!))
+            return Failed(requested.Name, Uuid.Zero, ErrorCode.TopicAuthorizationFailed, context);
+        if (image.Topics.Find(requested.Name!) is { } topic)
             return Describe(image, topic, context);
-        if (created.TryGetValue(asked.Name!, out var error) && error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
-            return Failed(asked.Name, Uuid.Zero, error, context);
-        if (allowsCreation && !created.ContainsKey(asked.Name!) && !MayCreate(context, asked.Name!))
-            return Failed(asked.Name, Uuid.Zero, ErrorCode.TopicAuthorizationFailed, context);
-        return Failed(asked.Name, Uuid.Zero, TopicNames.IsValid(asked.Name!) ? ErrorCode.UnknownTopicOrPartition : ErrorCode.InvalidTopicException, context);
+        if (created.TryGetValue(requested.Name!, out var error) && error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
+            return Failed(requested.Name, Uuid.Zero, error, context);
+        if (allowsCreation && !created.ContainsKey(requested.Name!) && !MayCreate(context, requested.Name!))
+            return Failed(requested.Name, Uuid.Zero, ErrorCode.TopicAuthorizationFailed, context);
+        return Failed(requested.Name, Uuid.Zero, TopicNames.IsValid(requested.Name!) ? ErrorCode.UnknownTopicOrPartition : ErrorCode.InvalidTopicException, context);
     }
 
     private static MetadataResponse.MetadataResponseTopic Failed(string? name, Uuid id, ErrorCode error, RequestContext context) =>

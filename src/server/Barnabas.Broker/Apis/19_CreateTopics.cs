@@ -18,14 +18,14 @@ internal sealed class CreateTopicsApi(ControllerChannel controller, ControllerMu
     protected override async ValueTask<CreateTopicsResponse?> HandleAsync(RequestContext context, CreateTopicsRequest request)
     {
         var quota = quotas.For(context.User, context.ClientId ?? "", isStrict: context.ApiVersion >= FirstVersionWithStrictQuota);
-        var asked = ControllerContexts.Of(context, request.TimeoutMs) with
+        var controllerContext = ControllerContexts.Of(context, request.TimeoutMs) with
         {
             CountPartitionChanges = quota is null ? null : quota.Count,
             IsDescribable = topic => context.IsAuthorized(AclOperation.DescribeConfigs, ResourceType.Topic, topic, logIfDenied: false),
         };
         var denied = TakeDenied(context, request);
         var response =
-            request.Topics.Count == 0 && denied.Count > 0 ? new CreateTopicsResponse() : await controller.SendForClientAsync(context, request, asked);
+            request.Topics.Count == 0 && denied.Count > 0 ? new CreateTopicsResponse() : await controller.SendForClientAsync(context, request, controllerContext);
         foreach (var name in denied)
             response.Topics.Add(
                 new()

@@ -19,12 +19,12 @@ internal sealed class DeleteTopicsApi(ControllerChannel controller, MetadataCach
     protected override async ValueTask<DeleteTopicsResponse?> HandleAsync(RequestContext context, DeleteTopicsRequest request)
     {
         var quota = quotas.For(context.User, context.ClientId ?? "", isStrict: context.ApiVersion >= FirstVersionWithStrictQuota);
-        var asked = ControllerContexts.Of(context, request.TimeoutMs) with { CountPartitionChanges = quota is null ? null : quota.Count };
+        var controllerContext = ControllerContexts.Of(context, request.TimeoutMs) with { CountPartitionChanges = quota is null ? null : quota.Count };
         var denied = TakeDenied(context, request);
         var response =
             denied.Count > 0 && request.Topics.Count + request.TopicNames.Count == 0
                 ? new DeleteTopicsResponse()
-                : await controller.SendForClientAsync(context, request, asked);
+                : await controller.SendForClientAsync(context, request, controllerContext);
         response.Responses.AddRange(denied);
         context.Throttle(quota?.ThrottleMs ?? 0);
         return response;

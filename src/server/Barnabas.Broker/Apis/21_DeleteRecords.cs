@@ -38,9 +38,9 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
                 return Failed(partition, e.ErrorCode);
             }
         });
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         await logs.CheckpointLogStartOffsetsAsync(changed);
-        while (pending.Count > 0 && time.GetElapsedTime(began).TotalMilliseconds < request.TimeoutMs)
+        while (pending.Count > 0 && time.GetElapsedTime(startedAt).TotalMilliseconds < request.TimeoutMs)
         {
             await Task.Delay(FollowerPollInterval, time, context.Cancellation);
             foreach (var (partition, _, result) in pending)
@@ -55,18 +55,18 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
     protected override DeleteRecordsResponse ErrorResponse(RequestContext context, DeleteRecordsRequest request, KafkaException error) =>
         BuildResponse(request, (_, partition) => Failed(partition, error.ErrorCode));
 
-    private (Partition Partition, long Offset) Delete(string topic, DeleteRecordsRequest.DeleteRecordsPartition asked, List<UnifiedLog> changed)
+    private (Partition Partition, long Offset) Delete(string topic, DeleteRecordsRequest.DeleteRecordsPartition requested, List<UnifiedLog> changed)
     {
         if (TopicNames.IsInternal(topic))
             throw new KafkaException(ErrorCode.InvalidTopicException, $"Cannot delete records of internal topic {topic}");
-        var partition = replicas.GetLeader(new TopicPartition(topic, asked.PartitionIndex));
+        var partition = replicas.GetLeader(new TopicPartition(topic, requested.PartitionIndex));
         var log = partition.Log;
         if (!log.Config.Delete)
             throw new KafkaException(
                 ErrorCode.PolicyViolation,
                 $"Records of partition {partition.TopicPartition} can not be deleted due to the configured policy"
             );
-        var offset = asked.Offset == HighWatermark ? log.HighWatermark : asked.Offset;
+        var offset = requested.Offset == HighWatermark ? log.HighWatermark : requested.Offset;
         if (offset < 0)
             throw new KafkaException(ErrorCode.OffsetOutOfRange, $"The offset {offset} for partition {partition.TopicPartition} is not valid");
         if (log.MaybeIncrementLogStartOffset(offset))
@@ -90,7 +90,7 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
 
     private static DeleteRecordsResponse BuildResponse(
         DeleteRecordsRequest request,
-        Func<string, DeleteRecordsRequest.DeleteRecordsPartition, DeleteRecordsResponse.DeleteRecordsPartitionResult> answer
+        Func<string, DeleteRecordsRequest.DeleteRecordsPartition, DeleteRecordsResponse.DeleteRecordsPartitionResult> resultOf
     )
     {
         var response = new DeleteRecordsResponse();
@@ -98,7 +98,7 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
         {
             var result = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
             foreach (var partition in topic.Partitions)
-                result.Partitions.Add(answer(topic.Name, partition));
+                result.Partitions.Add(resultOf(topic.Name, partition));
             response.Topics.Add(result);
         }
         return response;

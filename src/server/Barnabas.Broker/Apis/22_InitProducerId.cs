@@ -45,13 +45,13 @@ internal sealed class InitProducerIdApi(ProducerIdManager producerIds, Transacti
         if (!request.Enable2Pc && (request.TransactionTimeoutMs <= 0 || request.TransactionTimeoutMs > transactions.Config.MaxTimeoutMs))
             throw new KafkaException(ErrorCode.InvalidTransactionTimeout);
         ProducerIdAndEpoch? expected = request.ProducerId == NoProducerId ? null : new ProducerIdAndEpoch(request.ProducerId, request.ProducerEpoch);
-        var wanted = new InitProducerId(transactionalId, request.TransactionTimeoutMs, request.Enable2Pc, expected);
-        var answer = await transactions.WriteAsync(transactionalId, (shard, fresh) => shard.InitProducerId(wanted, fresh));
+        var parameters = new InitProducerId(transactionalId, request.TransactionTimeoutMs, request.Enable2Pc, expected);
+        var result = await transactions.WriteAsync(transactionalId, (shard, fresh) => shard.InitProducerId(parameters, fresh));
         return new InitProducerIdResponse
         {
-            ErrorCode = answer.Error,
-            ProducerId = answer.ProducerId,
-            ProducerEpoch = answer.ProducerEpoch,
+            ErrorCode = result.Error,
+            ProducerId = result.ProducerId,
+            ProducerEpoch = result.ProducerEpoch,
         };
     }
 

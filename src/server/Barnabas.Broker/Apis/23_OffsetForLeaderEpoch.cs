@@ -33,7 +33,7 @@ internal sealed class OffsetForLeaderEpochApi(ReplicaManager replicas)
 
     private static OffsetForLeaderEpochResponse BuildResponse(
         OffsetForLeaderEpochRequest request,
-        Func<string, OffsetForLeaderEpochRequest.OffsetForLeaderPartition, OffsetForLeaderEpochResponse.EpochEndOffset> answer
+        Func<string, OffsetForLeaderEpochRequest.OffsetForLeaderPartition, OffsetForLeaderEpochResponse.EpochEndOffset> resultOf
     )
     {
         var response = new OffsetForLeaderEpochResponse();
@@ -41,7 +41,7 @@ internal sealed class OffsetForLeaderEpochApi(ReplicaManager replicas)
         {
             var result = new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult { Topic = topic.Topic };
             foreach (var partition in topic.Partitions)
-                result.Partitions.Add(answer(topic.Topic, partition));
+                result.Partitions.Add(resultOf(topic.Topic, partition));
             response.Topics.Add(result);
         }
         return response;

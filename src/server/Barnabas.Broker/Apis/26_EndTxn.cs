@@ -18,13 +18,13 @@ internal sealed class EndTxnApi(TransactionCoordinatorService transactions) : Ap
         if (!context.IsAuthorized(AclOperation.Write, ResourceType.TransactionalId, request.TransactionalId))
             throw new KafkaException(ErrorCode.TransactionalIdAuthorizationFailed);
         var version = context.ApiVersion >= FirstVersionWithEpochBump ? TransactionVersions.EpochBump : TransactionVersions.None;
-        var wanted = new EndTransaction(request.TransactionalId, new(request.ProducerId, request.ProducerEpoch), request.Committed, version);
-        var answer = await transactions.WriteAsync(request.TransactionalId, (shard, fresh) => shard.End(wanted, fresh));
+        var parameters = new EndTransaction(request.TransactionalId, new(request.ProducerId, request.ProducerEpoch), request.Committed, version);
+        var result = await transactions.WriteAsync(request.TransactionalId, (shard, fresh) => shard.End(parameters, fresh));
         return new EndTxnResponse
         {
-            ErrorCode = answer.Error,
-            ProducerId = answer.ProducerId,
-            ProducerEpoch = answer.ProducerEpoch,
+            ErrorCode = result.Error,
+            ProducerId = result.ProducerId,
+            ProducerEpoch = result.ProducerEpoch,
         };
     }
 

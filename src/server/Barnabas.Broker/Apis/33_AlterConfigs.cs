@@ -23,15 +23,15 @@ internal sealed class AlterConfigsApi(ControllerChannel controller, ConfigAdminM
     protected override ValueTask<AlterConfigsResponse> ChangeAsync(RequestContext context, AlterConfigsRequest request) =>
         new(controller.SendForClientAsync(context, request));
 
-    protected override void Add(AlterConfigsResponse response, int? index, List<AlterConfigError> answers) =>
+    protected override void Add(AlterConfigsResponse response, int? index, List<AlterConfigError> results) =>
         response.Responses.InsertRange(
             index ?? response.Responses.Count,
-            answers.Select(answer => new AlterConfigsResponse.AlterConfigsResourceResponse
+            results.Select(result => new AlterConfigsResponse.AlterConfigsResourceResponse
             {
-                ResourceType = answer.Type,
-                ResourceName = answer.Name,
-                ErrorCode = answer.Error,
-                ErrorMessage = answer.Message,
+                ResourceType = result.Type,
+                ResourceName = result.Name,
+                ErrorCode = result.Error,
+                ErrorMessage = result.Message,
             })
         );
 }

@@ -14,12 +14,12 @@ internal sealed class AlterReplicaLogDirsApi(ReplicaAlterLogDirsManager moves)
     public override AclOperation? ClusterOperation => AclOperation.Alter;
 
     protected override ValueTask<AlterReplicaLogDirsResponse?> HandleAsync(RequestContext context, AlterReplicaLogDirsRequest request) =>
-        new(Answer(request, (partition, path) => moves.Alter(partition, path)));
+        new(BuildResponse(request, (partition, path) => moves.Alter(partition, path)));
 
     protected override AlterReplicaLogDirsResponse ErrorResponse(RequestContext context, AlterReplicaLogDirsRequest request, KafkaException error) =>
-        Answer(request, (_, _) => error.ErrorCode);
+        BuildResponse(request, (_, _) => error.ErrorCode);
 
-    private static AlterReplicaLogDirsResponse Answer(AlterReplicaLogDirsRequest request, Func<TopicPartition, string, ErrorCode> alter)
+    private static AlterReplicaLogDirsResponse BuildResponse(AlterReplicaLogDirsRequest request, Func<TopicPartition, string, ErrorCode> alter)
     {
         var response = new AlterReplicaLogDirsResponse();
         var byTopic = new Dictionary<string, AlterReplicaLogDirsResponse.AlterReplicaLogDirTopicResult>(StringComparer.Ordinal);

@@ -15,14 +15,14 @@ internal sealed class DescribeLogDirsApi(LogManager logs, MetadataCache metadata
 
     protected override ValueTask<DescribeLogDirsResponse?> HandleAsync(RequestContext context, DescribeLogDirsRequest request)
     {
-        HashSet<TopicPartition>? wanted = null;
+        HashSet<TopicPartition>? requested = null;
         if (request.Topics is { } topics)
         {
-            wanted = [];
+            requested = [];
             foreach (var topic in topics)
             {
                 foreach (var partition in topic.Partitions)
-                    wanted.Add(new TopicPartition(topic.Topic, partition));
+                    requested.Add(new TopicPartition(topic.Topic, partition));
             }
         }
         var response = new DescribeLogDirsResponse();
@@ -35,7 +35,7 @@ internal sealed class DescribeLogDirsApi(LogManager logs, MetadataCache metadata
                 result.UsableBytes = directory.Space.UsableBytes;
                 result.IsCordoned = directory.IsCordoned && metadata.Image.Features.SupportsCordonedDirectories;
             }
-            AddTopics(result, directory.Logs, wanted, logs);
+            AddTopics(result, directory.Logs, requested, logs);
             response.Results.Add(result);
         }
         return new(response);
@@ -47,11 +47,11 @@ internal sealed class DescribeLogDirsApi(LogManager logs, MetadataCache metadata
     private static void AddTopics(
         DescribeLogDirsResponse.DescribeLogDirsResult result,
         IReadOnlyList<LogDescription> found,
-        HashSet<TopicPartition>? wanted,
+        HashSet<TopicPartition>? requested,
         LogManager logs
     )
     {
-        foreach (var byTopic in found.Where(log => wanted is null || wanted.Contains(log.TopicPartition)).GroupBy(log => log.TopicPartition.Topic))
+        foreach (var byTopic in found.Where(log => requested is null || requested.Contains(log.TopicPartition)).GroupBy(log => log.TopicPartition.Topic))
         {
             var topic = new DescribeLogDirsResponse.DescribeLogDirsTopic { Name = byTopic.Key };
             foreach (var log in byTopic)

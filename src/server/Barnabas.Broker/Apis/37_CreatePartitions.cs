@@ -12,16 +12,16 @@ namespace Barnabas.Broker.Apis;
 internal sealed class CreatePartitionsApi(ControllerChannel controller, ControllerMutationQuotaManager quotas)
     : ApiHandler<CreatePartitionsRequest, CreatePartitionsResponse>(ApiKey.CreatePartitions, ListenerKind.Any)
 {
-    private const short FirstVersionThatIsRefused = 3;
+    private const short FirstVersionWithQuotaError = 3;
 
     protected override async ValueTask<CreatePartitionsResponse?> HandleAsync(RequestContext context, CreatePartitionsRequest request)
     {
-        var quota = quotas.For(context.User, context.ClientId ?? "", isStrict: context.ApiVersion >= FirstVersionThatIsRefused);
-        var asked = ControllerContexts.Of(context, request.TimeoutMs) with { CountPartitionChanges = quota is null ? null : quota.Count };
+        var quota = quotas.For(context.User, context.ClientId ?? "", isStrict: context.ApiVersion >= FirstVersionWithQuotaError);
+        var controllerContext = ControllerContexts.Of(context, request.TimeoutMs) with { CountPartitionChanges = quota is null ? null : quota.Count };
         var denied = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Alter, ResourceType.Topic, topic.Name));
         request.Topics.RemoveAll(denied.Contains);
         var response =
-            denied.Count > 0 && request.Topics.Count == 0 ? new CreatePartitionsResponse() : await controller.SendForClientAsync(context, request, asked);
+            denied.Count > 0 && request.Topics.Count == 0 ? new CreatePartitionsResponse() : await controller.SendForClientAsync(context, request, controllerContext);
         foreach (var name in denied.Select(topic => topic.Name).Distinct())
             response.Results.Add(
                 new()

@@ -25,8 +25,8 @@ internal sealed class DescribeDelegationTokenApi(MetadataCache metadata, string?
         {
             if (owners is not null && !owners.Contains(token.Owner) && !token.Renewers.Exists(owners.Contains))
                 continue;
-            var who = context.Principal.ToString();
-            var isOwn = token.Owner == who || token.Renewers.Contains(who);
+            var principalName = context.Principal.ToString();
+            var isOwn = token.Owner == principalName || token.Renewers.Contains(principalName);
             if (
                 !isOwn
                 && !context.IsAuthorized(AclOperation.Describe, ResourceType.DelegationToken, token.TokenId, logIfDenied: false)

@@ -27,11 +27,11 @@ internal sealed class IncrementalAlterConfigsApi(ControllerChannel controller, C
     /// <summary>Applies logger level changes, which are local to this node and are not written to the metadata log.</summary>
     protected override List<AlterConfigError> ApplyLocalChanges(IncrementalAlterConfigsRequest request)
     {
-        var answers = new List<AlterConfigError>();
+        var results = new List<AlterConfigError>();
         foreach (var sameName in request.Resources.Where(IsLogger).GroupBy(resource => resource.ResourceName, StringComparer.Ordinal))
         {
             var resource = sameName.First();
-            var answer = new AlterConfigError(resource.ResourceType, resource.ResourceName, ErrorCode.None, null);
+            var result = new AlterConfigError(resource.ResourceType, resource.ResourceName, ErrorCode.None, null);
             try
             {
                 if (sameName.Count() > 1)
@@ -40,25 +40,25 @@ internal sealed class IncrementalAlterConfigsApi(ControllerChannel controller, C
             }
             catch (KafkaException e)
             {
-                answer = answer with { Error = e.ErrorCode, Message = e.Message };
+                result = result with { Error = e.ErrorCode, Message = e.Message };
             }
-            answers.Add(answer);
+            results.Add(result);
         }
         request.Resources.RemoveAll(IsLogger);
-        return answers;
+        return results;
 
         static bool IsLogger(Resource resource) => resource.ResourceType == (sbyte)ConfigResourceType.BrokerLogger;
     }
 
-    protected override void Add(IncrementalAlterConfigsResponse response, int? index, List<AlterConfigError> answers) =>
+    protected override void Add(IncrementalAlterConfigsResponse response, int? index, List<AlterConfigError> results) =>
         response.Responses.InsertRange(
             index ?? response.Responses.Count,
-            answers.Select(answer => new IncrementalAlterConfigsResponse.AlterConfigsResourceResponse
+            results.Select(result => new IncrementalAlterConfigsResponse.AlterConfigsResourceResponse
             {
-                ResourceType = answer.Type,
-                ResourceName = answer.Name,
-                ErrorCode = answer.Error,
-                ErrorMessage = answer.Message,
+                ResourceType = result.Type,
+                ResourceName = result.Name,
+                ErrorCode = result.Error,
+                ErrorMessage = result.Message,
             })
         );
 }

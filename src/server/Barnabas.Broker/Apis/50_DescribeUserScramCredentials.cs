@@ -15,11 +15,11 @@ internal sealed class DescribeUserScramCredentialsApi(MetadataCache metadata)
     protected override ValueTask<DescribeUserScramCredentialsResponse?> HandleAsync(RequestContext context, DescribeUserScramCredentialsRequest request)
     {
         var credentials = metadata.Image.Scram.Credentials;
-        var asked = request.Users is { Count: > 0 } users
+        var requested = request.Users is { Count: > 0 } users
             ? users.GroupBy(user => user.Name).Select(user => (Name: user.Key, IsDuplicate: user.Count() > 1))
             : credentials.Keys.Select(key => key.User).Distinct().Select(name => (Name: name, IsDuplicate: false));
         var response = new DescribeUserScramCredentialsResponse();
-        foreach (var (name, isDuplicate) in asked)
+        foreach (var (name, isDuplicate) in requested)
         {
             var result = new DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult { User = name };
             response.Results.Add(result);

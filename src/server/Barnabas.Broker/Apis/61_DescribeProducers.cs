@@ -12,7 +12,7 @@ internal sealed class DescribeProducersApi(ReplicaManager replicas) : ApiHandler
 {
     protected override ValueTask<DescribeProducersResponse?> HandleAsync(RequestContext context, DescribeProducersRequest request) =>
         new(
-            Answer(request, (topic, index) =>
+            BuildResponse(request, (topic, index) =>
                 context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic)
                     ? Describe(topic, index)
                     : new() { PartitionIndex = index, ErrorCode = ErrorCode.TopicAuthorizationFailed }
@@ -20,7 +20,7 @@ internal sealed class DescribeProducersApi(ReplicaManager replicas) : ApiHandler
         );
 
     protected override DescribeProducersResponse ErrorResponse(RequestContext context, DescribeProducersRequest request, KafkaException error) =>
-        Answer(request, (_, index) => new()
+        BuildResponse(request, (_, index) => new()
             {
                 PartitionIndex = index,
                 ErrorCode = error.ErrorCode,
@@ -55,14 +55,14 @@ internal sealed class DescribeProducersApi(ReplicaManager replicas) : ApiHandler
         return result;
     }
 
-    private static DescribeProducersResponse Answer(DescribeProducersRequest request, Func<string, int, DescribeProducersResponse.PartitionResponse> answer)
+    private static DescribeProducersResponse BuildResponse(DescribeProducersRequest request, Func<string, int, DescribeProducersResponse.PartitionResponse> resultOf)
     {
         var response = new DescribeProducersResponse();
         foreach (var topic in request.Topics)
         {
             var result = new DescribeProducersResponse.TopicResponse { Name = topic.Name };
             foreach (var index in topic.PartitionIndexes)
-                result.Partitions.Add(answer(topic.Name, index));
+                result.Partitions.Add(resultOf(topic.Name, index));
             response.Topics.Add(result);
         }
         return response;

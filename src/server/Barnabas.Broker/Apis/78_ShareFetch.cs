@@ -98,14 +98,14 @@ internal sealed class ShareFetchApi(
         bool hasAcknowledgements
     )
     {
-        var asked = request
+        var requested = request
             .Topics.SelectMany(topic => topic.Partitions.Select(partition => new SharedPartition(topic.TopicId, partition.PartitionIndex)))
             .ToList();
         var forgotten = request.ForgottenTopicsData.SelectMany(topic => topic.Partitions.Select(index => new SharedPartition(topic.TopicId, index))).ToList();
         var connectionId = context.Connection.Id;
         try
         {
-            var partitions = manager.Sessions.Fetch(groupId, memberId, request.ShareSessionEpoch, asked, forgotten, hasAcknowledgements, connectionId);
+            var partitions = manager.Sessions.Fetch(groupId, memberId, request.ShareSessionEpoch, requested, forgotten, hasAcknowledgements, connectionId);
             if (request.ShareSessionEpoch == ShareSession.InitialEpoch)
                 context.Cancellation.UnsafeRegister(_ => _ = manager.OnConnectionClosedAsync(groupId, memberId, connectionId), null);
             return partitions;

@@ -24,8 +24,8 @@ internal sealed class StreamsGroupHeartbeatApi(GroupProtocols protocols, GroupCo
             return new() { ErrorCode = ErrorCode.UnsupportedVersion };
         if (!context.IsAuthorized(AclOperation.Read, ResourceType.Group, request.GroupId))
             return new() { ErrorCode = ErrorCode.GroupAuthorizationFailed, ErrorMessage = ErrorCodes.Message(ErrorCode.GroupAuthorizationFailed) };
-        if (request.Topology is { } topology && Check(context, topology) is { } refused)
-            return refused;
+        if (request.Topology is { } topology && Check(context, topology) is { } rejected)
+            return rejected;
 
         var client = GroupRequests.ContextOf(context);
         var result = await groups.WriteAsync(request.GroupId, shard => shard.Streams.Heartbeat(client, request));
@@ -61,20 +61,20 @@ internal sealed class StreamsGroupHeartbeatApi(GroupProtocols protocols, GroupCo
 
     private void Create(RequestContext context, StreamsGroupHeartbeatResponse response, IReadOnlyList<CreateTopicsRequest.CreatableTopic> missing)
     {
-        var refused = context.IsClusterAuthorized(AclOperation.Create, logIfDenied: false)
+        var rejected = context.IsClusterAuthorized(AclOperation.Create, logIfDenied: false)
             ? []
             : missing.Where(topic => !context.IsAuthorized(AclOperation.Create, ResourceType.Topic, topic.Name)).Select(topic => topic.Name).ToList();
-        if (refused.Count > 0)
+        if (rejected.Count > 0)
         {
-            AppendStatusDetail(response, $"Unauthorized to CREATE on topics {string.Join(", ", refused)}.");
+            AppendStatusDetail(response, $"Unauthorized to CREATE on topics {string.Join(", ", rejected)}.");
             return;
         }
 
         var failed = internalTopics.Begin(missing);
         if (failed.Count == 0)
             return;
-        var told = string.Join(", ", failed.Take(MaxReportedErrors).Select(failure => $"{failure.Topic} ({ErrorCodes.Message(failure.Error)})"));
-        AppendStatusDetail(response, $"Creation failed: {told}{(failed.Count > MaxReportedErrors ? $" and {failed.Count - MaxReportedErrors} more" : "")}.");
+        var details = string.Join(", ", failed.Take(MaxReportedErrors).Select(failure => $"{failure.Topic} ({ErrorCodes.Message(failure.Error)})"));
+        AppendStatusDetail(response, $"Creation failed: {details}{(failed.Count > MaxReportedErrors ? $" and {failed.Count - MaxReportedErrors} more" : "")}.");
     }
 
     private static void AppendStatusDetail(StreamsGroupHeartbeatResponse response, string detail)

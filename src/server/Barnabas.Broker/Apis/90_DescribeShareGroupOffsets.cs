@@ -8,7 +8,7 @@ using Barnabas.Coordination.Sharing;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
-using AskedGroup = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup;
+using RequestedGroup = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup;
 using Group = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup;
 using Partition = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition;
 using Topic = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseTopic;
@@ -46,17 +46,17 @@ internal sealed class DescribeShareGroupOffsetsApi(
             }),
         };
 
-    private async Task<Group> DescribeAsync(RequestContext context, AskedGroup asked)
+    private async Task<Group> DescribeAsync(RequestContext context, RequestedGroup requested)
     {
-        if (!context.IsAuthorized(AclOperation.Describe, ResourceType.Group, asked.GroupId))
-            return new() { GroupId = asked.GroupId, ErrorCode = ErrorCode.GroupAuthorizationFailed };
+        if (!context.IsAuthorized(AclOperation.Describe, ResourceType.Group, requested.GroupId))
+            return new() { GroupId = requested.GroupId, ErrorCode = ErrorCode.GroupAuthorizationFailed };
         try
         {
-            var described = new Group { GroupId = asked.GroupId };
+            var described = new Group { GroupId = requested.GroupId };
             var summary = new ReadShareGroupStateSummaryRequest
             {
-                GroupId = asked.GroupId,
-                Topics = asked.Topics is { } topics ? Find(context, topics, described) : await FindAllAsync(context, asked.GroupId),
+                GroupId = requested.GroupId,
+                Topics = requested.Topics is { } topics ? Find(context, topics, described) : await FindAllAsync(context, requested.GroupId),
             };
             if (summary.Topics.Count > 0)
                 described.Topics.InsertRange(0, await DescribeAsync((await shareState.ReadSummaryAsync(summary)).Results));
@@ -66,7 +66,7 @@ internal sealed class DescribeShareGroupOffsetsApi(
         {
             return new()
             {
-                GroupId = asked.GroupId,
+                GroupId = requested.GroupId,
                 ErrorCode = e.ErrorCode,
                 ErrorMessage = e.Message,
             };
@@ -85,7 +85,7 @@ internal sealed class DescribeShareGroupOffsetsApi(
         {
             var error = context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.TopicName) ? ErrorCode.None : ErrorCode.TopicAuthorizationFailed;
             if (error == ErrorCode.None && metadata.Image.Topics.Find(topic.TopicName) is { } known)
-                found.Add(Asking(known.Id, topic.Partitions));
+                found.Add(SummaryRequestFor(known.Id, topic.Partitions));
             else
                 described.Topics.Add(new() { TopicName = topic.TopicName, Partitions = topic.Partitions.ConvertAll(partition => Without(partition, error)) });
         }
@@ -101,10 +101,10 @@ internal sealed class DescribeShareGroupOffsetsApi(
                     metadata.Image.Topics.Find(topic.Key) is { } known
                     && context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, known.Name, logIfDenied: false)
                 )
-                .Select(topic => Asking(topic.Key, topic.Value)),
+                .Select(topic => SummaryRequestFor(topic.Key, topic.Value)),
         ];
 
-    private static ReadShareGroupStateSummaryRequest.ReadStateSummaryData Asking(Uuid topicId, IEnumerable<int> partitions) =>
+    private static ReadShareGroupStateSummaryRequest.ReadStateSummaryData SummaryRequestFor(Uuid topicId, IEnumerable<int> partitions) =>
         new()
         {
             TopicId = topicId,

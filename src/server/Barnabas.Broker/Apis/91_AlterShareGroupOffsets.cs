@@ -17,13 +17,13 @@ internal sealed class AlterShareGroupOffsetsApi(GroupProtocols protocols, GroupC
         if (!protocols.ServesShareGroups)
             throw new KafkaException(ErrorCode.UnsupportedVersion);
         context.RequireGroup(AclOperation.Read, request.GroupId);
-        var refused = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.TopicName));
-        request.Topics.RemoveAll(refused.Contains);
+        var unauthorized = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.TopicName));
+        request.Topics.RemoveAll(unauthorized.Contains);
         var (response, initialize) = await groups.WriteAsync(request.GroupId, shard => shard.Share.AlterOffsets(request));
         if (initialize is not null)
             AddErrors(response, await stateInitializer.InitializeAsync(initialize));
         response.Responses.AddRange(
-            refused.Select(topic => new AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponseTopic
+            unauthorized.Select(topic => new AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponseTopic
             {
                 TopicName = topic.TopicName,
                 Partitions = topic.Partitions.ConvertAll(partition => new AlterShareGroupOffsetsResponse.AlterShareGroupOffsetsResponsePartition

@@ -19,12 +19,12 @@ internal sealed class DeleteShareGroupOffsetsApi(GroupProtocols protocols, Metad
         if (!protocols.ServesShareGroups)
             throw new KafkaException(ErrorCode.UnsupportedVersion);
         context.RequireGroup(AclOperation.Delete, request.GroupId);
-        var refused = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.TopicName));
-        request.Topics.RemoveAll(refused.Contains);
+        var unauthorized = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.TopicName));
+        request.Topics.RemoveAll(unauthorized.Contains);
         var (delete, response) = await groups.WriteAsync(request.GroupId, shard => shard.Share.BeginDeleteOffsets(request));
         if (delete is not null)
             response.Responses.InsertRange(0, await DeleteAsync(delete));
-        response.Responses.AddRange(refused.Select(topic => Answer(topic.TopicName, Uuid.Zero, ErrorCode.TopicAuthorizationFailed)));
+        response.Responses.AddRange(unauthorized.Select(topic => TopicResult(topic.TopicName, Uuid.Zero, ErrorCode.TopicAuthorizationFailed)));
         return response;
     }
 
@@ -37,7 +37,7 @@ internal sealed class DeleteShareGroupOffsetsApi(GroupProtocols protocols, Metad
         var deleted = (await shareState.DeleteAsync(delete)).Results.ConvertAll(topic =>
         {
             var failed = topic.Partitions.Find(partition => partition.ErrorCode != ErrorCode.None);
-            return Answer(metadata.Image.Topics.Find(topic.TopicId)?.Name ?? "", topic.TopicId, failed?.ErrorCode ?? ErrorCode.None);
+            return TopicResult(metadata.Image.Topics.Find(topic.TopicId)?.Name ?? "", topic.TopicId, failed?.ErrorCode ?? ErrorCode.None);
         });
         var done = deleted.FindAll(topic => topic.ErrorCode == ErrorCode.None).ConvertAll(topic => topic.TopicId);
         if (done.Count > 0)
@@ -45,7 +45,7 @@ internal sealed class DeleteShareGroupOffsetsApi(GroupProtocols protocols, Metad
         return deleted;
     }
 
-    private static Topic Answer(string name, Uuid id, ErrorCode error) =>
+    private static Topic TopicResult(string name, Uuid id, ErrorCode error) =>
         new()
         {
             TopicName = name,

@@ -28,14 +28,14 @@ internal abstract class AlterConfigsHandler<TRequest, TResponse, TResource>(ApiK
         if (denied.Count > 0 && resources.Count == 0)
             return Respond(denied);
         // On a controller listener, the controller validates everything except this node's own key stores and logins.
-        var refused = AlterConfigError.RemoveRejected(resources, IdOf, resource =>
+        var rejected = AlterConfigError.RemoveRejected(resources, IdOf, resource =>
         {
             if (context.ListenerKind == ListenerKind.Broker || ChangesOwnListener(resource))
                 CheckForThisBroker(resource);
         });
         var local = ApplyLocalChanges(request);
         var response = await ChangeAsync(context, request);
-        Add(response, 0, [.. local, .. refused]);
+        Add(response, 0, [.. local, .. rejected]);
         Add(response, null, denied);
         return response;
     }
@@ -65,12 +65,12 @@ internal abstract class AlterConfigsHandler<TRequest, TResponse, TResource>(ApiK
     protected abstract ValueTask<TResponse> ChangeAsync(RequestContext context, TRequest request);
 
     /// <summary>Inserts results at the given index, or appends them if it is null.</summary>
-    protected abstract void Add(TResponse response, int? index, List<AlterConfigError> answers);
+    protected abstract void Add(TResponse response, int? index, List<AlterConfigError> results);
 
-    private TResponse Respond(List<AlterConfigError> answers)
+    private TResponse Respond(List<AlterConfigError> results)
     {
         var response = new TResponse();
-        Add(response, null, answers);
+        Add(response, null, results);
         return response;
     }
 }

@@ -39,10 +39,10 @@ internal static class ClientEnvelope
     }
 
     /// <exception cref="MalformedMessageException">The controller's response cannot be parsed.</exception>
-    internal static TResponse Unwrap<TResponse>(RequestContext client, ApiKey key, ReadOnlyMemory<byte>? answer)
+    internal static TResponse Unwrap<TResponse>(RequestContext client, ApiKey key, ReadOnlyMemory<byte>? responseData)
         where TResponse : IResponse, new()
     {
-        var reader = new MessageReader(answer.GetValueOrDefault());
+        var reader = new MessageReader(responseData.GetValueOrDefault());
         new ResponseHeader().Read(ref reader, ApiCatalog.Get(key).ResponseHeaderVersion(client.ApiVersion));
         var response = new TResponse();
         response.Read(ref reader, client.ApiVersion);

@@ -37,23 +37,23 @@ internal sealed class ControllerChannel(MetadataNode quorum, NodeNetwork network
 
     /// <summary>Sends a request on behalf of a client. During a controller failover, waits for the new active controller.</summary>
     /// <exception cref="KafkaException">The controller rejected the request.</exception>
-    public async Task<TResponse> SendForClientAsync<TResponse>(RequestContext client, IRequest<TResponse> request, ControllerRequestContext asked)
+    public async Task<TResponse> SendForClientAsync<TResponse>(RequestContext client, IRequest<TResponse> request, ControllerRequestContext controllerContext)
         where TResponse : IResponse, new()
     {
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         while (true)
         {
             try
             {
                 // Requests on a controller listener are never forwarded; brokers forward to the active controller.
                 return IsActive || client.ListenerKind == ListenerKind.Controller
-                    ? await HandleLocallyAsync(client, request, asked)
+                    ? await HandleLocallyAsync(client, request, controllerContext)
                     : await ForwardAsync(client, request);
             }
             catch (KafkaException e)
                 when (e.ErrorCode is ErrorCode.NotController or ErrorCode.NetworkException
                     && client.ListenerKind == ListenerKind.Broker
-                    && time.GetElapsedTime(began) < RequestTimeout
+                    && time.GetElapsedTime(startedAt) < RequestTimeout
                 )
             {
                 await Task.Delay(LeaderBackoff, time, client.Cancellation);
@@ -62,12 +62,12 @@ internal sealed class ControllerChannel(MetadataNode quorum, NodeNetwork network
     }
 
     /// <summary>Calls the local controller and waits until this node has applied the change, so that the client's next request sees it.</summary>
-    private async Task<TResponse> HandleLocallyAsync<TResponse>(RequestContext client, IRequest<TResponse> request, ControllerRequestContext asked)
+    private async Task<TResponse> HandleLocallyAsync<TResponse>(RequestContext client, IRequest<TResponse> request, ControllerRequestContext controllerContext)
         where TResponse : IResponse, new()
     {
-        var response = await quorum.Controller!.AskAsync(asked, request, client.Cancellation);
+        var response = await quorum.Controller!.AskAsync(controllerContext, request, client.Cancellation);
         // The change is below the current high watermark. Limit the wait to half of the client's timeout, but no less than MinAppliedWait.
-        var wait = asked.Timeout / 2 is { } halfTimeout && halfTimeout > MinAppliedWait ? halfTimeout : MinAppliedWait;
+        var wait = controllerContext.Timeout / 2 is { } halfTimeout && halfTimeout > MinAppliedWait ? halfTimeout : MinAppliedWait;
         if (quorum.Raft.HighWatermark is { } end)
             await metadata.WaitAsync(image => image.Provenance.LastContainedOffset >= end - 1, wait < MaxAppliedWait ? wait : MaxAppliedWait, time);
         return response;
@@ -76,10 +76,10 @@ internal sealed class ControllerChannel(MetadataNode quorum, NodeNetwork network
     private async Task<TResponse> ForwardAsync<TResponse>(RequestContext client, IRequest<TResponse> request)
         where TResponse : IResponse, new()
     {
-        var answer = await network.SendAsync(Leader(), ClientEnvelope.Wrap(client, request), RequestTimeout, client.Cancellation);
-        if (answer.ErrorCode != ErrorCode.None)
-            throw new KafkaException(answer.ErrorCode);
-        var response = ClientEnvelope.Unwrap<TResponse>(client, request.ApiKey, answer.ResponseData);
+        var envelope = await network.SendAsync(Leader(), ClientEnvelope.Wrap(client, request), RequestTimeout, client.Cancellation);
+        if (envelope.ErrorCode != ErrorCode.None)
+            throw new KafkaException(envelope.ErrorCode);
+        var response = ClientEnvelope.Unwrap<TResponse>(client, request.ApiKey, envelope.ResponseData);
         if (response is IThrottledResponse throttled)
             client.Throttle(throttled.ThrottleTimeMs);
         return response;

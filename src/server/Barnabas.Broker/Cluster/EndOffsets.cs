@@ -15,12 +15,12 @@ internal sealed class EndOffsets(int localId, ReplicaManager replicas, BrokerNet
     public async Task<IReadOnlyDictionary<TopicPartition, (ErrorCode Error, long Offset)>> ReadAsync(IReadOnlyCollection<TopicPartition> partitions)
     {
         var ends = new Dictionary<TopicPartition, (ErrorCode, long)>();
-        var asked = new List<Task<IReadOnlyList<(TopicPartition, ErrorCode, long)>>>();
+        var lookups = new List<Task<IReadOnlyList<(TopicPartition, ErrorCode, long)>>>();
         foreach (var ofLeader in partitions.GroupBy(partition => metadata.Image.Topics.FindPartition(partition.Topic, partition.Partition)?.Leader ?? -1))
         {
             if (ofLeader.Key >= 0 && ofLeader.Key != localId)
             {
-                asked.Add(AskAsync(ofLeader.Key, [.. ofLeader]));
+                lookups.Add(ListOffsetsAsync(ofLeader.Key, [.. ofLeader]));
                 continue;
             }
             foreach (var partition in ofLeader)
@@ -29,12 +29,12 @@ internal sealed class EndOffsets(int localId, ReplicaManager replicas, BrokerNet
                 ends[partition] = (error, error == ErrorCode.None ? led!.Log.HighWatermark : -1);
             }
         }
-        foreach (var (partition, error, offset) in (await Task.WhenAll(asked)).SelectMany(answer => answer))
+        foreach (var (partition, error, offset) in (await Task.WhenAll(lookups)).SelectMany(leaderOffsets => leaderOffsets))
             ends[partition] = (error, offset);
         return ends;
     }
 
-    private async Task<IReadOnlyList<(TopicPartition, ErrorCode, long)>> AskAsync(int leader, IReadOnlyList<TopicPartition> partitions)
+    private async Task<IReadOnlyList<(TopicPartition, ErrorCode, long)>> ListOffsetsAsync(int leader, IReadOnlyList<TopicPartition> partitions)
     {
         var request = new ListOffsetsRequest { ReplicaId = -1 };
         foreach (var topic in partitions.GroupBy(partition => partition.Topic))

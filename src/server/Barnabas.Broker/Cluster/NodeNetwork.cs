@@ -130,10 +130,10 @@ internal sealed class NodeNetwork : IRaftNetwork, IAsyncDisposable
         catch (KafkaException error)
         {
             var settings = _login.SettingsAtFault(error);
-            var refuses = settings is not null;
-            if (!_unreachable.TryGetValue((host, port), out var known) || known != refuses)
+            var hasSettingsError = settings is not null;
+            if (!_unreachable.TryGetValue((host, port), out var known) || known != hasSettingsError)
             {
-                _unreachable[(host, port)] = refuses;
+                _unreachable[(host, port)] = hasSettingsError;
                 if (settings is not null)
                     ClusterLogMessages.AuthenticationFailed(_logger, host, port, error.Message, settings);
                 else

@@ -114,13 +114,13 @@ internal sealed class QuorumMembership : IAsyncDisposable
         }
         if (known is null)
             await JoinAsync(self);
-        else if (await IsGoneAsync(known.Key))
+        else if (await IsDownAsync(known.Key))
             await RemoveAsync(known.Key);
         return false;
     }
 
     /// <summary>Whether the voter with this node's id has stopped fetching. Two running nodes with one id would otherwise evict each other.</summary>
-    private async Task<bool> IsGoneAsync(ReplicaKey voter)
+    private async Task<bool> IsDownAsync(ReplicaKey voter)
     {
         var response = await _controller.SendAsync(PeerProbe.DescribeMetadataQuorum(), _stopping.Token);
         if (response.ErrorCode != ErrorCode.None)

@@ -12,24 +12,24 @@ internal readonly record struct AlterConfigError(sbyte Type, string Name, ErrorC
     /// <summary>Removes the rejected resources from a request and returns their errors.</summary>
     /// <param name="resources">The request's resources.</param>
     /// <param name="idOf">Returns the type and name of a resource.</param>
-    /// <param name="judge">Throws a <see cref="KafkaException"/> to reject a resource.</param>
-    public static List<AlterConfigError> RemoveRejected<T>(List<T> resources, Func<T, (sbyte Type, string Name)> idOf, Action<T> judge)
+    /// <param name="validate">Throws a <see cref="KafkaException"/> to reject a resource.</param>
+    public static List<AlterConfigError> RemoveRejected<T>(List<T> resources, Func<T, (sbyte Type, string Name)> idOf, Action<T> validate)
     {
-        var refused = new List<AlterConfigError>();
+        var rejected = new List<AlterConfigError>();
         resources.RemoveAll(resource =>
         {
             try
             {
-                judge(resource);
+                validate(resource);
                 return false;
             }
             catch (KafkaException e)
             {
                 var (type, name) = idOf(resource);
-                refused.Add(new(type, name, e.ErrorCode, e.Message));
+                rejected.Add(new(type, name, e.ErrorCode, e.Message));
                 return true;
             }
         });
-        return refused;
+        return rejected;
     }
 }

@@ -18,25 +18,25 @@ internal sealed class ConfigAdminManager(BrokerIdentity identity, DynamicBrokerC
     {
         if (resource.ResourceType != (sbyte)ConfigResourceType.Broker)
             return;
-        var wanted = new Dictionary<string, string>(Existing(resource.ResourceName), StringComparer.Ordinal);
+        var proposed = new Dictionary<string, string>(Existing(resource.ResourceName), StringComparer.Ordinal);
         foreach (var operation in resource.Configs)
         {
             if (operation.ConfigOperation == (sbyte)AlterOperation.Delete)
-                wanted.Remove(operation.Name);
+                proposed.Remove(operation.Name);
             else if (operation.Value is null)
                 return; // The controller rejects the request and lists all such keys.
             else if (operation.ConfigOperation == (sbyte)AlterOperation.Set)
-                wanted[operation.Name] = operation.Value;
+                proposed[operation.Name] = operation.Value;
             else if (DynamicConfigRules.Find(operation.Name) is { Type: ConfigType.List } key)
-                wanted[operation.Name] = Merge(
-                    wanted.GetValueOrDefault(operation.Name) ?? key.Default ?? "",
+                proposed[operation.Name] = Merge(
+                    proposed.GetValueOrDefault(operation.Name) ?? key.Default ?? "",
                     operation.Value,
                     (AlterOperation)operation.ConfigOperation
                 );
             else
                 return; // The controller also rejects list operations on non-list keys.
         }
-        Check(resource.ResourceName, wanted, resource.Configs.ConvertAll(operation => operation.Name));
+        Check(resource.ResourceName, proposed, resource.Configs.ConvertAll(operation => operation.Name));
     }
 
     /// <summary>Validates a full replacement of the dynamic configuration.</summary>
@@ -45,24 +45,24 @@ internal sealed class ConfigAdminManager(BrokerIdentity identity, DynamicBrokerC
     {
         if (resource.ResourceType != (sbyte)ConfigResourceType.Broker || resource.Configs.Exists(entry => entry.Value is null))
             return;
-        var wanted = new Dictionary<string, string>(StringComparer.Ordinal);
+        var proposed = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var entry in resource.Configs)
-            wanted[entry.Name] = entry.Value!;
-        Check(resource.ResourceName, wanted, [.. wanted.Keys.Union(Existing(resource.ResourceName).Keys)]);
+            proposed[entry.Name] = entry.Value!;
+        Check(resource.ResourceName, proposed, [.. proposed.Keys.Union(Existing(resource.ResourceName).Keys)]);
     }
 
     /// <summary>Whether a resource names this node and a key of one of its listeners.</summary>
     public bool ChangesOwnListener(string resourceName, IEnumerable<string> keys) =>
         resourceName == identity.NodeId.ToString(CultureInfo.InvariantCulture) && keys.Any(key => key.StartsWith("listener.name.", StringComparison.Ordinal));
 
-    private void Check(string name, Dictionary<string, string> wanted, List<string> altered)
+    private void Check(string name, Dictionary<string, string> proposed, List<string> altered)
     {
         EnsureThisNode(name);
         var resolved = ResolvedValues.None;
         try
         {
-            resolved = config.Current.ResolvedWith(wanted);
-            config.Validate(wanted, altered, forThisBroker: name.Length > 0);
+            resolved = config.Current.ResolvedWith(proposed);
+            config.Validate(proposed, altered, forThisBroker: name.Length > 0);
         }
         catch (ConfigException e)
         {

@@ -37,20 +37,20 @@ internal sealed class DynamicBrokerConfig
 
     /// <summary>Validates the configuration that results from replacing the current dynamic values with the given ones.</summary>
     /// <exception cref="ConfigException">The configuration is invalid. The message matches Kafka's.</exception>
-    public void Validate(IReadOnlyDictionary<string, string> wanted, IReadOnlyCollection<string> altered, bool forThisBroker)
+    public void Validate(IReadOnlyDictionary<string, string> proposed, IReadOnlyCollection<string> altered, bool forThisBroker)
     {
-        DynamicConfigRules.Check(wanted, forThisBroker);
-        PasswordPlaceholders.Check(wanted, _started.StaticProperties);
+        DynamicConfigRules.Check(proposed, forThisBroker);
+        PasswordPlaceholders.Check(proposed, _started.StaticProperties);
         var current = _current;
         var next = forThisBroker
-            ? current.WithStoredDynamic(wanted, current.DynamicDefaultProperties)
-            : current.WithStoredDynamic(current.DynamicBrokerProperties, wanted);
-        if (altered.FirstOrDefault(key => wanted.ContainsKey(key) && next.VariableErrors.ContainsKey(key)) is { } unresolved)
+            ? current.WithStoredDynamic(proposed, current.DynamicDefaultProperties)
+            : current.WithStoredDynamic(current.DynamicBrokerProperties, proposed);
+        if (altered.FirstOrDefault(key => proposed.ContainsKey(key) && next.VariableErrors.ContainsKey(key)) is { } unresolved)
             throw new ConfigException(next.VariableErrors[unresolved]);
         // A setting that was already invalid must not block changes of other keys.
         foreach (var (key, error) in next.InvalidSettings)
         {
-            if (!current.InvalidSettings.ContainsKey(key) || (altered.Contains(key) && wanted.ContainsKey(key)))
+            if (!current.InvalidSettings.ContainsKey(key) || (altered.Contains(key) && proposed.ContainsKey(key)))
                 throw error;
         }
         DynamicThreadPools.Check(current, next);

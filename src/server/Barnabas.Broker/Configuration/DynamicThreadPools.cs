@@ -16,30 +16,30 @@ internal static class DynamicThreadPools
     ];
 
     /// <exception cref="ConfigException">A thread count is outside the allowed range.</exception>
-    public static void Check(BrokerConfig current, BrokerConfig wanted)
+    public static void Check(BrokerConfig current, BrokerConfig proposed)
     {
         foreach (var key in Keys)
         {
-            var (now, next) = (current.GetInt(key), wanted.GetInt(key));
-            var refused =
+            var (now, next) = (current.GetInt(key), proposed.GetInt(key));
+            var violation =
                 next < now / 2 ? $"value should be at least half the current value {now}"
                 : next > now * 2 ? $"value should not be greater than double the current value {now}"
                 : null;
-            if (refused is not null)
-                throw Refused($"Dynamic thread count update validation failed for {key}={next}, {refused}");
+            if (violation is not null)
+                throw InvalidChange($"Dynamic thread count update validation failed for {key}={next}, {violation}");
         }
-        CheckCleaner(current.GetInt("log.cleaner.threads"), wanted.GetInt("log.cleaner.threads"));
+        CheckCleaner(current.GetInt("log.cleaner.threads"), proposed.GetInt("log.cleaner.threads"));
     }
 
     private static void CheckCleaner(int now, int next)
     {
         if (next < now / 2)
-            throw Refused($"Log cleaner threads cannot be reduced to less than half the current value {now}");
+            throw InvalidChange($"Log cleaner threads cannot be reduced to less than half the current value {now}");
         if (next > now * 2)
-            throw Refused($"Log cleaner threads cannot be increased to more than double the current value {now}");
+            throw InvalidChange($"Log cleaner threads cannot be increased to more than double the current value {now}");
     }
 
     /// <summary>Kafka shows the inner exception as the value.</summary>
-    private static ConfigException Refused(string reason) =>
+    private static ConfigException InvalidChange(string reason) =>
         new("Invalid dynamic configuration", $"org.apache.kafka.common.config.ConfigException: {reason}", null);
 }

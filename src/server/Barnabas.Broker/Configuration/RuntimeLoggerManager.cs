@@ -20,10 +20,10 @@ internal sealed class RuntimeLoggerManager(int nodeId, ILoggerLevels levels, ILo
     public IReadOnlyDictionary<string, string> Describe(string nodeName)
     {
         if (nodeName.Length == 0)
-            throw Refused("Broker id must not be empty");
+            throw InvalidRequest("Broker id must not be empty");
         if (!int.TryParse(nodeName, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id))
-            throw Refused($"Broker id must be an integer, but it is: {nodeName}");
-        return id == nodeId ? levels.Levels : throw Refused($"Unexpected broker id, expected {nodeId} but received {nodeName}");
+            throw InvalidRequest($"Broker id must be an integer, but it is: {nodeName}");
+        return id == nodeId ? levels.Levels : throw InvalidRequest($"Unexpected broker id, expected {nodeId} but received {nodeName}");
     }
 
     /// <summary>Changes log levels. If any change is invalid, none is applied.</summary>
@@ -31,9 +31,9 @@ internal sealed class RuntimeLoggerManager(int nodeId, ILoggerLevels levels, ILo
     public void Apply(IncrementalAlterConfigsRequest.AlterConfigsResource resource, bool validateOnly)
     {
         if (!int.TryParse(resource.ResourceName, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id))
-            throw Refused($"Node id must be an integer, but it is: {resource.ResourceName}");
+            throw InvalidRequest($"Node id must be an integer, but it is: {resource.ResourceName}");
         if (id != nodeId)
-            throw Refused($"Unexpected node id. Expected {nodeId}, but received {id}");
+            throw InvalidRequest($"Unexpected node id. Expected {nodeId}, but received {id}");
         var known = levels.Levels;
         foreach (var change in resource.Configs)
             Validate(change, known);
@@ -69,14 +69,14 @@ internal sealed class RuntimeLoggerManager(int nodeId, ILoggerLevels levels, ILo
             case Delete:
                 EnsureKnown(change.Name, known);
                 if (change.Name == ILoggerLevels.Root)
-                    throw Refused($"Removing the log level of the {ILoggerLevels.Root} logger is not allowed");
+                    throw InvalidRequest($"Removing the log level of the {ILoggerLevels.Root} logger is not allowed");
                 break;
             case Append:
-                throw Refused("APPEND operation is not allowed for the BROKER_LOGGER resource");
+                throw InvalidRequest("APPEND operation is not allowed for the BROKER_LOGGER resource");
             case Subtract:
-                throw Refused("SUBTRACT operation is not allowed for the BROKER_LOGGER resource");
+                throw InvalidRequest("SUBTRACT operation is not allowed for the BROKER_LOGGER resource");
             default:
-                throw Refused($"Unknown operation type {change.ConfigOperation} is not allowed for the BROKER_LOGGER resource");
+                throw InvalidRequest($"Unknown operation type {change.ConfigOperation} is not allowed for the BROKER_LOGGER resource");
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class RuntimeLoggerManager(int nodeId, ILoggerLevels levels, ILo
             throw Invalid($"Logger {name} does not exist!");
     }
 
-    private static KafkaException Refused(string message) => new(ErrorCode.InvalidRequest, message);
+    private static KafkaException InvalidRequest(string message) => new(ErrorCode.InvalidRequest, message);
 
     private static KafkaException Invalid(string message) => new(ErrorCode.InvalidConfig, message);
 }

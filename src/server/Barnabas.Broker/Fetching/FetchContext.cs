@@ -32,18 +32,18 @@ internal sealed class FetchContext
     {
         const short FirstVersionWithTopicIds = 13;
         var usesTopicIds = version >= FirstVersionWithTopicIds;
-        var asked = TargetsOf(request);
+        var requested = TargetsOf(request);
         if (request.SessionEpoch is FetchSession.FinalEpoch or FetchSession.InitialEpoch)
         {
             if (request.SessionId != 0)
                 sessions.Remove(request.SessionId);
-            var created = request.SessionEpoch == FetchSession.InitialEpoch ? sessions.TryCreate(usesTopicIds, asked, isFollower) : null;
-            return new FetchContext(asked, created, isFull: true);
+            var created = request.SessionEpoch == FetchSession.InitialEpoch ? sessions.TryCreate(usesTopicIds, requested, isFollower) : null;
+            return new FetchContext(requested, created, isFull: true);
         }
         var session = sessions.Find(request.SessionId) ?? throw Error(ErrorCode.FetchSessionIdNotFound);
         if (session.UsesTopicIds != usesTopicIds)
             throw Error(ErrorCode.FetchSessionTopicIdError);
-        if (!session.TryUpdate(request.SessionEpoch, asked, ForgottenOf(request)))
+        if (!session.TryUpdate(request.SessionEpoch, requested, ForgottenOf(request)))
             throw Error(ErrorCode.InvalidFetchSessionEpoch);
         if (session.Count == 0)
         {
@@ -54,8 +54,8 @@ internal sealed class FetchContext
     }
 
     /// <inheritdoc cref="FetchSession.BeginFollowerFetch"/>
-    public void BeginFollowerFetch(in FetchingClient follower, ReplicationContext rules) =>
-        _session?.BeginFollowerFetch(follower, rules.NowMs, rules.IdleReadIntervalMs);
+    public void BeginFollowerFetch(in FetchingClient follower, ReplicationContext replication) =>
+        _session?.BeginFollowerFetch(follower, replication.NowMs, replication.IdleReadIntervalMs);
 
     /// <summary>Selects the partitions of the next read.</summary>
     public List<FetchTarget> NextTargets() => _isFull || _session is null ? Targets : Targets = _session.ActiveTargets();

@@ -102,7 +102,7 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
     }
 
     /// <inheritdoc cref="FetchSession.BeginFollowerFetch"/>
-    public void BeginFollowerFetch(FetchContext fetch, in FetchingClient follower) => fetch.BeginFollowerFetch(follower, replicas.Rules);
+    public void BeginFollowerFetch(FetchContext fetch, in FetchingClient follower) => fetch.BeginFollowerFetch(follower, replicas.Context);
 
     /// <summary>Skips an unchanged partition in later fetches of an in-sync follower that has all records, if they are all committed.</summary>
     public void SkipIfIdle(FetchContext fetch, FetchTarget target, Partition partition, in PartitionRead read, in FetchingClient follower)

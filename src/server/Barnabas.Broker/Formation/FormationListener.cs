@@ -25,7 +25,7 @@ internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
 
     private const int MaxRequestBytes = 1024 * 1024;
 
-    private readonly ShutdownStack _parts = new();
+    private readonly ShutdownStack _shutdown = new();
     private readonly Lock _gate = new();
     private readonly int _nodeId;
     private readonly StandardAuthorizer? _authorizer;
@@ -49,7 +49,7 @@ internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
             {
                 var security = new ListenerSecurity(endpoint, config, new MetadataCache(), time, logger);
                 security.Start();
-                self._parts.Add(() =>
+                self._shutdown.Add(() =>
                 {
                     security.Stop();
                     return ValueTask.CompletedTask;
@@ -67,7 +67,7 @@ internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
                     time,
                     NullLogger.Instance
                 );
-                self._parts.Add(listener.DisposeAsync);
+                self._shutdown.Add(listener.DisposeAsync);
                 listener.Start();
             }
             return self;
@@ -79,7 +79,7 @@ internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
         }
     }
 
-    public ValueTask DisposeAsync() => _parts.DisposeAsync();
+    public ValueTask DisposeAsync() => _shutdown.DisposeAsync();
 
     public bool IsPipelined(ServerConnection connection, Frame frame) => false;
 

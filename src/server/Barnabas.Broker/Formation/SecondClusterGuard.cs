@@ -22,7 +22,7 @@ namespace Barnabas.Broker.Formation;
 internal sealed class SecondClusterGuard(BrokerConfig config, string clusterId, Func<bool> isNewAndAlone, IDisk disk, TimeProvider time, ILogger logger)
 {
     private const string MarkerName = "barnabas-second-cluster";
-    private static readonly TimeSpan Probation = TimeSpan.FromHours(1);
+    private static readonly TimeSpan GuardPeriod = TimeSpan.FromHours(1);
 
     private readonly TaskCompletionSource<Exception> _tripped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long _started = time.GetTimestamp();
@@ -49,7 +49,7 @@ internal sealed class SecondClusterGuard(BrokerConfig config, string clusterId, 
             || Interlocked.Exchange(ref _isReported, 1) != 0
         )
             return;
-        if (!config.FormatsEmptyDirectories || time.GetElapsedTime(_started) > Probation || !isNewAndAlone())
+        if (!config.FormatsEmptyDirectories || time.GetElapsedTime(_started) > GuardPeriod || !isNewAndAlone())
         {
             FormationLogMessages.VoterOfOtherCluster(logger, epoch.LeaderId, other, clusterId);
             return;

@@ -100,8 +100,8 @@ internal sealed partial class BrokerLifecycle(
 
     private async Task<long> RegisterWithRetriesAsync()
     {
-        ErrorCode? told = null;
-        var (began, timeout) = (time.GetTimestamp(), RegistrationTimeout.Of(config));
+        ErrorCode? loggedError = null;
+        var (startedAt, timeout) = (time.GetTimestamp(), RegistrationTimeout.Of(config));
         while (true)
         {
             var error = ErrorCode.NetworkException;
@@ -135,11 +135,11 @@ internal sealed partial class BrokerLifecycle(
                     error,
                     $"The controller rejected the registration of broker {registration.BrokerId}: {reason ?? ErrorCodes.Message(error)}"
                 );
-            if (time.GetElapsedTime(began) >= timeout)
+            if (time.GetElapsedTime(startedAt) >= timeout)
                 throw RegistrationTimeout.Elapsed(config, reason ?? ErrorCodes.Message(error));
-            if (told != error)
+            if (loggedError != error)
                 BrokerLogMessages.RegistrationWaits(logger, registration.BrokerId, reason ?? ErrorCodes.Message(error));
-            told = error;
+            loggedError = error;
             await Task.Delay(RegistrationBackoff, time, _stopping.Token);
         }
     }
@@ -158,7 +158,7 @@ internal sealed partial class BrokerLifecycle(
     private async Task RunAsync()
     {
         var isShuttingDown = false;
-        var (heardAt, hasWarned) = (time.GetTimestamp(), false);
+        var (lastResponseAt, hasWarned) = (time.GetTimestamp(), false);
         while (!_stopping.IsCancellationRequested && !_shutdownApproved.Task.IsCompleted)
         {
             try
@@ -167,7 +167,7 @@ internal sealed partial class BrokerLifecycle(
                 var wasShuttingDown = isShuttingDown;
                 isShuttingDown = _wantsShutDown;
                 var response = await SendAsync(isShuttingDown);
-                (heardAt, hasWarned) = (time.GetTimestamp(), false);
+                (lastResponseAt, hasWarned) = (time.GetTimestamp(), false);
                 if (response.ShouldShutDown && isShuttingDown)
                     _shutdownApproved.TrySetResult();
                 else if (!response.IsFenced)
@@ -189,13 +189,13 @@ internal sealed partial class BrokerLifecycle(
                     _hasLoggedLostRegistration = true;
                 }
                 // A brief outage is expected during a controller failover, so it is not logged.
-                else if (!hasWarned && time.GetElapsedTime(heardAt) > ControllerUnreachableTimeout)
+                else if (!hasWarned && time.GetElapsedTime(lastResponseAt) > ControllerUnreachableTimeout)
                 {
                     BrokerLogMessages.HeartbeatFailed(logger, e.Message.TrimEnd('.'));
                     hasWarned = true;
                 }
                 // Controlled shutdown is impossible without a controller, for example when the whole cluster is stopping.
-                if (_wantsShutDown && time.GetElapsedTime(heardAt) > ControllerUnreachableTimeout)
+                if (_wantsShutDown && time.GetElapsedTime(lastResponseAt) > ControllerUnreachableTimeout)
                     _shutdownApproved.TrySetResult();
                 await _wake.PauseAsync(RegistrationBackoff, _stopping.Token);
             }

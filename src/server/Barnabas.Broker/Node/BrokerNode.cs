@@ -18,15 +18,15 @@ public sealed class BrokerNode : IAsyncDisposable
     private readonly NodeCore _core;
     private readonly BrokerServer _broker;
     private readonly NodeHealth _health;
-    private readonly ShutdownStack _parts;
+    private readonly ShutdownStack _shutdown;
     private int _stopped;
 
-    private BrokerNode(NodeCore core, BrokerServer broker, NodeHealth health, ShutdownStack parts)
+    private BrokerNode(NodeCore core, BrokerServer broker, NodeHealth health, ShutdownStack shutdown)
     {
         _core = core;
         _broker = broker;
         _health = health;
-        _parts = parts;
+        _shutdown = shutdown;
     }
 
     /// <summary>The id of the cluster.</summary>
@@ -85,33 +85,33 @@ public sealed class BrokerNode : IAsyncDisposable
         IProgress<LogsLoaded>? loading = null
     )
     {
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         loggers = RedactingLoggerFactory.For(config, loggers);
         var logger = loggers.CreateLogger("Barnabas.Broker");
         foreach (var note in config.Notes)
             BrokerLogMessages.ConfigurationNote(logger, note);
         IneffectiveSettingsReporter.ReportStatic(config, logger);
         var environment = new NodeEnvironment(transport, disk, time, random, loggers, loading);
-        var parts = new ShutdownStack();
+        var shutdown = new ShutdownStack();
         var health = new NodeHealth();
         try
         {
-            await health.StartAsync(config, environment, parts, logger, cancellation);
+            await health.StartAsync(config, environment, shutdown, logger, cancellation);
             TieredStorageCheck.Run(config, disk, MetadataImage.Empty);
             await OutgoingLoginCheck.RunAsync(config, environment, logger);
             var clusterId = await NodeDirectories.PrepareAsync(config, environment, logger, cancellation);
             BrokerLogMessages.Starting(logger, config.NodeId, clusterId, string.Join(",", config.LogDirs));
             health.MarkStarting("loading the metadata log");
-            var core = await NodeCore.OpenAsync(config, clusterId, environment, parts, cancellation);
-            var broker = await new BrokerStartup(core, parts, health, cancellation).RunAsync();
+            var core = await NodeCore.OpenAsync(config, clusterId, environment, shutdown, cancellation);
+            var broker = await new BrokerStartup(core, shutdown, health, cancellation).RunAsync();
             broker.Listeners.StartBroker();
             health.MarkServing(core, broker.Metrics, broker.Replicas);
-            BrokerLogMessages.Started(logger, config.NodeId, (long)time.GetElapsedTime(began).TotalMilliseconds);
-            return new BrokerNode(core, broker, health, parts);
+            BrokerLogMessages.Started(logger, config.NodeId, (long)time.GetElapsedTime(startedAt).TotalMilliseconds);
+            return new BrokerNode(core, broker, health, shutdown);
         }
         catch (Exception error)
         {
-            await parts.StopAfterFailureAsync(logger);
+            await shutdown.StopAfterFailureAsync(logger);
             if (RedactingLoggerFactory.Redact(config, error) is { } redacted)
                 throw redacted;
             throw;
@@ -127,15 +127,15 @@ public sealed class BrokerNode : IAsyncDisposable
         if (Interlocked.Exchange(ref _stopped, 1) != 0)
             return;
         var time = _core.Environment.Time;
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         BrokerLogMessages.Stopping(_core.Logger, _core.Config.NodeId);
         _health.MarkStopping();
         if (Failed.IsCompleted)
         {
-            await _parts.StopAfterFailureAsync(_core.Logger);
+            await _shutdown.StopAfterFailureAsync(_core.Logger);
             return;
         }
-        await _parts.DisposeAsync();
-        BrokerLogMessages.Stopped(_core.Logger, _core.Config.NodeId, (long)time.GetElapsedTime(began).TotalMilliseconds);
+        await _shutdown.DisposeAsync();
+        BrokerLogMessages.Stopped(_core.Logger, _core.Config.NodeId, (long)time.GetElapsedTime(startedAt).TotalMilliseconds);
     }
 }

@@ -98,8 +98,8 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
             Config,
             core.Environment.Transport,
             core.Metadata,
-            core.Dispatch(apis, ListenerKind.Broker),
-            core.Dispatch(apis, ListenerKind.Controller),
+            core.CreateDispatcher(apis, ListenerKind.Broker),
+            core.CreateDispatcher(apis, ListenerKind.Controller),
             core.ConnectionQuotas,
             Time,
             core.NetworkLogger

@@ -20,7 +20,7 @@ namespace Barnabas.Broker.Node;
 /// </summary>
 public sealed class ControllerNode : IAsyncDisposable
 {
-    private readonly ShutdownStack _parts;
+    private readonly ShutdownStack _shutdown;
     private readonly NodeCore _core;
     private readonly NodeMetrics _metrics;
     private readonly NodeHealth _health;
@@ -30,7 +30,7 @@ public sealed class ControllerNode : IAsyncDisposable
         IReadOnlyList<NodeEndpoint> endpoints,
         NodeMetrics metrics,
         NodeHealth health,
-        ShutdownStack parts,
+        ShutdownStack shutdown,
         Task<Exception> failed
     )
     {
@@ -38,7 +38,7 @@ public sealed class ControllerNode : IAsyncDisposable
         _metrics = metrics;
         _health = health;
         Failed = failed;
-        _parts = parts;
+        _shutdown = shutdown;
         Endpoints = endpoints;
     }
 
@@ -93,21 +93,21 @@ public sealed class ControllerNode : IAsyncDisposable
             BrokerLogMessages.ConfigurationNote(logger, note);
         IneffectiveSettingsReporter.ReportStatic(config, logger);
         var environment = new NodeEnvironment(transport, disk, time, random, loggers);
-        var parts = new ShutdownStack();
+        var shutdown = new ShutdownStack();
         var health = new NodeHealth();
         try
         {
-            await health.StartAsync(config, environment, parts, logger, cancellation);
+            await health.StartAsync(config, environment, shutdown, logger, cancellation);
             await OutgoingLoginCheck.RunAsync(config, environment, logger);
             var clusterId = await NodeDirectories.PrepareAsync(config, environment, logger, cancellation);
             BrokerLogMessages.Starting(logger, config.NodeId, clusterId, config.MetadataLogDir);
             health.MarkStarting("loading the metadata log");
-            var core = await NodeCore.OpenAsync(config, clusterId, environment, parts, cancellation);
-            return await ComposeAsync(core, parts, health);
+            var core = await NodeCore.OpenAsync(config, clusterId, environment, shutdown, cancellation);
+            return await ComposeAsync(core, shutdown, health);
         }
         catch (Exception error)
         {
-            await parts.StopAfterFailureAsync(logger);
+            await shutdown.StopAfterFailureAsync(logger);
             if (RedactingLoggerFactory.Redact(config, error) is { } redacted)
                 throw redacted;
             throw;
@@ -118,12 +118,12 @@ public sealed class ControllerNode : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         _health.MarkStopping();
-        return Failed.IsCompleted ? _parts.StopAfterFailureAsync(_core.Logger) : _parts.DisposeAsync();
+        return Failed.IsCompleted ? _shutdown.StopAfterFailureAsync(_core.Logger) : _shutdown.DisposeAsync();
     }
 
-    private static async Task<ControllerNode> ComposeAsync(NodeCore core, ShutdownStack parts, NodeHealth health)
+    private static async Task<ControllerNode> ComposeAsync(NodeCore core, ShutdownStack shutdown, NodeHealth health)
     {
-        var dispatcher = core.Dispatch(NodeApis.CreateForController(core), ListenerKind.Controller);
+        var dispatcher = core.CreateDispatcher(NodeApis.CreateForController(core), ListenerKind.Controller);
         var listeners = await ListenerSet.BindAsync(
             core.Config,
             core.Environment.Transport,
@@ -134,7 +134,7 @@ public sealed class ControllerNode : IAsyncDisposable
             core.Environment.Time,
             core.NetworkLogger
         );
-        parts.Add(listeners.DisposeAsync);
+        shutdown.Add(listeners.DisposeAsync);
         listeners.Follow(core.DynamicConfig, core.ConnectionQuotas, core.NetworkLogger);
 
         var registration = new ControllerRegistrationManager(
@@ -150,12 +150,12 @@ public sealed class ControllerNode : IAsyncDisposable
         core.Quorum.Loader.InstallPublisher(new IneffectiveSettingsReporter(core.Config, core.Logger));
         core.Quorum.Loader.InstallPublisher(registration);
         listeners.StartControllers();
-        parts.Add(core.StartMembership().DisposeAsync);
+        shutdown.Add(core.StartMembership().DisposeAsync);
         registration.Start();
-        parts.Add(async () => await registration.StopAsync());
+        shutdown.Add(async () => await registration.StopAsync());
         var metrics = new NodeMetrics(core, listeners, broker: null);
         health.MarkServing(core, metrics, replicas: null);
-        return new ControllerNode(core, listeners.ControllerEndpoints, metrics, health, parts, FirstAsync(core.Failed, check.Failed));
+        return new ControllerNode(core, listeners.ControllerEndpoints, metrics, health, shutdown, FirstAsync(core.Failed, check.Failed));
 
         static async Task<Exception> FirstAsync(Task<Exception> one, Task<Exception> other) => await await Task.WhenAny(one, other).Joined();
     }

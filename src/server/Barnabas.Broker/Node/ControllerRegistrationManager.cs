@@ -40,10 +40,10 @@ internal sealed class ControllerRegistrationManager(ControllerRegistrationReques
 
     public void OnMetadataUpdate(MetadataDelta delta, MetadataImage image)
     {
-        var wasWanted = _needsRegistration;
+        var wasNeeded = _needsRegistration;
         // Set the flag before waking the loop, which reads it.
         _needsRegistration = !IsDone(image);
-        if (_needsRegistration && !wasWanted)
+        if (_needsRegistration && !wasNeeded)
             _wake.Set();
     }
 

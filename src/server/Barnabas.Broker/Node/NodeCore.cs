@@ -137,13 +137,13 @@ internal sealed class NodeCore
         BrokerConfig config,
         string clusterId,
         NodeEnvironment environment,
-        ShutdownStack parts,
+        ShutdownStack shutdown,
         CancellationToken cancellation
     )
     {
         var logger = environment.Loggers.CreateLogger("Barnabas.Storage");
         var workers = new StorageWorkers(environment.Time, logger, StorageThreads);
-        parts.Add(workers);
+        shutdown.Add(workers);
         var services = new LogServices
         {
             Disk = environment.Disk,
@@ -160,7 +160,7 @@ internal sealed class NodeCore
         var logs = await NodeLogs.OpenAsync(config, services, cancellation);
         (environment.Disk as MonitoredDisk)?.Watch(logs.Directories.Select(directory => directory.State));
         NodeCore? core = null;
-        parts.Add(() =>
+        shutdown.Add(() =>
         {
             if (core?._cleanShutdownEpoch is { } epoch)
                 logs.Shutdown(epoch.Value);
@@ -169,12 +169,12 @@ internal sealed class NodeCore
             return ValueTask.CompletedTask;
         });
         var network = new NodeNetwork(OutgoingLogin.ToControllers(config), environment, environment.Loggers.CreateLogger("Barnabas.Network"));
-        parts.Add(network.DisposeAsync);
+        shutdown.Add(network.DisposeAsync);
         var isNew = !LogDirStatus.HasMetadataLog(environment.Disk, Path.GetFullPath(config.MetadataLogDir));
         var quorum = NodeLogs.OpenQuorum(config, logs, services, network, environment.Random, environment.Loggers);
-        parts.Add(quorum.DisposeAsync);
+        shutdown.Add(quorum.DisposeAsync);
         LostMetadataCheck.Verify(quorum.Raft, logs, environment.Disk, config.MetadataLogDir);
-        parts.Add(async () =>
+        shutdown.Add(async () =>
         {
             if (!quorum.Failed.IsCompleted)
                 await quorum.Raft.ResignAsync();
@@ -187,15 +187,15 @@ internal sealed class NodeCore
     public QuorumMembership StartMembership() => Membership = new(Config, Identity.ClusterId, Quorum, Controller, Environment.Time, Logger);
 
     /// <summary>Creates the request dispatcher for one kind of listener.</summary>
-    public RequestDispatcher Dispatch(ApiRegistry apis, ListenerKind kind) =>
+    public RequestDispatcher CreateDispatcher(ApiRegistry apis, ListenerKind kind) =>
         new(apis, kind, Authorizer, Quotas.Request, RequestMetrics, Tracing, Environment.Time, Logger);
 
     /// <summary>Waits for a task, or throws if the node's metadata log fails first.</summary>
     /// <exception cref="Protocol.KafkaException">The node cannot follow its metadata log.</exception>
-    public async Task UnlessFailedAsync(Task wanted, CancellationToken cancellation)
+    public async Task UnlessFailedAsync(Task task, CancellationToken cancellation)
     {
-        if (await Task.WhenAny(wanted, Quorum.Failed).WaitAsync(cancellation) == wanted)
-            await wanted;
+        if (await Task.WhenAny(task, Quorum.Failed).WaitAsync(cancellation) == task)
+            await task;
         else
             throw new Protocol.KafkaException(Protocol.ErrorCode.UnknownServerError, "The node cannot follow its metadata log", await Quorum.Failed);
     }

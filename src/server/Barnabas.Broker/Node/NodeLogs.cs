@@ -36,14 +36,14 @@ internal static class NodeLogs
     /// <exception cref="LogDirectoryInUseException">Another process uses a directory.</exception>
     public static async Task<T> RetryWhileLockedAsync<T>(Func<T> acquire, TimeProvider time, CancellationToken cancellation)
     {
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         while (true)
         {
             try
             {
                 return acquire();
             }
-            catch (LogDirectoryInUseException) when (time.GetElapsedTime(began) < LockTimeout) { }
+            catch (LogDirectoryInUseException) when (time.GetElapsedTime(startedAt) < LockTimeout) { }
             await Task.Delay(LockRetryDelay, time, cancellation);
         }
     }
@@ -59,10 +59,10 @@ internal static class NodeLogs
         ILoggerFactory loggers
     )
     {
-        var folder = Path.GetFullPath(config.MetadataLogDir);
-        var state = logs.Directories.FirstOrDefault(d => d.Path == folder)?.State ?? new LogDirectoryState(folder, services.Logger);
+        var metadataPath = Path.GetFullPath(config.MetadataLogDir);
+        var state = logs.Directories.FirstOrDefault(d => d.Path == metadataPath)?.State ?? new LogDirectoryState(metadataPath, services.Logger);
         state.EnsureOnline();
-        var properties = MetaProperties.Read(services.Disk, folder) ?? throw new ConfigException($"No readable meta.properties file found in {folder}");
+        var properties = MetaProperties.Read(services.Disk, metadataPath) ?? throw new ConfigException($"No readable meta.properties file found in {metadataPath}");
         return MetadataNode.Open(WithRecordedControllers(config, services.Disk), properties, services, state, network, new Random(random.Next()), loggers);
     }
 

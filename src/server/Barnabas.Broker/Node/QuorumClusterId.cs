@@ -33,20 +33,20 @@ internal static class QuorumClusterId
         await using var peers = new PeerProbe(config, environment, logger);
         await using var listener = rules.IsStaticVoter || others.Count == 0 ? await FormationListener.StartAsync(config, environment) : null;
         List<(string Host, int Port)> recorded = rules is { IsStaticVoter: false, Membership: { } record } ? [.. record.Controllers.Except(others)] : [];
-        var (began, nextWarning, logged) = (time.GetTimestamp(), FirstWarning, "");
+        var (startedAt, nextWarning, logged) = (time.GetTimestamp(), FirstWarning, "");
         while (true)
         {
             var step = rules.Decide(await peers.QueryAsync(others, cancellation), await peers.QueryAsync(recorded, cancellation), listener?.Contact);
             if (!isStillEmpty())
                 return null;
-            var elapsed = time.GetElapsedTime(began);
+            var elapsed = time.GetElapsedTime(startedAt);
             switch (step)
             {
-                case FormationStep.Refuse refusal:
-                    throw new ConfigException(refusal.Reason);
-                case FormationStep.Join join when config.GetOptionalString("barnabas.cluster.id") is { } wanted && wanted != join.ClusterId:
+                case FormationStep.Refuse rejection:
+                    throw new ConfigException(rejection.Reason);
+                case FormationStep.Join join when config.GetOptionalString("barnabas.cluster.id") is { } configuredId && configuredId != join.ClusterId:
                     throw new ConfigException(
-                        $"barnabas.cluster.id (CLUSTER_ID) is {wanted}, but the controllers belong to cluster {join.ClusterId}. "
+                        $"barnabas.cluster.id (CLUSTER_ID) is {configuredId}, but the controllers belong to cluster {join.ClusterId}. "
                             + "Correct the id or the controller addresses. Nothing was formatted."
                     );
                 case FormationStep.Join:

@@ -12,10 +12,10 @@ internal sealed class ShutdownStack : IAsyncDisposable
     public void Add(Func<ValueTask> stop) => _stops.Push(stop);
 
     /// <summary>Registers a component to dispose at shutdown.</summary>
-    public void Add(IDisposable part) =>
+    public void Add(IDisposable component) =>
         _stops.Push(() =>
         {
-            part.Dispose();
+            component.Dispose();
             return ValueTask.CompletedTask;
         });
 

@@ -15,7 +15,7 @@ internal sealed class AlterPartitionManager(
     int localId,
     BrokerEpoch brokerEpoch,
     ReplicaManager replicas,
-    ReplicationContext rules,
+    ReplicationContext context,
     UnreachableLeaderCheck reachability,
     ControllerChannel controller,
     TimeProvider time,
@@ -24,7 +24,7 @@ internal sealed class AlterPartitionManager(
 {
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(50);
 
-    private readonly IsrChangeQueue _queue = rules.ProposedIsrChanges;
+    private readonly IsrChangeQueue _queue = context.ProposedIsrChanges;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
     private bool _hasWarned;
@@ -40,20 +40,20 @@ internal sealed class AlterPartitionManager(
 
     private async Task RunAsync()
     {
-        var lookedAt = time.GetTimestamp();
+        var lastCheckAt = time.GetTimestamp();
         while (!_stopping.IsCancellationRequested)
         {
-            var interval = TimeSpan.FromMilliseconds(Math.Clamp(rules.MaxLagMs / 2, 1, int.MaxValue));
-            if (time.GetElapsedTime(lookedAt) is var passed && passed >= interval)
+            var interval = TimeSpan.FromMilliseconds(Math.Clamp(context.MaxLagMs / 2, 1, int.MaxValue));
+            if (time.GetElapsedTime(lastCheckAt) is var elapsed && elapsed >= interval)
             {
                 var partitions = replicas.Partitions;
                 var resigning = reachability.Run(partitions);
                 foreach (var partition in partitions.Where(partition => !resigning.Contains(partition)))
                     partition.MaybeShrinkIsr();
-                (lookedAt, passed) = (time.GetTimestamp(), TimeSpan.Zero);
+                (lastCheckAt, elapsed) = (time.GetTimestamp(), TimeSpan.Zero);
             }
             if (_queue.IsEmpty)
-                await _queue.WaitAsync(interval - passed, _stopping.Token);
+                await _queue.WaitAsync(interval - elapsed, _stopping.Token);
             else
                 await SendAsync();
         }
@@ -134,7 +134,7 @@ internal sealed class AlterPartitionManager(
             return true;
         }
         var action = ActionFor(result.ErrorCode);
-        rules.CountFailedIsrUpdate();
+        context.CountFailedIsrUpdate();
         // NEW_LEADER_ELECTED means that the change was accepted and completed a reassignment.
         if (result.ErrorCode != ErrorCode.NewLeaderElected && (action != IsrErrorAction.Retry || !_hasWarned))
             ReplicationLogMessages.IsrRefused(

@@ -10,14 +10,14 @@ namespace Barnabas.Broker.Replication;
 /// including Apache Kafka's, removes them from the ISR. When disk space is available again, it reports the real directory and the replicas catch up. The last
 /// ISR member is kept so that it stays readable. Thread-safe.
 /// </summary>
-internal sealed class DiskFullHandler(int localId, ReplicaManager replicas, ReplicationContext rules, AssignmentsManager assignments, MetadataCache metadata)
+internal sealed class DiskFullHandler(int localId, ReplicaManager replicas, ReplicationContext context, AssignmentsManager assignments, MetadataCache metadata)
 {
     /// <summary>Equally sized disks fill up together, so followers wait this many checks for their leader to leave the ISR first.</summary>
     private const int FollowerGraceChecks = 3;
 
     private readonly Lock _lock = new();
     private readonly HashSet<LogDirectory> _affectedDirectories = [];
-    private readonly Dictionary<TopicIdPartition, (int PartitionEpoch, int Looks)> _unchanged = [];
+    private readonly Dictionary<TopicIdPartition, (int PartitionEpoch, int Checks)> _unchanged = [];
 
     /// <summary>Updates the replicas' directory assignments based on free disk space. Called once per second for each directory.</summary>
     public void CheckDirectory(LogDirectory directory)
@@ -66,10 +66,10 @@ internal sealed class DiskFullHandler(int localId, ReplicaManager replicas, Repl
 
     private bool CanBeSpared(TopicIdPartition partition, PartitionRegistration registration)
     {
-        var looks = _unchanged.GetValueOrDefault(partition) is var known && known.PartitionEpoch == registration.PartitionEpoch ? known.Looks + 1 : 1;
-        _unchanged[partition] = (registration.PartitionEpoch, looks);
+        var checks = _unchanged.GetValueOrDefault(partition) is var known && known.PartitionEpoch == registration.PartitionEpoch ? known.Checks + 1 : 1;
+        _unchanged[partition] = (registration.PartitionEpoch, checks);
         return registration.Isr.Contains(localId)
-            && registration.Isr.Any(id => id != localId && rules.IsAlive(id))
-            && (registration.Leader == localId || looks > FollowerGraceChecks);
+            && registration.Isr.Any(id => id != localId && context.IsAlive(id))
+            && (registration.Leader == localId || checks > FollowerGraceChecks);
     }
 }

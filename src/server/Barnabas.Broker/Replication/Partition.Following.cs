@@ -19,7 +19,7 @@ internal sealed partial class Partition
             if (info.RequiresFlush)
                 _followerFlush = log.FlushAsync(info.LogEndOffset);
             Interlocked.Add(ref _uncommittedBytes, info.SizeInBytes);
-            _rules.Traffic.CountReplicationIn(info.SizeInBytes, isReassignment: _registration.AddingReplicas.Contains(_rules.LocalId));
+            _context.Traffic.CountReplicationIn(info.SizeInBytes, isReassignment: _registration.AddingReplicas.Contains(_context.LocalId));
         }
         var committed = Math.Min(highWatermark, log.LogEndOffset);
         // This broker may be the leader by now, and a request may wait for records that the previous leader reports as committed.

@@ -46,7 +46,7 @@ internal sealed partial class Partition
         {
             committed =
                 _followers is { } followers
-                    ? followers.CommittedOffset(Volatile.Read(ref _ownEndOffset), MinInSyncReplicas, _rules.MaxLagMs, _rules.NowMs, _rules.IsIsrEligible)
+                    ? followers.CommittedOffset(Volatile.Read(ref _ownEndOffset), MinInSyncReplicas, _context.MaxLagMs, _context.NowMs, _context.IsIsrEligible)
                 : IsLeader ? _log.LogEndOffset
                 : null;
         }

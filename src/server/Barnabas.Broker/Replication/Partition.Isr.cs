@@ -18,22 +18,22 @@ internal sealed partial class Partition
         bool hasChange;
         lock (_roleLock)
         {
-            if (_followers is not { } followers || leaderEpoch != LeaderEpoch || _rules.IsStaleBrokerEpoch(brokerId, brokerEpoch))
+            if (_followers is not { } followers || leaderEpoch != LeaderEpoch || _context.IsStaleBrokerEpoch(brokerId, brokerEpoch))
                 return false;
-            if (!followers.UpdateFetchState(brokerId, brokerEpoch, offset, logStartOffset, leaderEndOffset, _rules.NowMs))
+            if (!followers.UpdateFetchState(brokerId, brokerEpoch, offset, logStartOffset, leaderEndOffset, _context.NowMs))
                 return false;
-            hasChange = followers.TryExpand(brokerId, _log.HighWatermark, _rules.IsIsrEligible);
+            hasChange = followers.TryExpand(brokerId, _log.HighWatermark, _context.IsIsrEligible);
         }
         AdvanceHighWatermarkWithoutBlocking();
         if (hasChange)
-            _rules.ProposedIsrChanges.Add(this);
+            _context.ProposedIsrChanges.Add(this);
         return true;
     }
 
     /// <summary>The most caught-up follower in a consumer's rack that has the offset, or null if the consumer should stay with this broker.</summary>
     public int? NearestReplica(MetadataImage image, string rack, long offset)
     {
-        if (image.Cluster.Broker(_rules.LocalId)?.Rack == rack)
+        if (image.Cluster.Broker(_context.LocalId)?.Rack == rack)
             return null;
         lock (_roleLock)
             return _followers?.FindMostCaughtUp(offset, id => _registration.Isr.Contains(id) && image.Cluster.AliveBroker(id)?.Rack == rack);
@@ -44,17 +44,17 @@ internal sealed partial class Partition
     {
         lock (_roleLock)
         {
-            if (_followers?.TryShrink(_log.LogEndOffset, _rules.MaxLagMs, _rules.NowMs) != true)
+            if (_followers?.TryShrink(_log.LogEndOffset, _context.MaxLagMs, _context.NowMs) != true)
                 return;
         }
-        _rules.ProposedIsrChanges.Add(this);
+        _context.ProposedIsrChanges.Add(this);
     }
 
     /// <summary>The live followers of this leader, if none of its followers has fetched for the given time. Otherwise empty.</summary>
     public int[] SilentFollowers(long silenceMs)
     {
         lock (_roleLock)
-            return _followers?.SilentFollowers(silenceMs, _rules.NowMs, _rules.IsIsrEligible) ?? [];
+            return _followers?.SilentFollowers(silenceMs, _context.NowMs, _context.IsIsrEligible) ?? [];
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ internal sealed partial class Partition
 {
     private readonly Lock _listenersLock = new();
     private readonly Lock _roleLock = new();
-    private readonly ReplicationContext _rules;
+    private readonly ReplicationContext _context;
     private readonly FetchWaiters _consumers = new();
     private readonly FetchWaiters _replicas = new();
     private readonly CommitWaiters _commits = new();
@@ -40,7 +40,7 @@ internal sealed partial class Partition
         UnifiedLog log,
         PartitionRegistration registration,
         int minInSyncReplicas,
-        ReplicationContext rules
+        ReplicationContext context
     )
     {
         TopicPartition = topicPartition;
@@ -48,8 +48,8 @@ internal sealed partial class Partition
         MinInSyncReplicas = minInSyncReplicas;
         _log = log;
         _registration = registration;
-        _rules = rules;
-        TopicTraffic = rules.Traffic.ForTopic(topicId);
+        _context = context;
+        TopicTraffic = context.Traffic.ForTopic(topicId);
         ApplyRegistration(registration, isNew: true);
     }
 
@@ -96,7 +96,7 @@ internal sealed partial class Partition
 
     public int LeaderEpoch => _registration.LeaderEpoch;
 
-    public bool IsLeader => !_isRemoved && _registration.Leader == _rules.LocalId;
+    public bool IsLeader => !_isRemoved && _registration.Leader == _context.LocalId;
 
     /// <summary>Whether the high watermark has reached the start of the leader epoch. Until then, committed records may be above it (KIP-207).</summary>
     public bool HighWatermarkReachedEpochStart => _log.HighWatermark >= Volatile.Read(ref _epochStartOffset);
@@ -107,7 +107,7 @@ internal sealed partial class Partition
         if (replicaId < 0)
             TopicTraffic.CountOut(bytes);
         else
-            _rules.Traffic.CountReplicationOut(bytes, isReassignment: _registration.AddingReplicas.Contains(replicaId));
+            _context.Traffic.CountReplicationOut(bytes, isReassignment: _registration.AddingReplicas.Contains(replicaId));
     }
 
     /// <summary>Switches to the log in the new directory. Called while appends are blocked.</summary>
@@ -153,8 +153,8 @@ internal sealed partial class Partition
     public LogAppendInfo Append(Memory<byte> records, int leaderEpoch, AppendOrigin origin, int minInSyncReplicas, in TransactionAppend transaction = default)
     {
         var registration = _registration;
-        if (_isRemoved || _isResigning || registration.Leader != _rules.LocalId || (leaderEpoch >= 0 && leaderEpoch != registration.LeaderEpoch))
-            throw new KafkaException(ErrorCode.NotLeaderOrFollower, $"Leader not local for partition {TopicPartition} on broker {_rules.LocalId}");
+        if (_isRemoved || _isResigning || registration.Leader != _context.LocalId || (leaderEpoch >= 0 && leaderEpoch != registration.LeaderEpoch))
+            throw new KafkaException(ErrorCode.NotLeaderOrFollower, $"Leader not local for partition {TopicPartition} on broker {_context.LocalId}");
         // min.insync.replicas is capped at the replication factor.
         var required = Math.Min(minInSyncReplicas, registration.Replicas.Length);
         if (registration.Isr.Length < required)
@@ -206,7 +206,7 @@ internal sealed partial class Partition
             else
                 _commits.FailAll();
             if (!await commit)
-                throw new KafkaException(ErrorCode.NotLeaderOrFollower, $"Broker {_rules.LocalId} is no longer the leader of {TopicPartition}");
+                throw new KafkaException(ErrorCode.NotLeaderOrFollower, $"Broker {_context.LocalId} is no longer the leader of {TopicPartition}");
         }
         var registration = _registration;
         if (registration.Isr.Length < Math.Min(minInSyncReplicas, registration.Replicas.Length))
@@ -219,7 +219,7 @@ internal sealed partial class Partition
         get
         {
             lock (_roleLock)
-                return IsLeader ? Math.Min(_log.LogStartOffset, _followers?.LowestLogStartOffset(_rules.IsAlive) ?? long.MaxValue) : null;
+                return IsLeader ? Math.Min(_log.LogStartOffset, _followers?.LowestLogStartOffset(_context.IsAlive) ?? long.MaxValue) : null;
         }
     }
 
@@ -275,15 +275,15 @@ internal sealed partial class Partition
             if (_isRemoved || (registration.LeaderEpoch, registration.PartitionEpoch).CompareTo((known.LeaderEpoch, known.PartitionEpoch)) < 0)
                 return;
             var isNewEpoch = isNew || registration.LeaderEpoch != known.LeaderEpoch;
-            var leads = registration.Leader == _rules.LocalId;
+            var leads = registration.Leader == _context.LocalId;
             if (isNewEpoch)
                 BeginEpoch(registration.LeaderEpoch, leads);
             if (leads && !isNewEpoch)
-                _rules.CountIsrChange(registration.Isr.Length - known.Isr.Length);
+                _context.CountIsrChange(registration.Isr.Length - known.Isr.Length);
             if (!leads || registration.Replicas.Length == 1)
                 _followers = null;
             else if (isNewEpoch || _followers is null)
-                _followers = new FollowerTracker(registration, _rules.LocalId, _epochStartOffset, _rules.NowMs);
+                _followers = new FollowerTracker(registration, _context.LocalId, _epochStartOffset, _context.NowMs);
             else
                 _followers.Update(registration);
             _registration = registration;

@@ -107,7 +107,7 @@ internal sealed class ReplicaAlterLogDirsManager(
         return logs.IsCordoned(directory) ? throw new KafkaException(ErrorCode.InvalidReplicaAssignment, $"Log directory {path} is cordoned") : directory;
     }
 
-    private bool KnowsDirectories => metadata.Image.Features.SupportsDirectoryAssignment;
+    private bool SupportsDirectoryAssignment => metadata.Image.Features.SupportsDirectoryAssignment;
 
     /// <summary>Waits for a step in progress and prevents further ones.</summary>
     /// <returns>The move, or null if there is none or it has just finished.</returns>
@@ -129,7 +129,7 @@ internal sealed class ReplicaAlterLogDirsManager(
 
     private void RevertAssignment(Move move)
     {
-        if (move.AssignedAt is not null && KnowsDirectories)
+        if (move.AssignedAt is not null && SupportsDirectoryAssignment)
             assignments.Assign(IdOf(move.Partition), logs.DirectoryOf(move.Partition.Log).Id);
     }
 
@@ -171,7 +171,7 @@ internal sealed class ReplicaAlterLogDirsManager(
         // Under continuous writes, every step may find more records to copy.
         if (copied > 0 && future.LogEndOffset < endOffset)
             return TimeSpan.Zero;
-        if (isAccepted || !KnowsDirectories)
+        if (isAccepted || !SupportsDirectoryAssignment)
         {
             if (!logs.ReplaceWithFuture(topicPartition, move.Partition.ReplaceLog))
                 return ThrottledPause;

@@ -11,9 +11,9 @@ internal sealed partial class ReplicaManager
     /// <returns>The error code for that partition.</returns>
     public ErrorCode ReportRequestFailure(Partition partition, ApiKey api, Exception error)
     {
-        if (rules.NowMs >= partition.NextFailureLogMs)
+        if (context.NowMs >= partition.NextFailureLogMs)
         {
-            partition.NextFailureLogMs = rules.NowMs + FailureLogIntervalMs;
+            partition.NextFailureLogMs = context.NowMs + FailureLogIntervalMs;
             ReplicationLogMessages.RequestFailed(logger, api, partition.TopicPartition, error);
         }
         return ErrorCode.UnknownServerError;
@@ -37,7 +37,7 @@ internal sealed partial class ReplicaManager
             if (
                 !ReferenceEquals(Find(partition.TopicPartition), partition)
                 || !metadata.Image.Features.SupportsDirectoryAssignment
-                || !partition.Registration.Isr.Any(id => id != rules.LocalId && rules.IsAlive(id))
+                || !partition.Registration.Isr.Any(id => id != context.LocalId && context.IsAlive(id))
             )
                 return;
             ReplicationLogMessages.ReplicaCorrupt(logger, partition.TopicPartition);
@@ -61,7 +61,7 @@ internal sealed partial class ReplicaManager
         else
         {
             ReplicationLogMessages.ApplyFailed(logger, topicPartition, RetryIntervalMs / 1000, error);
-            Suspend(topicPartition, topicId, rules.NowMs + RetryIntervalMs);
+            Suspend(topicPartition, topicId, context.NowMs + RetryIntervalMs);
         }
     }
 

@@ -13,7 +13,7 @@ namespace Barnabas.Broker.Replication;
 /// A failed replica is taken offline without affecting the others.
 /// </summary>
 internal sealed partial class ReplicaManager(
-    ReplicationContext rules,
+    ReplicationContext context,
     LogManager logs,
     AssignmentsManager assignments,
     MetadataCache metadata,
@@ -45,16 +45,16 @@ internal sealed partial class ReplicaManager(
     public ICollection<Partition> Partitions => _partitions.Values;
 
     /// <summary>The number of ISR shrinks and expansions in the partitions that this broker leads.</summary>
-    public (long Shrinks, long Expands) IsrChanges => rules.IsrChanges;
+    public (long Shrinks, long Expands) IsrChanges => context.IsrChanges;
 
     /// <summary>The delayed follower fetches.</summary>
     public FollowerFetches FollowerFetches { get; } = new();
 
-    public long FailedIsrUpdates => rules.FailedIsrUpdates;
+    public long FailedIsrUpdates => context.FailedIsrUpdates;
 
-    public BrokerTraffic Traffic => rules.Traffic;
+    public BrokerTraffic Traffic => context.Traffic;
 
-    public ReplicationContext Rules => rules;
+    public ReplicationContext Context => context;
 
     /// <summary>Replicas that could not be opened, were taken offline, or are in a failed log directory.</summary>
     public int OfflineCount => _offline.Count + _partitions.Count(entry => entry.Value.Log.LogDirectory.IsOffline);
@@ -99,7 +99,7 @@ internal sealed partial class ReplicaManager(
         var current = partition.Registration;
         if (requestedEpoch >= 0 && requestedEpoch != current.LeaderEpoch)
             return requestedEpoch < current.LeaderEpoch ? ErrorCode.FencedLeaderEpoch : ErrorCode.UnknownLeaderEpoch;
-        if (mustLead && current.Leader != rules.LocalId)
+        if (mustLead && current.Leader != context.LocalId)
             return ErrorCode.NotLeaderOrFollower;
         return partition.Log.LogDirectory.IsOffline ? ErrorCode.KafkaStorageError : ErrorCode.None;
     }
@@ -117,7 +117,7 @@ internal sealed partial class ReplicaManager(
         if (_offline.ContainsKey(topicPartition))
             return ErrorCode.KafkaStorageError;
         // If the image lists this broker as the leader but the replica is missing, it is being deleted: the metadata cache is updated last.
-        return metadata.Image.Topics.FindPartition(topicPartition.Topic, topicPartition.Partition) is { } registration && registration.Leader != rules.LocalId
+        return metadata.Image.Topics.FindPartition(topicPartition.Topic, topicPartition.Partition) is { } registration && registration.Leader != context.LocalId
             ? ErrorCode.NotLeaderOrFollower
             : ErrorCode.UnknownTopicOrPartition;
     }
@@ -150,7 +150,7 @@ internal sealed partial class ReplicaManager(
     {
         if (_awaitingDiskSpace.IsEmpty && _suspended.Count == 0)
             return;
-        var due = _suspended.Where(entry => entry.Value <= rules.NowMs).Select(entry => entry.Key).ToList();
+        var due = _suspended.Where(entry => entry.Value <= context.NowMs).Select(entry => entry.Key).ToList();
         if (logs.LiveDirectories.Any(directory => !directory.State.IsFull))
             due.AddRange(_awaitingDiskSpace.Keys);
         foreach (var partition in due)
@@ -190,7 +190,7 @@ internal sealed partial class ReplicaManager(
             foreach (var (index, registration) in topic.PartitionChanges)
             {
                 var partition = new TopicPartition(topic.Name, index);
-                if (registration.Replicas.Contains(rules.LocalId) && !_partitions.ContainsKey(partition) && !_suspended.ContainsKey(partition))
+                if (registration.Replicas.Contains(context.LocalId) && !_partitions.ContainsKey(partition) && !_suspended.ContainsKey(partition))
                     yield return new NewLog(partition, topic.Id, settings.Value.Log, DirectoryOf(registration));
             }
         }
@@ -198,11 +198,11 @@ internal sealed partial class ReplicaManager(
 
     private Lazy<ReplicaSettings> SettingsOf(string topic, MetadataImage image) => new(() => new ReplicaSettings(image, topic, config.Current));
 
-    private Uuid? DirectoryOf(PartitionRegistration registration) => ReplicaDirectories.ChooseDirectory(registration, rules.LocalId, logs);
+    private Uuid? DirectoryOf(PartitionRegistration registration) => ReplicaDirectories.ChooseDirectory(registration, context.LocalId, logs);
 
     private void Apply(MetadataImage image, TopicPartition topicPartition, Uuid topicId, PartitionRegistration registration, Lazy<ReplicaSettings> settings)
     {
-        var isReplica = registration.Replicas.Contains(rules.LocalId);
+        var isReplica = registration.Replicas.Contains(context.LocalId);
         if (TopicIdOf(topicPartition) is { } known && (!isReplica || known != topicId))
             Remove(topicPartition, known);
         if (!isReplica || _suspended.ContainsKey(topicPartition))
@@ -237,7 +237,7 @@ internal sealed partial class ReplicaManager(
     {
         var log = logs.GetOrCreateLog(topicPartition, topicId, settings.Log, DirectoryOf(registration));
         log.MaybeIncrementHighWatermark(Math.Min(logs.CheckpointedHighWatermark(topicPartition), log.LogEndOffset));
-        var partition = new Partition(topicPartition, topicId, log, registration, settings.MinInSync, rules);
+        var partition = new Partition(topicPartition, topicId, log, registration, settings.MinInSync, context);
         Configure(partition, settings);
         partition.Update(registration);
         _partitions[topicPartition] = partition;
@@ -250,7 +250,7 @@ internal sealed partial class ReplicaManager(
 
     private void NoteFollowers(PartitionRegistration registration)
     {
-        if (registration.Leader == rules.LocalId && registration.Replicas.Length > 1)
+        if (registration.Leader == context.LocalId && registration.Replicas.Length > 1)
             _newFollowers.UnionWith(registration.Replicas);
     }
 
@@ -262,7 +262,7 @@ internal sealed partial class ReplicaManager(
             if (TopicIdOf(topicPartition) == topic.Id)
                 Remove(topicPartition, topic.Id);
         }
-        rules.Traffic.RemoveTopic(topic.Id);
+        context.Traffic.RemoveTopic(topic.Id);
     }
 
     /// <summary>Deletes a replica, online or offline, with all state that belongs to it.</summary>

@@ -13,7 +13,7 @@ namespace Barnabas.Broker.Replication;
 /// which makes any controller elect another ISR member, and then reports the real directory again. Runs on the loop that shrinks the ISR.
 /// </summary>
 internal sealed class UnreachableLeaderCheck(
-    ReplicationContext rules,
+    ReplicationContext context,
     LogManager logs,
     AssignmentsManager assignments,
     MetadataCache metadata,
@@ -36,7 +36,7 @@ internal sealed class UnreachableLeaderCheck(
         }
         _resigning = [];
         // A follower that is still unfenced after this long has sent heartbeats while it did not fetch.
-        var silenceMs = Math.Max(rules.MaxLagMs / 2, config.Current.GetInt("broker.session.timeout.ms") * 3L / 2);
+        var silenceMs = Math.Max(context.MaxLagMs / 2, config.Current.GetInt("broker.session.timeout.ms") * 3L / 2);
         silenceMs = Math.Max(silenceMs, config.Current.GetInt("replica.fetch.wait.max.ms") * 2L);
         var (stalled, followers) = (new List<TopicPartition>(), new SortedSet<int>());
         foreach (var partition in partitions)
@@ -59,9 +59,9 @@ internal sealed class UnreachableLeaderCheck(
             stalled.Add(partition.TopicPartition);
             followers.UnionWith(silent);
         }
-        if (_resigning.Count > 0 || (stalled.Count > 0 && rules.NowMs >= _nextWarningMs))
+        if (_resigning.Count > 0 || (stalled.Count > 0 && context.NowMs >= _nextWarningMs))
         {
-            _nextWarningMs = rules.NowMs + WarningIntervalMs;
+            _nextWarningMs = context.NowMs + WarningIntervalMs;
             ReplicationLogMessages.LeaderUnreachable(logger, string.Join(",", followers), stalled.Count, stalled[0], _resigning.Count);
         }
         return _resigning;

@@ -78,7 +78,7 @@ internal sealed class RequestDispatcher(
         return await response;
     }
 
-    private ValueTask<IOutgoingFrame?> DispatchAsync(RequestContext context, ApiHandler handler, IRequest request, long began)
+    private ValueTask<IOutgoingFrame?> DispatchAsync(RequestContext context, ApiHandler handler, IRequest request, long startedAt)
     {
         ValueTask<IResponse?> handling;
         try
@@ -90,9 +90,9 @@ internal sealed class RequestDispatcher(
             handling = ValueTask.FromException<IResponse?>(e);
         }
         if (handling.IsCompletedSuccessfully)
-            return new ValueTask<IOutgoingFrame?>(Finish(context, handler, request, handling.Result, began));
+            return new ValueTask<IOutgoingFrame?>(Finish(context, handler, request, handling.Result, startedAt));
         if (IsSubjectToRequestQuota(context, handler))
-            requestQuota.Record(context.User, context.ClientId ?? "", PercentOf(began));
+            requestQuota.Record(context.User, context.ClientId ?? "", PercentOf(startedAt));
         return FinishLaterAsync(context, handler, request, handling);
     }
 
@@ -170,12 +170,12 @@ internal sealed class RequestDispatcher(
         throw new FrameException($"a {handler.Key} request that expects no response failed: {error.Message}", error);
     }
 
-    private ResponseFrame? Finish(RequestContext context, ApiHandler handler, IRequest request, IResponse? response, long began)
+    private ResponseFrame? Finish(RequestContext context, ApiHandler handler, IRequest request, IResponse? response, long startedAt)
     {
         try
         {
             tracing?.Record(context, handler, request, time.GetUtcNow(), time.GetElapsedTime(context.Arrived));
-            Throttle(context, handler, response, began);
+            Throttle(context, handler, response, startedAt);
             metrics.Record(handler.Key, context.ApiVersion, context.Arrived);
             if (response is null)
                 return null;
@@ -190,10 +190,10 @@ internal sealed class RequestDispatcher(
         }
     }
 
-    private void Throttle(RequestContext context, ApiHandler handler, IResponse? response, long began)
+    private void Throttle(RequestContext context, ApiHandler handler, IResponse? response, long startedAt)
     {
         if (IsSubjectToRequestQuota(context, handler))
-            context.Throttle(requestQuota.RecordAndGetThrottleMs(context.User, context.ClientId ?? "", PercentOf(began)));
+            context.Throttle(requestQuota.RecordAndGetThrottleMs(context.User, context.ClientId ?? "", PercentOf(startedAt)));
         if (context.ThrottleTimeMs == 0)
             return;
         if (response is IThrottledResponse throttled)
@@ -209,5 +209,5 @@ internal sealed class RequestDispatcher(
         && !(kind == ListenerKind.Controller && handler.Key == ApiKey.ApiVersions);
 
     /// <summary>Returns the elapsed time as a percentage of one CPU-second.</summary>
-    private double PercentOf(long began) => time.GetElapsedTime(began).TotalSeconds * 100;
+    private double PercentOf(long startedAt) => time.GetElapsedTime(startedAt).TotalSeconds * 100;
 }

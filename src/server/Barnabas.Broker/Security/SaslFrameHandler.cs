@@ -105,14 +105,14 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
             if (session.HasRawTokens)
                 return await HandleRawTokenAsync(connection, session, frame.Memory);
             if (KeyOf(frame) == ApiKey.ApiVersions)
-                return await RefuseVersionsAsync(connection, session, frame.Memory);
+                return await RejectApiVersionsAsync(connection, session, frame.Memory);
             if (KeyOf(frame) != ApiKey.SaslAuthenticate)
                 throw new FrameException($"Unexpected Kafka request of type {KeyOf(frame)} during SASL authentication.");
             return await AuthenticateAsync(connection, session, frame.Memory);
         }
     }
 
-    private ValueTask<IOutgoingFrame?> RefuseVersionsAsync(ServerConnection connection, SaslSession session, ReadOnlyMemory<byte> frame)
+    private ValueTask<IOutgoingFrame?> RejectApiVersionsAsync(ServerConnection connection, SaslSession session, ReadOnlyMemory<byte> frame)
     {
         var (header, _) = Read<ApiVersionsRequest>(frame);
         return FailAsync(
@@ -127,8 +127,8 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
     {
         try
         {
-            var (answer, _) = await EvaluateAsync(connection, session, token);
-            return new RawFrame(answer);
+            var (challenge, _) = await EvaluateAsync(connection, session, token);
+            return new RawFrame(challenge);
         }
         catch (SaslException e)
         {
@@ -141,17 +141,17 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
     private async ValueTask<IOutgoingFrame?> AuthenticateAsync(ServerConnection connection, SaslSession session, ReadOnlyMemory<byte> frame)
     {
         var (header, request) = Read<SaslAuthenticateRequest>(frame);
-        var what = session.IsReauthenticating ? "re-authentication" : "authentication";
+        var operation = session.IsReauthenticating ? "re-authentication" : "authentication";
         try
         {
-            var (answer, lifetime) = await EvaluateAsync(connection, session, request.AuthBytes);
-            return Respond(header, new SaslAuthenticateResponse { AuthBytes = answer, SessionLifetimeMs = (long)(lifetime?.TotalMilliseconds ?? 0) });
+            var (challenge, lifetime) = await EvaluateAsync(connection, session, request.AuthBytes);
+            return Respond(header, new SaslAuthenticateResponse { AuthBytes = challenge, SessionLifetimeMs = (long)(lifetime?.TotalMilliseconds ?? 0) });
         }
         catch (SaslException e)
         {
             session.HasFailed = true;
-            SecurityLogMessages.Failed(logger, what, connection.RemoteEndPoint, connection.ListenerName, e.Message);
-            var message = e.PeerMessage ?? $"Authentication failed during {what} due to invalid credentials with SASL mechanism {session.Mechanism}";
+            SecurityLogMessages.Failed(logger, operation, connection.RemoteEndPoint, connection.ListenerName, e.Message);
+            var message = e.PeerMessage ?? $"Authentication failed during {operation} due to invalid credentials with SASL mechanism {session.Mechanism}";
             await Task.Delay(listener().FailureDelay, time, connection.Closed);
             var response = Respond(
                 header,
@@ -166,12 +166,12 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
         }
     }
 
-    private async ValueTask<(byte[] Answer, TimeSpan? Lifetime)> EvaluateAsync(ServerConnection connection, SaslSession session, ReadOnlyMemory<byte> token)
+    private async ValueTask<(byte[] Challenge, TimeSpan? Lifetime)> EvaluateAsync(ServerConnection connection, SaslSession session, ReadOnlyMemory<byte> token)
     {
         var server = session.Server!;
-        var answer = await server.EvaluateAsync(token, connection.Closed);
+        var challenge = await server.EvaluateAsync(token, connection.Closed);
         if (!server.IsComplete)
-            return (answer, null);
+            return (challenge, null);
         var current = listener();
         var factory = current.Find(session.Mechanism!) ?? throw new SaslException($"{session.Mechanism} is no longer enabled");
         var principal = KafkaPrincipal.User(factory.NameOf(server.AuthorizationId));
@@ -184,7 +184,7 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
         connection.MaxRequestBytes = current.MaxRequestBytes;
         SecurityLogMessages.Authenticated(logger, connection.RemoteEndPoint, connection.ListenerName, principal.ToString(), session.Mechanism!);
         session.Complete(principal, now, lifetime is { } span ? now + (long)(span.TotalSeconds * time.TimestampFrequency) : null);
-        return (answer, lifetime);
+        return (challenge, lifetime);
     }
 
     private TimeSpan? Lifetime(TimeSpan? maxReauth, DateTimeOffset? expires)

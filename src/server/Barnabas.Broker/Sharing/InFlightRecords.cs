@@ -35,10 +35,10 @@ internal sealed class InFlightRecords
     {
         SplitAt(first);
         SplitAt(last + 1);
-        var cut = new List<InFlightRange>();
+        var selected = new List<InFlightRange>();
         for (var i = IndexOf(first); i < _ranges.Count && _ranges[i].Last <= last; i++)
-            cut.Add(_ranges[i]);
-        return cut;
+            selected.Add(_ranges[i]);
+        return selected;
     }
 
     /// <summary>Splits the range that contains <paramref name="offset"/>, if any, so that a range starts there.</summary>

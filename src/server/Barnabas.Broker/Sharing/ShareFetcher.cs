@@ -25,17 +25,17 @@ internal readonly record struct ShareFetchOutcome(
 internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider time)
 {
     /// <summary>Acquires the available records, waiting up to the request's maximum wait time.</summary>
-    public async ValueTask<List<ShareFetchOutcome>> FetchAsync(RequestContext context, ShareFetchParameters fetch, IReadOnlyList<SharedPartition> asked)
+    public async ValueTask<List<ShareFetchOutcome>> FetchAsync(RequestContext context, ShareFetchParameters fetch, IReadOnlyList<SharedPartition> requested)
     {
         var outcomes = new List<ShareFetchOutcome>();
-        var partitions = Find(context, fetch.GroupId, asked, outcomes);
+        var partitions = Find(context, fetch.GroupId, requested, outcomes);
         if (partitions.Count == 0 || fetch.Acquisition.MaxRecords <= 0 || fetch.MaxBytes <= 0)
             return outcomes;
 
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         while (true)
         {
-            var left = TimeSpan.FromMilliseconds(fetch.MaxWaitMs) - time.GetElapsedTime(began);
+            var left = TimeSpan.FromMilliseconds(fetch.MaxWaitMs) - time.GetElapsedTime(startedAt);
             if (left <= TimeSpan.Zero)
             {
                 Acquire(context, fetch, partitions, outcomes, takesAnything: true);
@@ -51,15 +51,15 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
         }
     }
 
-    private List<(SharedPartition Asked, SharePartition Share, Task<KafkaException?> Ready)> Find(
+    private List<(SharedPartition Requested, SharePartition Share, Task<KafkaException?> Ready)> Find(
         RequestContext context,
         string groupId,
-        IReadOnlyList<SharedPartition> asked,
+        IReadOnlyList<SharedPartition> requested,
         List<ShareFetchOutcome> outcomes
     )
     {
-        var partitions = new List<(SharedPartition, SharePartition, Task<KafkaException?>)>(asked.Count);
-        foreach (var one in asked)
+        var partitions = new List<(SharedPartition, SharePartition, Task<KafkaException?>)>(requested.Count);
+        foreach (var one in requested)
         {
             var error = manager.TryGet(groupId, one, topic => context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic), out var share);
             if (error == ErrorCode.None)
@@ -72,7 +72,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     private static void RemoveFailed(
-        List<(SharedPartition Asked, SharePartition Share, Task<KafkaException?> Ready)> partitions,
+        List<(SharedPartition Requested, SharePartition Share, Task<KafkaException?> Ready)> partitions,
         List<ShareFetchOutcome> outcomes
     )
     {
@@ -80,7 +80,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
         {
             if (!partitions[i].Ready.IsCompletedSuccessfully || partitions[i].Ready.Result is not { } error)
                 continue;
-            outcomes.Add(new ShareFetchOutcome(partitions[i].Asked, error, default, []));
+            outcomes.Add(new ShareFetchOutcome(partitions[i].Requested, error, default, []));
             partitions.RemoveAt(i);
         }
     }
@@ -90,21 +90,21 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     private bool Acquire(
         RequestContext context,
         ShareFetchParameters fetch,
-        List<(SharedPartition Asked, SharePartition Share, Task<KafkaException?> Ready)> partitions,
+        List<(SharedPartition Requested, SharePartition Share, Task<KafkaException?> Ready)> partitions,
         List<ShareFetchOutcome> outcomes,
         bool takesAnything
     )
     {
-        var reads = new List<(SharedPartition Asked, SharePartition Share, long FetchOffset, ShareRead? Data)>();
+        var reads = new List<(SharedPartition Requested, SharePartition Share, long FetchOffset, ShareRead? Data)>();
         try
         {
             var isolation = manager.Settings.IsolationOf(fetch.GroupId);
             var (redelivers, hasFailed) = (false, false);
-            foreach (var (asked, share, _) in partitions)
+            foreach (var (requested, share, _) in partitions)
             {
                 if (!share.TryBeginFetch(out var fetchOffset, out var isNew))
                     continue;
-                reads.Add((asked, share, fetchOffset, null));
+                reads.Add((requested, share, fetchOffset, null));
                 redelivers |= !isNew;
             }
 
@@ -119,7 +119,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
                 }
                 catch (KafkaException e)
                 {
-                    outcomes.Add(new ShareFetchOutcome(reads[i].Asked, e, default, []));
+                    outcomes.Add(new ShareFetchOutcome(reads[i].Requested, e, default, []));
                     hasFailed = true;
                 }
             }
@@ -139,7 +139,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     private static bool Acquire(
         RequestContext context,
         ShareFetchParameters fetch,
-        List<(SharedPartition Asked, SharePartition Share, long FetchOffset, ShareRead? Data)> reads,
+        List<(SharedPartition Requested, SharePartition Share, long FetchOffset, ShareRead? Data)> reads,
         List<ShareFetchOutcome> outcomes
     )
     {
@@ -147,7 +147,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
         var any = false;
         for (var i = 0; i < reads.Count && left > 0; i++)
         {
-            var (asked, share, fetchOffset, data) = reads[i];
+            var (requested, share, fetchOffset, data) = reads[i];
             if (data is not { Records.Length: > 0 })
                 continue;
             var acquired = share.Acquire(fetch.MemberId, fetch.Acquisition with { MaxRecords = left }, fetchOffset, data);
@@ -157,7 +157,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
             foreach (var range in acquired)
                 left -= (int)Math.Min(left, range.Count);
             var records = ShareFetchRecords.Slice(data.Records, acquired[0].First, acquired[^1].Last);
-            outcomes.Add(new ShareFetchOutcome(asked, null, records, acquired));
+            outcomes.Add(new ShareFetchOutcome(requested, null, records, acquired));
             share.Partition.TopicTraffic.CountOut(records.Length);
             // The response now owns the records.
             context.DisposeWhenSent(data);

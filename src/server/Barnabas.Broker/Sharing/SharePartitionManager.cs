@@ -38,25 +38,25 @@ internal sealed class SharePartitionManager(
 
     /// <summary>Gets or creates a share partition.</summary>
     /// <param name="groupId">The group.</param>
-    /// <param name="asked">The partition.</param>
+    /// <param name="requested">The partition.</param>
     /// <param name="mayRead">Whether the client may read a topic.</param>
     /// <param name="found">The share partition.</param>
     /// <returns>The error code, or NONE.</returns>
-    public ErrorCode TryGet(string groupId, SharedPartition asked, Predicate<string> mayRead, out SharePartition? found)
+    public ErrorCode TryGet(string groupId, SharedPartition requested, Predicate<string> mayRead, out SharePartition? found)
     {
         found = null;
         var image = metadata.Image;
-        if (image.Topics.Find(asked.TopicId) is not { } topic)
+        if (image.Topics.Find(requested.TopicId) is not { } topic)
             return ErrorCode.UnknownTopicId;
         if (!mayRead(topic.Name))
             return ErrorCode.TopicAuthorizationFailed;
-        if (topic.Partition(asked.Index) is null)
+        if (topic.Partition(requested.Index) is null)
             return ErrorCode.UnknownTopicOrPartition;
-        var error = replicas.FindLeader(topic.Name, asked.Index, -1, out var partition);
+        var error = replicas.FindLeader(topic.Name, requested.Index, -1, out var partition);
         if (error != ErrorCode.None)
             return error;
 
-        var key = new SharePartitionKey(groupId, asked.TopicId, asked.Index);
+        var key = new SharePartitionKey(groupId, requested.TopicId, requested.Index);
         if (_partitions.TryGetValue(key, out var known) && (known.LeaderEpoch != partition!.LeaderEpoch || !ReferenceEquals(known.Partition, partition)))
             Remove(known);
         found = _partitions.GetOrAdd(key, k => new SharePartition(k, partition!, store, () => settings.Of(groupId), time, _logger));
@@ -73,9 +73,9 @@ internal sealed class SharePartitionManager(
     }
 
     /// <summary>Applies a member's acknowledgements to one partition.</summary>
-    public async Task<KafkaException?> AcknowledgeAsync(string groupId, string memberId, SharedPartition asked, IReadOnlyList<AcknowledgementBatch> batches)
+    public async Task<KafkaException?> AcknowledgeAsync(string groupId, string memberId, SharedPartition requested, IReadOnlyList<AcknowledgementBatch> batches)
     {
-        if (!_partitions.TryGetValue(new SharePartitionKey(groupId, asked.TopicId, asked.Index), out var partition))
+        if (!_partitions.TryGetValue(new SharePartitionKey(groupId, requested.TopicId, requested.Index), out var partition))
             return new KafkaException(ErrorCode.UnknownTopicOrPartition, ErrorCodes.Message(ErrorCode.UnknownTopicOrPartition));
         var error = await partition.AcknowledgeAsync(memberId, batches);
         RemoveIfFenced(partition, error);

@@ -29,7 +29,7 @@ internal sealed class ShareSessionCache(int maxSessions)
         string groupId,
         string memberId,
         int epoch,
-        IReadOnlyList<SharedPartition> asked,
+        IReadOnlyList<SharedPartition> requested,
         IReadOnlyList<SharedPartition> forgotten,
         bool hasAcknowledgements,
         long connectionId
@@ -46,7 +46,7 @@ internal sealed class ShareSessionCache(int maxSessions)
             if (epoch != ShareSession.InitialEpoch)
             {
                 var session = Advance(groupId, memberId, epoch);
-                session.Update(asked, forgotten);
+                session.Update(requested, forgotten);
                 return Rotate(session.Partitions, epoch);
             }
 
@@ -56,7 +56,7 @@ internal sealed class ShareSessionCache(int maxSessions)
             if (_sessions.Count >= maxSessions)
                 throw Error(ErrorCode.ShareSessionLimitReached);
             var created = new ShareSession(groupId, memberId, connectionId);
-            created.Update(asked, []);
+            created.Update(requested, []);
             _sessions.Add((groupId, memberId), created);
             return Rotate(created.Partitions, epoch);
         }

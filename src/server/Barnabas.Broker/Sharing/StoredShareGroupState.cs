@@ -25,7 +25,7 @@ internal sealed class StoredShareGroupState(
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
     public Task<InitializeShareGroupStateResponse> InitializeAsync(InitializeShareGroupStateRequest request) =>
-        AskAsync(
+        CallAsync(
             request,
             coordinator.InitializeAsync,
             request.Topics.SelectMany(topic =>
@@ -40,13 +40,13 @@ internal sealed class StoredShareGroupState(
                     )
                 )
             ),
-            answers =>
+            responses =>
                 new()
                 {
                     Results =
                     [
-                        .. answers
-                            .SelectMany(answer => answer.Results)
+                        .. responses
+                            .SelectMany(response => response.Results)
                             .GroupBy(topic => topic.TopicId)
                             .Select(topic => new InitializeShareGroupStateResponse.InitializeStateResult
                             {
@@ -59,7 +59,7 @@ internal sealed class StoredShareGroupState(
         );
 
     public Task<ReadShareGroupStateResponse> ReadAsync(ReadShareGroupStateRequest request) =>
-        AskAsync(
+        CallAsync(
             request,
             coordinator.ReadAsync,
             request.Topics.SelectMany(topic =>
@@ -70,13 +70,13 @@ internal sealed class StoredShareGroupState(
                     )
                 )
             ),
-            answers =>
+            responses =>
                 new()
                 {
                     Results =
                     [
-                        .. answers
-                            .SelectMany(answer => answer.Results)
+                        .. responses
+                            .SelectMany(response => response.Results)
                             .GroupBy(topic => topic.TopicId)
                             .Select(topic => new ReadShareGroupStateResponse.ReadStateResult
                             {
@@ -89,7 +89,7 @@ internal sealed class StoredShareGroupState(
         );
 
     public Task<WriteShareGroupStateResponse> WriteAsync(WriteShareGroupStateRequest request) =>
-        AskAsync(
+        CallAsync(
             request,
             coordinator.WriteAsync,
             request.Topics.SelectMany(topic =>
@@ -100,13 +100,13 @@ internal sealed class StoredShareGroupState(
                     )
                 )
             ),
-            answers =>
+            responses =>
                 new()
                 {
                     Results =
                     [
-                        .. answers
-                            .SelectMany(answer => answer.Results)
+                        .. responses
+                            .SelectMany(response => response.Results)
                             .GroupBy(topic => topic.TopicId)
                             .Select(topic => new WriteShareGroupStateResponse.WriteStateResult
                             {
@@ -119,7 +119,7 @@ internal sealed class StoredShareGroupState(
         );
 
     public Task<DeleteShareGroupStateResponse> DeleteAsync(DeleteShareGroupStateRequest request) =>
-        AskAsync(
+        CallAsync(
             request,
             coordinator.DeleteAsync,
             request.Topics.SelectMany(topic =>
@@ -130,13 +130,13 @@ internal sealed class StoredShareGroupState(
                     )
                 )
             ),
-            answers =>
+            responses =>
                 new()
                 {
                     Results =
                     [
-                        .. answers
-                            .SelectMany(answer => answer.Results)
+                        .. responses
+                            .SelectMany(response => response.Results)
                             .GroupBy(topic => topic.TopicId)
                             .Select(topic => new DeleteShareGroupStateResponse.DeleteStateResult
                             {
@@ -149,7 +149,7 @@ internal sealed class StoredShareGroupState(
         );
 
     public Task<ReadShareGroupStateSummaryResponse> ReadSummaryAsync(ReadShareGroupStateSummaryRequest request) =>
-        AskAsync(
+        CallAsync(
             request,
             coordinator.ReadSummaryAsync,
             request.Topics.SelectMany(topic =>
@@ -164,13 +164,13 @@ internal sealed class StoredShareGroupState(
                     )
                 )
             ),
-            answers =>
+            responses =>
                 new()
                 {
                     Results =
                     [
-                        .. answers
-                            .SelectMany(answer => answer.Results)
+                        .. responses
+                            .SelectMany(response => response.Results)
                             .GroupBy(topic => topic.TopicId)
                             .Select(topic => new ReadShareGroupStateSummaryResponse.ReadStateSummaryResult
                             {
@@ -185,9 +185,9 @@ internal sealed class StoredShareGroupState(
     private static bool IsRetriable(ErrorCode error) =>
         error is ErrorCode.CoordinatorLoadInProgress or ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable;
 
-    private async Task<TResponse> AskAsync<TRequest, TResponse>(
+    private async Task<TResponse> CallAsync<TRequest, TResponse>(
         TRequest request,
-        Func<TRequest, Task<TResponse>> askHere,
+        Func<TRequest, Task<TResponse>> callLocally,
         IEnumerable<(SharePartitionKey Key, TRequest Request)> byPartition,
         Func<IEnumerable<TResponse>, TResponse> merge,
         Func<TResponse, bool> isRetriable
@@ -199,16 +199,16 @@ internal sealed class StoredShareGroupState(
             await topics.CreateInternalAsync(TopicNames.ShareGroupState);
         var parts = byPartition.ToList();
         if (parts.TrueForAll(part => CoordinatorOf(part.Key) == localId))
-            return await AskAsync(() => askHere(request), isRetriable);
-        return merge(await Task.WhenAll(parts.Select(part => AskAsync(() => AskCoordinatorAsync(part.Key, part.Request, askHere), isRetriable))));
+            return await CallAsync(() => callLocally(request), isRetriable);
+        return merge(await Task.WhenAll(parts.Select(part => CallAsync(() => CallCoordinatorAsync(part.Key, part.Request, callLocally), isRetriable))));
     }
 
-    private async Task<T> AskAsync<T>(Func<Task<T>> ask, Func<T, bool> isRetriable)
+    private async Task<T> CallAsync<T>(Func<Task<T>> call, Func<T, bool> isRetriable)
     {
         var backoff = FirstBackoff;
         for (var attempt = 1; ; attempt++)
         {
-            var response = await ask();
+            var response = await call();
             if (attempt == MaxAttempts || !isRetriable(response))
                 return response;
             await Task.Delay(backoff, time, CancellationToken.None);
@@ -216,7 +216,7 @@ internal sealed class StoredShareGroupState(
         }
     }
 
-    private async Task<TResponse> AskCoordinatorAsync<TRequest, TResponse>(SharePartitionKey key, TRequest request, Func<TRequest, Task<TResponse>> askHere)
+    private async Task<TResponse> CallCoordinatorAsync<TRequest, TResponse>(SharePartitionKey key, TRequest request, Func<TRequest, Task<TResponse>> callLocally)
         where TRequest : IRequest<TResponse>
         where TResponse : IResponse, new()
     {
@@ -231,7 +231,7 @@ internal sealed class StoredShareGroupState(
                 // Fall through to the local coordinator, which returns NOT_COORDINATOR so that the caller retries.
             }
         }
-        return await askHere(request);
+        return await callLocally(request);
     }
 
     private int CoordinatorOf(SharePartitionKey key) =>

@@ -48,9 +48,9 @@ internal sealed class ClientTelemetry(int maxBytes, BufferPool decompression, Ra
     }
 
     /// <exception cref="KafkaException">THROTTLING_QUOTA_EXCEEDED: the request arrived before the next push interval.</exception>
-    public GetTelemetrySubscriptionsResponse Describe(Uuid wantedId, IReadOnlyDictionary<string, string> attributes)
+    public GetTelemetrySubscriptionsResponse Describe(Uuid requestedId, IReadOnlyDictionary<string, string> attributes)
     {
-        var id = wantedId == Uuid.Zero ? NewId() : wantedId;
+        var id = requestedId == Uuid.Zero ? NewId() : requestedId;
         var instance = Find(id, attributes);
         lock (instance)
         {

@@ -28,20 +28,20 @@ internal sealed class NodeHealth
 
     /// <summary>Serves the endpoints if <c>barnabas.metrics.listener</c> is set.</summary>
     /// <exception cref="TransportException">The address cannot be bound.</exception>
-    public async Task StartAsync(BrokerConfig config, NodeEnvironment environment, ShutdownStack parts, ILogger logger, CancellationToken cancellation)
+    public async Task StartAsync(BrokerConfig config, NodeEnvironment environment, ShutdownStack shutdown, ILogger logger, CancellationToken cancellation)
     {
         if (config.GetOptionalString("barnabas.metrics.listener") is not { Length: > 0 } address)
             return;
-        var (time, began) = (environment.Time, environment.Time.GetTimestamp());
+        var (time, startedAt) = (environment.Time, environment.Time.GetTimestamp());
         while (EndPoint is null)
         {
             try
             {
                 var endpoint = await TelemetryEndpoint.StartAsync(address, environment.Transport, ReadMetrics, () => _state.NotReady(), time, logger);
-                parts.Add(endpoint.DisposeAsync);
+                shutdown.Add(endpoint.DisposeAsync);
                 EndPoint = endpoint.LocalEndPoint;
             }
-            catch (TransportException) when (time.GetElapsedTime(began) < BindTimeout)
+            catch (TransportException) when (time.GetElapsedTime(startedAt) < BindTimeout)
             {
                 await Task.Delay(BindBackoff, time, cancellation);
             }

@@ -11,13 +11,13 @@ internal sealed class RequestMetrics(TimeProvider time)
     private readonly LatencyHistogram?[] _histograms = new LatencyHistogram?[Apis * Versions];
 
     /// <summary>Counts a request: one interlocked add.</summary>
-    public void Record(ApiKey key, short version, long began)
+    public void Record(ApiKey key, short version, long startedAt)
     {
         var index = ((int)key * Versions) + version;
         if ((uint)index >= (uint)_histograms.Length || (uint)version >= Versions)
             return;
         var histogram = Volatile.Read(ref _histograms[index]) ?? Create(index);
-        histogram.Record((time.GetTimestamp() - began) * 1_000_000 / time.TimestampFrequency);
+        histogram.Record((time.GetTimestamp() - startedAt) * 1_000_000 / time.TimestampFrequency);
     }
 
     /// <summary>Returns a summary for each API and version that has been used.</summary>

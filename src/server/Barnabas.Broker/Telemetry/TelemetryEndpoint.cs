@@ -76,17 +76,17 @@ public sealed class TelemetryEndpoint : IHttpHandler, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _server!.DisposeAsync();
 
-    Task<HttpAnswer> IHttpHandler.AnswerAsync(HttpRequest request, CancellationToken stop) => Task.FromResult(Answer(request));
+    Task<HttpAnswer> IHttpHandler.AnswerAsync(HttpRequest request, CancellationToken stop) => Task.FromResult(Handle(request));
 
     HttpAnswer IHttpHandler.Refuse(HttpException error) => Text(error.Status, error.Message);
 
-    private HttpAnswer Answer(HttpRequest request)
+    private HttpAnswer Handle(HttpRequest request)
     {
         if (request.Method is not ("GET" or "HEAD"))
         {
-            var refused = Text(405, "only GET is served here");
-            refused.Allow = "GET, HEAD";
-            return refused;
+            var notAllowed = Text(405, "only GET is served here");
+            notAllowed.Allow = "GET, HEAD";
+            return notAllowed;
         }
         return request.Path switch
         {

@@ -88,7 +88,7 @@ internal sealed class TransactionCoordinators(int localId, TransactionCoordinato
         if (response.ErrorCode != ErrorCode.None)
             throw new KafkaException(response.ErrorCode);
         var found = response
-            .ResultsByTransaction.SelectMany(answer => answer.TopicResults)
+            .ResultsByTransaction.SelectMany(transactionResult => transactionResult.TopicResults)
             .SelectMany(topic =>
                 topic.ResultsByPartition.Select(result => (new TopicPartition(topic.Name, result.PartitionIndex), (ErrorCode)result.PartitionErrorCode))
             )

@@ -44,13 +44,13 @@ internal sealed class TransactionMarkerWriter(
             var image = metadata.Image;
             var failed = new List<TopicPartition>();
             foreach (
-                var answers in await Task.WhenAll(
+                var results in await Task.WhenAll(
                     left.GroupBy(partition => LeaderOf(image, partition))
-                        .Select(led => AskAsync(led.Key, [.. led], transaction.TransactionalId, end, cancellationToken))
+                        .Select(led => WriteToLeaderAsync(led.Key, [.. led], transaction.TransactionalId, end, cancellationToken))
                 )
             )
             {
-                foreach (var (partition, error) in answers)
+                foreach (var (partition, error) in results)
                 {
                     if (error is ErrorCode.InvalidProducerEpoch or ErrorCode.TransactionCoordinatorFenced)
                         return false;
@@ -71,7 +71,7 @@ internal sealed class TransactionMarkerWriter(
     /// <summary>Returns the partition's leader, or null if the partition no longer exists.</summary>
     private static int? LeaderOf(MetadataImage image, TopicPartition partition) => image.Topics.FindPartition(partition.Topic, partition.Partition)?.Leader;
 
-    private async Task<List<(TopicPartition Partition, ErrorCode Error)>> AskAsync(
+    private async Task<List<(TopicPartition Partition, ErrorCode Error)>> WriteToLeaderAsync(
         int? leader,
         List<TopicPartition> partitions,
         string transactionalId,
@@ -79,7 +79,7 @@ internal sealed class TransactionMarkerWriter(
         CancellationToken cancellationToken
     )
     {
-        var answers = new List<(TopicPartition, ErrorCode)>(partitions.Count);
+        var results = new List<(TopicPartition, ErrorCode)>(partitions.Count);
         if (leader is null)
         {
             foreach (var partition in partitions)
@@ -89,24 +89,24 @@ internal sealed class TransactionMarkerWriter(
         {
             // Start all appends first, so that a partition with slow followers does not delay the markers of the others.
             foreach (var (partition, append) in partitions.ConvertAll(partition => (partition, appender.AppendAsync(partition, end, cancellationToken))))
-                answers.Add((partition, await append));
+                results.Add((partition, await append));
         }
         else if (leader == PartitionRegistration.NoLeader)
         {
-            answers.AddRange(partitions.Select(partition => (partition, ErrorCode.LeaderNotAvailable)));
+            results.AddRange(partitions.Select(partition => (partition, ErrorCode.LeaderNotAvailable)));
         }
         else
         {
-            await SendAsync(leader.Value, partitions, end, answers, cancellationToken);
+            await SendAsync(leader.Value, partitions, end, results, cancellationToken);
         }
-        return answers;
+        return results;
     }
 
     private async Task SendAsync(
         int leader,
         List<TopicPartition> partitions,
         TransactionEnd end,
-        List<(TopicPartition Partition, ErrorCode Error)> answers,
+        List<(TopicPartition Partition, ErrorCode Error)> results,
         CancellationToken cancellationToken
     )
     {
@@ -135,11 +135,11 @@ internal sealed class TransactionMarkerWriter(
                 .Markers.SelectMany(result => result.Topics)
                 .SelectMany(topic => topic.Partitions, (topic, result) => (new TopicPartition(topic.Name, result.PartitionIndex), result.ErrorCode))
                 .ToDictionary();
-            answers.AddRange(partitions.Select(partition => (partition, errors.GetValueOrDefault(partition, ErrorCode.UnknownServerError))));
+            results.AddRange(partitions.Select(partition => (partition, errors.GetValueOrDefault(partition, ErrorCode.UnknownServerError))));
         }
         catch (KafkaException e)
         {
-            answers.AddRange(partitions.Select(partition => (partition, e.ErrorCode)));
+            results.AddRange(partitions.Select(partition => (partition, e.ErrorCode)));
         }
     }
 }

@@ -72,14 +72,14 @@ internal sealed class TransactionVerifier(
         CancellationToken cancellationToken
     )
     {
-        var asked = Start(targets, producer, support, results);
-        if (asked.Count == 0)
+        var unverified = Start(targets, producer, support, results);
+        if (unverified.Count == 0)
             return;
-        var errors = await AskAsync(transactionalId, producer, asked, support, cancellationToken);
-        for (var i = 0; i < asked.Count; i++)
+        var errors = await CallCoordinatorAsync(transactionalId, producer, unverified, support, cancellationToken);
+        for (var i = 0; i < unverified.Count; i++)
         {
             if (errors[i] != ErrorCode.None)
-                results[asked[i]] = ErrorResult(errors[i], support);
+                results[unverified[i]] = ErrorResult(errors[i], support);
         }
     }
 
@@ -91,7 +91,7 @@ internal sealed class TransactionVerifier(
         Dictionary<TopicPartition, VerificationResult> results
     )
     {
-        var asked = new List<TopicPartition>(targets.Count);
+        var unverified = new List<TopicPartition>(targets.Count);
         foreach (var (topicPartition, baseSequence) in targets)
         {
             var error = replicas.FindLeader(topicPartition.Topic, topicPartition.Partition, -1, out var partition);
@@ -101,13 +101,13 @@ internal sealed class TransactionVerifier(
                     : null;
             results[topicPartition] = new VerificationResult(error, guard);
             if (guard is not null)
-                asked.Add(topicPartition);
+                unverified.Add(topicPartition);
         }
 
-        return asked;
+        return unverified;
     }
 
-    private async ValueTask<IReadOnlyList<ErrorCode>> AskAsync(
+    private async ValueTask<IReadOnlyList<ErrorCode>> CallCoordinatorAsync(
         string transactionalId,
         ProducerIdAndEpoch producer,
         List<TopicPartition> partitions,
@@ -118,11 +118,11 @@ internal sealed class TransactionVerifier(
         if (support != TransactionSupport.AddPartition)
             return await coordinators.VerifyAsync(transactionalId, producer, partitions, cancellationToken);
         // The previous transaction is often still completing. Retrying briefly here saves the client a round trip.
-        var began = time.GetTimestamp();
+        var startedAt = time.GetTimestamp();
         while (true)
         {
             var error = await coordinators.AddAsync(transactionalId, producer, partitions, cancellationToken);
-            if (error != ErrorCode.ConcurrentTransactions || time.GetElapsedTime(began) >= maxRetryTime)
+            if (error != ErrorCode.ConcurrentTransactions || time.GetElapsedTime(startedAt) >= maxRetryTime)
                 return [.. Enumerable.Repeat(error, partitions.Count)];
             await Task.Delay(retryBackoff, time, cancellationToken);
         }

@@ -212,15 +212,15 @@ public sealed class ShareCoordinatorService(
         string groupId,
         List<TTopic> topics,
         Func<TTopic, int> partitionCount,
-        Func<TTopic, Task<TResult>> answer
-    ) => groupId.Length == 0 || topics.Exists(topic => partitionCount(topic) == 0) ? [] : [.. await Task.WhenAll(topics.Select(answer))];
+        Func<TTopic, Task<TResult>> resultOf
+    ) => groupId.Length == 0 || topics.Exists(topic => partitionCount(topic) == 0) ? [] : [.. await Task.WhenAll(topics.Select(resultOf))];
 
     /// <summary>Runs an operation on one share partition and converts a failure to an error result.</summary>
     private async Task<T> ExecuteForPartitionAsync<T>(
-        string what,
+        string action,
         SharePartitionKey key,
         Func<ShareCoordinatorShard, SharePartitionKey, CoordinatorResult<T>> operation,
-        Func<ErrorCode, string, T> answerFailure
+        Func<ErrorCode, string, T> errorResultOf
     )
     {
         try
@@ -229,7 +229,7 @@ public sealed class ShareCoordinatorService(
         }
         catch (KafkaException e)
         {
-            return answerFailure(e.ErrorCode, $"Unable to {what} share group state: {e.Message}");
+            return errorResultOf(e.ErrorCode, $"Unable to {action} share group state: {e.Message}");
         }
     }
 }

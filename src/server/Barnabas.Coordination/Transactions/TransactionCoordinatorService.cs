@@ -52,8 +52,8 @@ internal sealed class TransactionCoordinatorService : CoordinatorService<Transac
     /// <exception cref="KafkaException">Producer id allocation failed, or any error of <see cref="CoordinatorService{TShard}.WriteAsync"/>.</exception>
     public async Task<ProducerAnswer> WriteAsync(string transactionalId, Func<TransactionCoordinatorShard, long?, CoordinatorResult<ProducerAnswer?>> operation)
     {
-        if (await WriteAsync(transactionalId, shard => operation(shard, null)) is { } answer)
-            return answer;
+        if (await WriteAsync(transactionalId, shard => operation(shard, null)) is { } result)
+            return result;
         var fresh = await ForClientsAsync(_nextProducerId(_stopping.Token).AsTask());
         return await WriteAsync(transactionalId, shard => operation(shard, fresh))
             ?? throw new InvalidOperationException("The operation requested a new producer id although it was given one.");

@@ -113,11 +113,11 @@ internal sealed partial class TransactionCoordinatorShard
             return NeedsProducerId();
         var next = metadata.IsEpochExhausted ? freshProducerId!.Value : TransactionMetadata.NoProducerId;
         var prepared = metadata.Prepared(request.IsCommit, request.ClientTransactionVersion, next, isWithoutPartitions, _context.NowMs);
-        var answer =
+        var result =
             next == TransactionMetadata.NoProducerId
                 ? new ProducerAnswer(ErrorCode.None, prepared.ProducerId, prepared.ProducerEpoch)
                 : new ProducerAnswer(ErrorCode.None, next, 0);
-        return Prepare<ProducerAnswer?>(prepared, answer);
+        return Prepare<ProducerAnswer?>(prepared, result);
     }
 
     private KafkaException InvalidTransition(TransactionMetadata metadata, bool isCommit)

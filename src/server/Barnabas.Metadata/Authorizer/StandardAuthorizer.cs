@@ -68,19 +68,19 @@ public sealed class StandardAuthorizer
     )
     {
         ArgumentNullException.ThrowIfNull(principal);
-        var who = principal.ToString();
-        var spellings = PrincipalSpellings.Of(who, _options.MapsSubjects);
+        var principalName = principal.ToString();
+        var spellings = PrincipalSpellings.Of(principalName, _options.MapsSubjects);
         var isSuperUser = spellings.IsIn(_options.SuperUsers);
         if (!isSuperUser && !IsLoaded)
         {
-            WarnNotLoaded(who, host, request);
+            WarnNotLoaded(principalName, host, request);
             return false;
         }
         AclBinding? rule = null;
         var isAllowed = isSuperUser || (_acls.Decide(spellings, host, operation, type, name, out rule) ?? _options.AllowsWithoutAcls);
         var level = isAllowed ? (logIfAllowed ? LogLevel.Debug : LogLevel.Trace) : (logIfDenied ? LogLevel.Information : LogLevel.Trace);
         if (_audit.IsEnabled(level))
-            AuthorizerLogMessages.Audit(_audit, level, isAllowed, who, operation, host, type, name, request, isSuperUser, rule);
+            AuthorizerLogMessages.Audit(_audit, level, isAllowed, principalName, operation, host, type, name, request, isSuperUser, rule);
         return isAllowed;
     }
 

@@ -33,7 +33,7 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
     {
         var contact = Get(brokerId);
         contact.LastContact = time.GetTimestamp();
-        contact.IsGone = false;
+        contact.IsDown = false;
         contact.MetadataOffset = metadataOffset;
         contact.Fenced = fenced;
         // A fenced broker has left controlled shutdown: it stops at its next heartbeat.
@@ -45,10 +45,10 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
     internal void Expire(int brokerId)
     {
         if (_brokers.TryGetValue(brokerId, out var contact))
-            contact.IsGone = true;
+            contact.IsDown = true;
     }
 
-    internal bool IsGone(int brokerId) => _brokers.TryGetValue(brokerId, out var contact) && contact.IsGone;
+    internal bool IsDown(int brokerId) => _brokers.TryGetValue(brokerId, out var contact) && contact.IsDown;
 
     internal bool HasValidSession(int brokerId) => _brokers.TryGetValue(brokerId, out var contact) && !contact.Fenced && IsFresh(contact);
 
@@ -112,7 +112,7 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
         return lowest;
     }
 
-    private bool IsFresh(BrokerContact contact) => !contact.IsGone && time.GetElapsedTime(contact.LastContact) <= sessionTimeout;
+    private bool IsFresh(BrokerContact contact) => !contact.IsDown && time.GetElapsedTime(contact.LastContact) <= sessionTimeout;
 
     private BrokerContact Get(int brokerId) =>
         _brokers.TryGetValue(brokerId, out var contact) ? contact : throw new InvalidOperationException($"Broker {brokerId} is not registered.");
@@ -121,7 +121,7 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
     {
         internal long LastContact { get; set; }
 
-        internal bool IsGone { get; set; }
+        internal bool IsDown { get; set; }
 
         internal long MetadataOffset { get; set; } = -1;
 

@@ -122,13 +122,13 @@ internal sealed class ConfigurationControlManager(ControllerState state)
             CheckElr(resource, changed);
             var existing = state.Image.Configs.ConfigsOf(resource);
             CheckCordoned(resource, changed, existing, isForwarded);
-            var wanted = new Dictionary<string, string>(existing, StringComparer.Ordinal);
+            var proposed = new Dictionary<string, string>(existing, StringComparer.Ordinal);
             foreach (var record in changed)
             {
                 if (record.Value is null)
-                    wanted.Remove(record.Name);
+                    proposed.Remove(record.Name);
                 else
-                    wanted[record.Name] = record.Value;
+                    proposed[record.Name] = record.Value;
                 if (record.Value is not null && Encoding.UTF8.GetByteCount(record.Value) > MaxValueBytes)
                 {
                     return new ApiError(
@@ -137,7 +137,7 @@ internal sealed class ConfigurationControlManager(ControllerState state)
                     );
                 }
             }
-            Validate(resource, wanted, existing);
+            Validate(resource, proposed, existing);
             CheckExists(resource);
             foreach (var record in changed)
                 records.Add(record);
@@ -165,7 +165,7 @@ internal sealed class ConfigurationControlManager(ControllerState state)
         foreach (var operation in operations)
         {
             var current = existing.GetValueOrDefault(operation.Name);
-            var wanted = operation.ConfigOperation switch
+            var proposed = operation.ConfigOperation switch
             {
                 0 => operation.Value,
                 1 => null,
@@ -174,8 +174,8 @@ internal sealed class ConfigurationControlManager(ControllerState state)
                 var other => throw new KafkaException(ErrorCode.InvalidRequest, $"Unknown operations type {other}"),
             };
             // Always write broker configs, so that brokers reload keystore files even if the path is unchanged (KAFKA-14136).
-            if (current != wanted || resource.Type == ConfigResourceType.Broker)
-                records.Add(Record(resource, operation.Name, wanted));
+            if (current != proposed || resource.Type == ConfigResourceType.Broker)
+                records.Add(Record(resource, operation.Name, proposed));
         }
         return records;
     }

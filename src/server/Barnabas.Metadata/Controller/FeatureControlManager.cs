@@ -151,11 +151,11 @@ internal sealed class FeatureControlManager(ControllerState state, Configuration
         var current = state.MetadataVersion;
         if (level < current && RecordsChangedBetween(level, current))
         {
-            var why =
+            var explanation =
                 type == UpgradeType.UnsafeDowngrade
                     ? "Unsafe metadata downgrade is not supported in this version."
                     : "Refusing to perform the requested downgrade because it might delete metadata information.";
-            return new ApiError(ErrorCode.InvalidUpdateVersion, $"Unsupported metadata.version downgrade from {current} to {level}. {why}");
+            return new ApiError(ErrorCode.InvalidUpdateVersion, $"Unsupported metadata.version downgrade from {current} to {level}. {explanation}");
         }
         records.Add(new FeatureLevelRecord { Name = MetadataVersion.FeatureName, FeatureLevel = level });
         return ApiError.None;
@@ -178,15 +178,15 @@ internal sealed class FeatureControlManager(ControllerState state, Configuration
             return reason;
         foreach (var broker in state.Image.Cluster.Brokers.Values)
         {
-            if (Reason($"Broker {broker.Id}", broker.SupportedFeatures.GetValueOrDefault(name), level) is { } why)
-                return why;
+            if (Reason($"Broker {broker.Id}", broker.SupportedFeatures.GetValueOrDefault(name), level) is { } explanation)
+                return explanation;
         }
         foreach (var controller in state.Image.Cluster.Controllers.Values)
         {
             if (controller.Id == state.Options.NodeId)
                 continue;
-            if (Reason($"Controller {controller.Id}", controller.SupportedFeatures.GetValueOrDefault(name), level) is { } why)
-                return why;
+            if (Reason($"Controller {controller.Id}", controller.SupportedFeatures.GetValueOrDefault(name), level) is { } explanation)
+                return explanation;
         }
         if (!state.Image.Features.SupportsControllerRegistration)
             return null;
@@ -198,10 +198,10 @@ internal sealed class FeatureControlManager(ControllerState state, Configuration
         return null;
     }
 
-    private static string? Reason(string what, FeatureRange range, short level)
+    private static string? Reason(string nodeName, FeatureRange range, short level)
     {
         if (range.Contains(level))
             return null;
-        return range.Max == 0 ? $"{what} does not support this feature." : $"{what} only supports versions {range}";
+        return range.Max == 0 ? $"{nodeName} does not support this feature." : $"{nodeName} only supports versions {range}";
     }
 }

@@ -158,7 +158,7 @@ public sealed partial class QuorumController
             var result = _replication.FenceStaleBroker();
             if (result.Response is not { } brokerId)
                 return;
-            if (_cluster.Heartbeats.IsGone(brokerId))
+            if (_cluster.Heartbeats.IsDown(brokerId))
                 QuorumControllerLogMessages.FencedDeadBroker(_logger, brokerId);
             else
                 QuorumControllerLogMessages.FencedStaleBroker(_logger, brokerId);

@@ -15,16 +15,16 @@ internal static class QuorumDescriber
         var isRight = request.Topics is [{ TopicName: TopicNames.ClusterMetadata, Partitions: [{ PartitionIndex: 0 }] }];
         foreach (var topic in request.Topics)
         {
-            var answer = new DescribeQuorumResponse.TopicData { TopicName = topic.TopicName };
+            var topicResult = new DescribeQuorumResponse.TopicData { TopicName = topic.TopicName };
             foreach (var partition in topic.Partitions)
             {
-                answer.Partitions.Add(
+                topicResult.Partitions.Add(
                     !isRight ? Failed(partition.PartitionIndex, ErrorCode.UnknownTopicOrPartition)
                     : !quorum.Leader.IsLeader(nodeId) ? Failed(partition.PartitionIndex, ErrorCode.NotLeaderOrFollower)
                     : Partition(quorum, apiVersion)
                 );
             }
-            response.Topics.Add(answer);
+            response.Topics.Add(topicResult);
         }
         if (apiVersion >= FirstVersionWithNodes && isRight && quorum.Leader.IsLeader(nodeId))
         {

@@ -104,14 +104,14 @@ internal sealed partial class ReplicationControlManager
         var records = new RecordList(most: int.MaxValue);
         foreach (var directory in request.Directories)
         {
-            var directoryAnswer = new AssignReplicasToDirsResponse.DirectoryData { Id = directory.Id };
+            var directoryResult = new AssignReplicasToDirsResponse.DirectoryData { Id = directory.Id };
             foreach (var topicData in directory.Topics)
             {
-                var topicAnswer = new AssignReplicasToDirsResponse.TopicData { TopicId = topicData.TopicId };
+                var topicResult = new AssignReplicasToDirsResponse.TopicData { TopicId = topicData.TopicId };
                 var topic = state.Image.Topics.Find(topicData.TopicId);
                 foreach (var data in topicData.Partitions)
                 {
-                    topicAnswer.Partitions.Add(
+                    topicResult.Partitions.Add(
                         new AssignReplicasToDirsResponse.PartitionData
                         {
                             PartitionIndex = data.PartitionIndex,
@@ -119,9 +119,9 @@ internal sealed partial class ReplicationControlManager
                         }
                     );
                 }
-                directoryAnswer.Topics.Add(topicAnswer);
+                directoryResult.Topics.Add(topicResult);
             }
-            response.Directories.Add(directoryAnswer);
+            response.Directories.Add(directoryResult);
         }
         return ControllerResult.Of(records.Records, response);
     }

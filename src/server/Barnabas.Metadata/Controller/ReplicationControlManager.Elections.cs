@@ -59,8 +59,8 @@ internal sealed partial class ReplicationControlManager
         var records = new RecordList(most: int.MaxValue);
         foreach (var topicData in request.Topics)
         {
-            var answer = new AlterPartitionResponse.TopicData { TopicId = topicData.TopicId };
-            response.Topics.Add(answer);
+            var result = new AlterPartitionResponse.TopicData { TopicId = topicData.TopicId };
+            response.Topics.Add(result);
             var topic = state.Image.Topics.Find(topicData.TopicId);
             foreach (var data in topicData.Partitions)
             {
@@ -68,7 +68,7 @@ internal sealed partial class ReplicationControlManager
                     apiVersion < 3
                         ? data.NewIsr.ConvertAll(id => new AlterPartitionRequest.BrokerState { BrokerId = id, BrokerEpoch = -1 })
                         : data.NewIsrWithEpochs;
-                answer.Partitions.Add(AlterPartition(request.BrokerId, topic, data, newIsr, records));
+                result.Partitions.Add(AlterPartition(request.BrokerId, topic, data, newIsr, records));
             }
         }
         return ControllerResult.Of(records.Records, response);
@@ -172,16 +172,16 @@ internal sealed partial class ReplicationControlManager
         RecordList records
     )
     {
-        var answer = new AlterPartitionResponse.PartitionData { PartitionIndex = data.PartitionIndex };
+        var result = new AlterPartitionResponse.PartitionData { PartitionIndex = data.PartitionIndex };
         if (topic is null)
         {
-            answer.ErrorCode = ErrorCode.UnknownTopicId;
-            return answer;
+            result.ErrorCode = ErrorCode.UnknownTopicId;
+            return result;
         }
         var partition = topic.Partition(data.PartitionIndex);
-        answer.ErrorCode = CheckAlterPartition(brokerId, partition, data, newIsr);
-        if (answer.ErrorCode != ErrorCode.None)
-            return answer;
+        result.ErrorCode = CheckAlterPartition(brokerId, partition, data, newIsr);
+        if (result.ErrorCode != ErrorCode.None)
+            return result;
 
         var builder = partition!.HasLeader
             ? Change(
@@ -200,16 +200,16 @@ internal sealed partial class ReplicationControlManager
             if (change.Leader != PartitionRegistration.NoLeaderChange && change.Leader != brokerId)
             {
                 // A completed reassignment or a nomination has elected another broker: the sender must fetch new metadata.
-                answer.ErrorCode = ErrorCode.NewLeaderElected;
-                return answer;
+                result.ErrorCode = ErrorCode.NewLeaderElected;
+                return result;
             }
         }
-        answer.LeaderId = partition.Leader;
-        answer.LeaderEpoch = partition.LeaderEpoch;
-        answer.Isr = [.. partition.Isr];
-        answer.LeaderRecoveryState = (sbyte)partition.LeaderRecoveryState;
-        answer.PartitionEpoch = partition.PartitionEpoch;
-        return answer;
+        result.LeaderId = partition.Leader;
+        result.LeaderEpoch = partition.LeaderEpoch;
+        result.Isr = [.. partition.Isr];
+        result.LeaderRecoveryState = (sbyte)partition.LeaderRecoveryState;
+        result.PartitionEpoch = partition.PartitionEpoch;
+        return result;
     }
 
     private ErrorCode CheckAlterPartition(

@@ -13,7 +13,7 @@ internal sealed partial class ReplicationControlManager
         var response = new AlterPartitionReassignmentsResponse { AllowReplicationFactorChange = request.AllowReplicationFactorChange };
         foreach (var topic in request.Topics)
         {
-            var answer = new AlterPartitionReassignmentsResponse.ReassignableTopicResponse { Name = topic.Name };
+            var topicResult = new AlterPartitionReassignmentsResponse.ReassignableTopicResponse { Name = topic.Name };
             foreach (var partition in topic.Partitions)
             {
                 var error = ApiError.None;
@@ -25,7 +25,7 @@ internal sealed partial class ReplicationControlManager
                 {
                     error = ApiError.From(e);
                 }
-                answer.Partitions.Add(
+                topicResult.Partitions.Add(
                     new AlterPartitionReassignmentsResponse.ReassignablePartitionResponse
                     {
                         PartitionIndex = partition.PartitionIndex,
@@ -34,7 +34,7 @@ internal sealed partial class ReplicationControlManager
                     }
                 );
             }
-            response.Responses.Add(answer);
+            response.Responses.Add(topicResult);
         }
         return ControllerResult.Of(records.Records, response);
     }
@@ -49,10 +49,10 @@ internal sealed partial class ReplicationControlManager
         }
         else
         {
-            foreach (var asked in request.Topics)
+            foreach (var requested in request.Topics)
             {
-                if (image.Topics.Find(asked.Name) is { } topic)
-                    Add(topic, asked.PartitionIndexes);
+                if (image.Topics.Find(requested.Name) is { } topic)
+                    Add(topic, requested.PartitionIndexes);
             }
         }
         return response;

@@ -38,7 +38,7 @@ internal static class VoterChanges
             ?? CheckNew(quorum, key, nowMs);
         if (error is null)
             append(quorum.VoterNodes.Adding(new Voter(key, [.. request.Listeners.Select(l => new VoterEndpoint(l.Name, l.Host, l.Port))], 0, MaxKRaftVersion)));
-        return error is { } refused ? new AddRaftVoterResponse { ErrorCode = refused.Code, ErrorMessage = refused.Text } : new AddRaftVoterResponse();
+        return error is { } rejected ? new AddRaftVoterResponse { ErrorCode = rejected.Code, ErrorMessage = rejected.Text } : new AddRaftVoterResponse();
     }
 
     /// <param name="quorum">The current quorum. It has no high watermark while an earlier voter change is uncommitted.</param>
@@ -60,7 +60,7 @@ internal static class VoterChanges
             error = new ApiError(ErrorCode.VoterNotFound, $"Cannot remove voter {Text(key)} from the set of voters {Voters(quorum)}");
         if (error is null)
             append(quorum.VoterNodes.Without(key.Id));
-        return error is { } refused ? new RemoveRaftVoterResponse { ErrorCode = refused.Code, ErrorMessage = refused.Text } : new RemoveRaftVoterResponse();
+        return error is { } rejected ? new RemoveRaftVoterResponse { ErrorCode = rejected.Code, ErrorMessage = rejected.Text } : new RemoveRaftVoterResponse();
     }
 
     private static ApiError? CheckCluster(ControllerOptions options, string? clusterId) =>
@@ -73,13 +73,13 @@ internal static class VoterChanges
 
     private static ApiError? CheckEndpoint(ControllerOptions options, AddRaftVoterRequest request)
     {
-        var wanted = options.Config.ControllerListenerNames[0];
-        if (request.Listeners.Exists(listener => listener.Name == wanted))
+        var requiredListener = options.Config.ControllerListenerNames[0];
+        if (request.Listeners.Exists(listener => listener.Name == requiredListener))
             return null;
         var given = string.Join(", ", request.Listeners.Select(listener => $"ListenerName({listener.Name})={listener.Host}/<unresolved>:{listener.Port}"));
         return new ApiError(
             ErrorCode.InvalidRequest,
-            $"Add voter request didn't include the endpoint (Endpoints(endpoints={{{given}}})) for the default listener ListenerName({wanted})"
+            $"Add voter request didn't include the endpoint (Endpoints(endpoints={{{given}}})) for the default listener ListenerName({requiredListener})"
         );
     }
 

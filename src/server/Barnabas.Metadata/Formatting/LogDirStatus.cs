@@ -32,7 +32,7 @@ internal sealed record LogDirStatus(string Path, MetaProperties? Properties = nu
         }
         catch (DirectoryNotFoundException)
         {
-            return new(path, Error: FindObstacle(disk, path));
+            return new(path, Error: FindPathError(disk, path));
         }
         catch (Exception error) when (error is IOException or InvalidDataException or UnauthorizedAccessException)
         {
@@ -57,7 +57,7 @@ internal sealed record LogDirStatus(string Path, MetaProperties? Properties = nu
                     .Any(entry => entry.Name.EndsWith(LogFileNames.LogSuffix, StringComparison.Ordinal) && LogFileNames.TryParseOffset(entry.Name, out _));
 
     // A dangling symbolic link exists as a file.
-    private static string? FindObstacle(IDisk disk, string path)
+    private static string? FindPathError(IDisk disk, string path)
     {
         for (var at = System.IO.Path.TrimEndingDirectorySeparator(path); at is { Length: > 0 } && !disk.DirectoryExists(at); )
         {

@@ -100,7 +100,7 @@ internal static class ScramCredentialParser
         return parts;
     }
 
-    private static byte[] Decode(string text, string what)
+    private static byte[] Decode(string text, string fieldName)
     {
         try
         {
@@ -108,7 +108,7 @@ internal static class ScramCredentialParser
         }
         catch (FormatException e)
         {
-            throw new FormatterException($"Failed to decode given {what}: it is not valid base64", e);
+            throw new FormatterException($"Failed to decode given {fieldName}: it is not valid base64", e);
         }
     }
 }

@@ -30,10 +30,10 @@ internal static unsafe class GssLibrary
     }
 
     /// <exception cref="SaslException">The call did not succeed.</exception>
-    public static void Check(uint major, uint minor, string what)
+    public static void Check(uint major, uint minor, string failure)
     {
         if ((major & GssNative.ErrorMask) != 0)
-            throw new SaslException($"{what}: {Text(major, GssNative.MajorStatus)}{(minor == 0 ? "" : $" ({Text(minor, GssNative.MinorStatus)})")}");
+            throw new SaslException($"{failure}: {Text(major, GssNative.MajorStatus)}{(minor == 0 ? "" : $" ({Text(minor, GssNative.MinorStatus)})")}");
     }
 
     /// <summary>Copies a buffer that the library allocated, and releases it.</summary>

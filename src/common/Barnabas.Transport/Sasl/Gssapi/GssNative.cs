@@ -61,7 +61,7 @@ internal static unsafe partial class GssNative
         Buffer* input,
         nint actual,
         Buffer* output,
-        out uint gotFlags,
+        out uint returnedFlags,
         nint time
     );
 

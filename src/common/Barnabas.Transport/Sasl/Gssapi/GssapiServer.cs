@@ -24,8 +24,8 @@ internal sealed class GssapiServer(GssCredentials credentials) : ISaslServer
     {
         if (!_context.IsEstablished)
         {
-            var answer = _context.Accept(credentials, token);
-            return answer.Length > 0 || !_context.IsEstablished ? answer : Offer();
+            var challenge = _context.Accept(credentials, token);
+            return challenge.Length > 0 || !_context.IsEstablished ? challenge : Offer();
         }
         if (!_hasOffered)
             return token.Length == 0 ? Offer() : throw new SaslException("The client sent an unexpected token after the Kerberos context was established");

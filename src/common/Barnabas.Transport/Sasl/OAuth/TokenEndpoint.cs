@@ -75,7 +75,7 @@ public sealed class TokenEndpoint : IDisposable
 
     private async Task<Token> FetchWithRetriesAsync(CancellationToken cancellationToken)
     {
-        var began = _time.GetTimestamp();
+        var startedAt = _time.GetTimestamp();
         for (var failures = 1; ; failures++)
         {
             try
@@ -89,15 +89,15 @@ public sealed class TokenEndpoint : IDisposable
                     e
                     is not (JsonException or HttpRequestException { StatusCode: < HttpStatusCode.InternalServerError and not HttpStatusCode.TooManyRequests });
                 var isUntrusted = e.InnerException is AuthenticationException;
-                if (!mayPass || isUntrusted || _time.GetElapsedTime(began) + PauseAfter(failures) >= _options.RetryBackoffMax)
+                if (!mayPass || isUntrusted || _time.GetElapsedTime(startedAt) + PauseAfter(failures) >= _options.RetryBackoffMax)
                     throw new SaslException($"Failed to get a token from {DisplayAddress}: {ProviderErrors.Describe(e)}");
                 // The caller's timeout may expire before the last attempt.
                 if (failures == 1)
                     SaslLogMessages.TokenNotFetched(_logger, DisplayAddress, $"{ProviderErrors.Describe(e)}. Retrying");
             }
-            catch (OperationCanceledException) when (failures == 1 && _time.GetElapsedTime(began) >= SlowResponse)
+            catch (OperationCanceledException) when (failures == 1 && _time.GetElapsedTime(startedAt) >= SlowResponse)
             {
-                SaslLogMessages.TokenNotFetched(_logger, DisplayAddress, $"no response within {_time.GetElapsedTime(began).TotalMilliseconds:0} ms");
+                SaslLogMessages.TokenNotFetched(_logger, DisplayAddress, $"no response within {_time.GetElapsedTime(startedAt).TotalMilliseconds:0} ms");
                 throw;
             }
 

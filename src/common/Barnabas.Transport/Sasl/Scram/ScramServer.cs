@@ -33,8 +33,8 @@ public sealed class ScramServer(ScramMechanism mechanism, Func<string, bool, Scr
     {
         if (IsComplete)
             throw new SaslException("Received a token after the exchange was complete");
-        var answer = _credential is null ? First(ScramText.Read(token)) : Final(ScramText.Read(token));
-        return new(Encoding.UTF8.GetBytes(answer));
+        var challenge = _credential is null ? First(ScramText.Read(token)) : Final(ScramText.Read(token));
+        return new(Encoding.UTF8.GetBytes(challenge));
     }
 
     /// <inheritdoc/>

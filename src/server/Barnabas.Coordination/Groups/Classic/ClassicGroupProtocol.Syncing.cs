@@ -103,7 +103,7 @@ internal sealed partial class ClassicGroupProtocol
             : ErrorCode.None;
     }
 
-    private static bool Differs(string? asked, string? actual) => asked is not null && actual is not null && asked != actual;
+    private static bool Differs(string? requested, string? actual) => requested is not null && actual is not null && requested != actual;
 
     private static CoordinatorResult Reject(ParkedReply<SyncGroupResponse> reply, ErrorCode error)
     {

@@ -180,10 +180,10 @@ internal sealed partial class ConsumerGroup(string groupId, RollbackLog rollback
             throw EpochError(member, $"is older than assignment epoch {assignmentEpoch} for partition {topic}-{partition}.", memberEpoch);
     }
 
-    private static KafkaException EpochError(ConsumerGroupMember member, string what, int memberEpoch) =>
+    private static KafkaException EpochError(ConsumerGroupMember member, string problem, int memberEpoch) =>
         member.UsesClassicProtocol
-            ? new(ErrorCode.IllegalGeneration, $"Received generation id {memberEpoch} {what}")
-            : new(ErrorCode.StaleMemberEpoch, $"Received member epoch {memberEpoch} {what}");
+            ? new(ErrorCode.IllegalGeneration, $"Received generation id {memberEpoch} {problem}")
+            : new(ErrorCode.StaleMemberEpoch, $"Received member epoch {memberEpoch} {problem}");
 
     private static void ValidateEpoch(ConsumerGroupMember member, int memberEpoch)
     {

@@ -39,13 +39,13 @@ internal sealed partial class ConsumerGroupProtocol
 
     private void CheckUpgrade(ClassicGroup group)
     {
-        var why =
+        var reason =
             !config.MigrationPolicy.HasFlag(ConsumerGroupMigrationPolicy.Upgrade) ? "online upgrade is disabled"
             : !group.UsesConsumerProtocol ? "the group does not use the consumer embedded protocol"
             : group.MemberCount > config.MaxSize ? "the group size exceeds the consumer group maximum size"
             : null;
-        if (why is not null)
-            throw new KafkaException(ErrorCode.GroupIdNotFound, $"Cannot upgrade classic group {group.GroupId} to consumer group because {why}.");
+        if (reason is not null)
+            throw new KafkaException(ErrorCode.GroupIdNotFound, $"Cannot upgrade classic group {group.GroupId} to consumer group because {reason}.");
     }
 
     private static ConsumerGroupMember Upgrade(ClassicGroup group, ClassicGroupMember member, IGroupTopics seen)

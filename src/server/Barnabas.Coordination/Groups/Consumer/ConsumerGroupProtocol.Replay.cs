@@ -12,7 +12,7 @@ internal sealed partial class ConsumerGroupProtocol
         switch (record.Key)
         {
             case ConsumerGroupMetadataKey key when record.Value is null:
-                if (groups.TryGet(key.GroupId, out var gone) && gone is ConsumerGroup)
+                if (groups.TryGet(key.GroupId, out var deleted) && deleted is ConsumerGroup)
                     groups.Remove(key.GroupId);
                 return true;
             case ConsumerGroupMetadataKey key:

@@ -48,12 +48,12 @@ internal sealed partial class ConsumerGroupProtocol
             ? Fence(groupId, then.MemberId, "it did not revoke its partitions in time")
             : CoordinatorResult.Empty;
 
-    private CoordinatorResult Fence(string groupId, string memberId, string why)
+    private CoordinatorResult Fence(string groupId, string memberId, string reason)
     {
         if (!groups.TryGet(groupId, out var found) || found is not ConsumerGroup group || !group.Members.ContainsKey(memberId))
             return CoordinatorResult.Empty;
 
-        context.Logger.ConsumerMemberLeaves(groupId, memberId, why);
+        context.Logger.ConsumerMemberLeaves(groupId, memberId, reason);
         return Remove(group, memberId);
     }
 

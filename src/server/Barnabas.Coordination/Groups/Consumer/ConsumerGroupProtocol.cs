@@ -53,7 +53,7 @@ internal sealed partial class ConsumerGroupProtocol(
         ScheduleSession(group.GroupId, member);
         ScheduleRevocation(group.GroupId, next);
         // Send the assignment on join, in response to a full request (sent after an error), and when it changes.
-        var saysAll =
+        var isFullRequest =
             heartbeat is { RebalanceTimeoutMs: not -1, TopicPartitions: not null }
             && (heartbeat.SubscribedTopicNames is not null || heartbeat.SubscribedTopicRegex is not null);
         var response = new ConsumerGroupHeartbeatResponse
@@ -61,7 +61,7 @@ internal sealed partial class ConsumerGroupProtocol(
             MemberId = next.MemberId,
             MemberEpoch = next.MemberEpoch,
             HeartbeatIntervalMs = Setting(group.GroupId, "consumer.heartbeat.interval.ms", config.HeartbeatIntervalMs),
-            Assignment = joins || saysAll || !next.AssignedPartitions.Equals(member.AssignedPartitions) ? ToResponse(next.AssignedPartitions) : null,
+            Assignment = joins || isFullRequest || !next.AssignedPartitions.Equals(member.AssignedPartitions) ? ToResponse(next.AssignedPartitions) : null,
         };
         return new CoordinatorResult<ConsumerGroupHeartbeatResponse>([.. replaced, .. change.Records], response);
     }

@@ -52,9 +52,9 @@ internal sealed class CurrentAssignmentBuilder(
         foreach (var topicId in _target.Partitions.Keys.Union(member.AssignedPartitions.Partitions.Keys))
         {
             var kept = member.AssignedPartitions[topicId].Intersect(_target[topicId]);
-            var wanted = _target[topicId].Except(kept);
-            var free = wanted.Where(partition => epochOfOwner(topicId, partition) == -1).ToImmutableSortedSet();
-            waits |= free.Count < wanted.Count;
+            var toAssign = _target[topicId].Except(kept);
+            var free = toAssign.Where(partition => epochOfOwner(topicId, partition) == -1).ToImmutableSortedSet();
+            waits |= free.Count < toAssign.Count;
             next[topicId] = kept;
             revoked[topicId] = member.AssignedPartitions[topicId].Except(kept);
             added[topicId] = free;

@@ -64,7 +64,7 @@ internal sealed partial class OffsetManager
     /// <summary>
     /// Gets the group for a commit. A commit without a generation, from an admin client or a manually assigned consumer, creates it if needed.
     /// </summary>
-    private Group GroupForCommit(string groupId, int generationId, bool knowsGroupIdNotFound)
+    private Group GroupForCommit(string groupId, int generationId, bool supportsGroupIdNotFound)
     {
         if (groups.TryGet(groupId, out var group))
             return group;
@@ -75,7 +75,7 @@ internal sealed partial class OffsetManager
             return groups.GetOrCreateClassic(groupId);
         }
 
-        throw knowsGroupIdNotFound
+        throw supportsGroupIdNotFound
             ? new KafkaException(ErrorCode.GroupIdNotFound, $"Group {groupId} not found.")
             : new KafkaException(ErrorCode.IllegalGeneration);
     }

@@ -10,7 +10,7 @@ internal sealed partial class OffsetManager
     /// <exception cref="KafkaException">The commit failed for all partitions.</exception>
     public CoordinatorResult<TxnOffsetCommitResponse> CommitTransactional(short apiVersion, TxnOffsetCommitRequest request)
     {
-        var group = GroupForCommit(request.GroupId, request.GenerationId, knowsGroupIdNotFound: false);
+        var group = GroupForCommit(request.GroupId, request.GenerationId, supportsGroupIdNotFound: false);
         try
         {
             Validate(group, apiVersion, request);

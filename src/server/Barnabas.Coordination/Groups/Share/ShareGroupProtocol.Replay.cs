@@ -12,7 +12,7 @@ internal sealed partial class ShareGroupProtocol
         switch (record.Key)
         {
             case ShareGroupMetadataKey key when record.Value is null:
-                if (groups.TryGet(key.GroupId, out var gone) && gone is ShareGroup)
+                if (groups.TryGet(key.GroupId, out var deleted) && deleted is ShareGroup)
                     groups.Remove(key.GroupId);
                 return true;
             case ShareGroupMetadataKey key:

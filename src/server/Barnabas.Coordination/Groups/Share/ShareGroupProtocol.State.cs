@@ -22,7 +22,7 @@ internal sealed partial class ShareGroupProtocol
             state.Initialized,
             state.Initializing.Where(topic => Math.Abs(context.NowMs - topic.Value.TimestampMs) < config.InitializeRetryIntervalMs).ToImmutableDictionary()
         );
-        var wanted = ImmutableDictionary.CreateBuilder<Uuid, ShareStateTopic>();
+        var toInitialize = ImmutableDictionary.CreateBuilder<Uuid, ShareStateTopic>();
         foreach (var name in members.SelectMany(member => member.SubscribedTopicNames).Distinct(StringComparer.Ordinal))
         {
             if (!seen.TryGet(name, out var topic))
@@ -32,14 +32,14 @@ internal sealed partial class ShareGroupProtocol
                 .Except(underWay.TryGetValue(topic.Id, out var known) ? known.Partitions : [])
                 .ToImmutableSortedSet();
             if (!missing.IsEmpty)
-                wanted[topic.Id] = new ShareStateTopic(name, missing, context.NowMs);
+                toInitialize[topic.Id] = new ShareStateTopic(name, missing, context.NowMs);
         }
 
-        if (wanted.Count == 0)
+        if (toInitialize.Count == 0)
             return null;
 
-        records.Add(ShareGroupRecords.StatePartitions(group.GroupId, state.MarkInitializing(wanted.ToImmutable())));
-        return InitializeRequest(group.GroupId, groupEpoch, wanted.Select(topic => (topic.Key, topic.Value.Partitions.Select(partition => (partition, -1L)))));
+        records.Add(ShareGroupRecords.StatePartitions(group.GroupId, state.MarkInitializing(toInitialize.ToImmutable())));
+        return InitializeRequest(group.GroupId, groupEpoch, toInitialize.Select(topic => (topic.Key, topic.Value.Partitions.Select(partition => (partition, -1L)))));
     }
 
     /// <summary>Marks the given partitions as initialized.</summary>
@@ -146,7 +146,7 @@ internal sealed partial class ShareGroupProtocol
         group.ValidateDeleteGroup();
         var seen = topics();
         var response = new AlterShareGroupOffsetsResponse();
-        var wanted = ImmutableDictionary.CreateBuilder<Uuid, ShareStateTopic>();
+        var toInitialize = ImmutableDictionary.CreateBuilder<Uuid, ShareStateTopic>();
         var offsets = new List<(Uuid, IEnumerable<(int, long)>)>();
         foreach (var topic in request.Topics)
         {
@@ -173,15 +173,15 @@ internal sealed partial class ShareGroupProtocol
             var valid = topic.Partitions.FindAll(partition => exists && partition.PartitionIndex >= 0 && partition.PartitionIndex < known.PartitionCount);
             if (valid.Count == 0)
                 continue;
-            wanted[known.Id] = new ShareStateTopic(known.Name, [.. valid.Select(partition => partition.PartitionIndex)], context.NowMs);
+            toInitialize[known.Id] = new ShareStateTopic(known.Name, [.. valid.Select(partition => partition.PartitionIndex)], context.NowMs);
             offsets.Add((known.Id, valid.Select(partition => (partition.PartitionIndex, partition.StartOffset))));
         }
 
-        if (wanted.Count == 0)
+        if (toInitialize.Count == 0)
             return new([], (response, null));
 
         return new(
-            [ShareGroupRecords.StatePartitions(group.GroupId, (group.StatePartitions ?? ShareStatePartitions.Empty).MarkInitializing(wanted.ToImmutable()))],
+            [ShareGroupRecords.StatePartitions(group.GroupId, (group.StatePartitions ?? ShareStatePartitions.Empty).MarkInitializing(toInitialize.ToImmutable()))],
             (response, InitializeRequest(group.GroupId, group.GroupEpoch, offsets))
         );
     }

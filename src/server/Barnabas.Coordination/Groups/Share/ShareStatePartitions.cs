@@ -60,8 +60,8 @@ internal sealed record ShareStatePartitions(
     /// <summary>Removes topics that no longer exist.</summary>
     public ShareStatePartitions RemoveTopics(IEnumerable<Uuid> topicIds)
     {
-        var gone = topicIds.ToList();
-        return new(Initializing.RemoveRange(gone), Initialized.RemoveRange(gone), Deleting.RemoveRange(gone));
+        var deleted = topicIds.ToList();
+        return new(Initializing.RemoveRange(deleted), Initialized.RemoveRange(deleted), Deleting.RemoveRange(deleted));
     }
 
     public ShareGroupStatePartitionMetadataValue ToValue() =>
@@ -115,11 +115,11 @@ internal sealed record ShareStatePartitions(
         ImmutableDictionary<Uuid, ShareStateTopic> removed
     )
     {
-        foreach (var (topicId, gone) in removed)
+        foreach (var (topicId, deleted) in removed)
         {
             if (!topics.TryGetValue(topicId, out var known))
                 continue;
-            var left = known.Partitions.Except(gone.Partitions);
+            var left = known.Partitions.Except(deleted.Partitions);
             topics = left.IsEmpty ? topics.Remove(topicId) : topics.SetItem(topicId, known with { Partitions = left });
         }
 

@@ -39,17 +39,17 @@ internal sealed class StreamsAssignmentBuilder(int targetEpoch, MemberTasks targ
     {
         var kept = member.Assigned.Intersect(target);
         var revoked = member.Assigned.Except(kept);
-        var wanted = target.Except(kept);
+        var toAssign = target.Except(kept);
         var process = member.ProcessId;
         var free = new MemberTasks(
-            TaskSet.Of(wanted.Active.Tasks.Where(task => !owners.IsActive(task) && !owners.HasCopy(task, process))),
-            TaskSet.Of(wanted.Standby.Tasks.Where(task => owners.ActiveProcess(task) != process && !owners.HasCopy(task, process))),
-            TaskSet.Of(wanted.Warmup.Tasks.Where(task => owners.ActiveProcess(task) != process && !owners.HasCopy(task, process)))
+            TaskSet.Of(toAssign.Active.Tasks.Where(task => !owners.IsActive(task) && !owners.HasCopy(task, process))),
+            TaskSet.Of(toAssign.Standby.Tasks.Where(task => owners.ActiveProcess(task) != process && !owners.HasCopy(task, process))),
+            TaskSet.Of(toAssign.Warmup.Tasks.Where(task => owners.ActiveProcess(task) != process && !owners.HasCopy(task, process)))
         );
         if (!revoked.IsEmpty && (owned is null || owned.OverlapsAny(revoked)))
             return Put(member.WithMemberEpoch(memberEpoch), MemberState.UnrevokedPartitions, kept, revoked);
 
-        var waits = !wanted.Except(free).IsEmpty;
+        var waits = !toAssign.Except(free).IsEmpty;
         return Put(member.WithMemberEpoch(targetEpoch), waits ? MemberState.UnreleasedPartitions : MemberState.Stable, kept.Union(free), MemberTasks.Empty);
     }
 

@@ -12,7 +12,7 @@ internal sealed partial class StreamsGroupProtocol
         switch (record.Key)
         {
             case StreamsGroupMetadataKey key when record.Value is null:
-                if (groups.TryGet(key.GroupId, out var gone) && gone is StreamsGroup)
+                if (groups.TryGet(key.GroupId, out var deleted) && deleted is StreamsGroup)
                     groups.Remove(key.GroupId);
                 return true;
             case StreamsGroupMetadataKey key:

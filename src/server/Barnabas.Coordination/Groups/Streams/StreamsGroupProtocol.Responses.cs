@@ -69,10 +69,10 @@ internal sealed partial class StreamsGroupProtocol
         var seen = topics();
         foreach (var subtopology in topology.Subtopologies)
         {
-            var mine = tasks[subtopology.SubtopologyId];
+            var taskPartitions = tasks[subtopology.SubtopologyId];
             foreach (var name in subtopology.SourceTopics.Concat(subtopology.RepartitionSourceTopics.Select(topic => topic.Name)))
             {
-                if (seen.TryGet(name, out var topic) && mine.Where(partition => partition < topic.PartitionCount).ToList() is { Count: > 0 } present)
+                if (seen.TryGet(name, out var topic) && taskPartitions.Where(partition => partition < topic.PartitionCount).ToList() is { Count: > 0 } present)
                     partitions.Add(new() { Topic = name, Partitions = present });
             }
         }

@@ -71,12 +71,12 @@ internal sealed partial class StreamsGroupProtocol
             ? Fence(groupId, then.MemberId, "it did not revoke its tasks in time")
             : CoordinatorResult.Empty;
 
-    private CoordinatorResult Fence(string groupId, string memberId, string why)
+    private CoordinatorResult Fence(string groupId, string memberId, string reason)
     {
         if (!groups.TryGet(groupId, out var found) || found is not StreamsGroup group || !group.Members.ContainsKey(memberId))
             return CoordinatorResult.Empty;
 
-        context.Logger.StreamsMemberLeaves(groupId, memberId, why);
+        context.Logger.StreamsMemberLeaves(groupId, memberId, reason);
         return new CoordinatorResult(Remove(group, memberId));
     }
 

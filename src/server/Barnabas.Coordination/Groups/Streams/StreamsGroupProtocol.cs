@@ -80,13 +80,13 @@ internal sealed partial class StreamsGroupProtocol(CoordinatorShardContext conte
     /// <summary>Returns the group's topology, which the first member initializes. As in Kafka, topology updates are not supported yet.</summary>
     private static StreamsGroupTopologyValue UpdateTopology(
         StreamsGroup group,
-        StreamsGroupHeartbeatRequest.TopologyData? said,
+        StreamsGroupHeartbeatRequest.TopologyData? requestTopology,
         List<CoordinatorRecord> records
     )
     {
-        if (said is null)
+        if (requestTopology is null)
             return group.Topology ?? throw new InvalidOperationException("The topology is null and the group topology is also null.");
-        var topology = StreamsTopologies.ToRecord(said);
+        var topology = StreamsTopologies.ToRecord(requestTopology);
         if (group.Topology is not { } known)
         {
             records.Add(StreamsGroupRecords.Topology(group.GroupId, topology));

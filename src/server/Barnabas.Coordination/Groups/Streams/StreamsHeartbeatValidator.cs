@@ -35,8 +35,8 @@ internal static class StreamsHeartbeatValidator
 
         ThrowIf(request.MemberEpoch == LeaveStaticEpoch, "InstanceId can't be null.");
         ThrowIf(request.MemberEpoch < LeaveStaticEpoch, $"MemberEpoch is {request.MemberEpoch}, but must be greater than or equal to -2.");
-        var said = (request.ActiveTasks is null ? 0 : 1) + (request.StandbyTasks is null ? 0 : 1) + (request.WarmupTasks is null ? 0 : 1);
-        ThrowIf(said is 1 or 2, "If one task-type is non-null, all must be non-null.");
+        var taskListCount = (request.ActiveTasks is null ? 0 : 1) + (request.StandbyTasks is null ? 0 : 1) + (request.WarmupTasks is null ? 0 : 1);
+        ThrowIf(taskListCount is 1 or 2, "If one task-type is non-null, all must be non-null.");
         ThrowIf(request.MemberEpoch != 0 && request.Topology is not null, "Topology can only be provided when (re-)joining.");
     }
 
