@@ -32,8 +32,10 @@ internal sealed class RawClient : IAsyncDisposable
     }
 
     /// <summary>Connects to a listener other than the bootstrap listener.</summary>
-    public static async Task<RawClient> ConnectAsync(TestBroker broker, int port) =>
-        new(await broker.Transport.ConnectAsync("localhost", port, CancellationToken.None), "raw");
+    public static Task<RawClient> ConnectAsync(TestBroker broker, int port) => ConnectAsync(broker.Transport, port);
+
+    public static async Task<RawClient> ConnectAsync(ITransport transport, int port) =>
+        new(await transport.ConnectAsync("localhost", port, CancellationToken.None), "raw");
 
     public async Task<TResponse> CallAsync<TResponse>(IRequest<TResponse> request, short version)
         where TResponse : class, IResponse, new()
