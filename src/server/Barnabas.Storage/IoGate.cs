@@ -35,10 +35,10 @@ internal sealed class IoGate(int maxThreads, LogDirectoryState directory, IoGate
 
     private async Task WaitAsync(CancellationToken cancellationToken)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, directory.OfflineToken);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, directory.OfflineToken);
         try
         {
-            await _permits.WaitAsync(either.Token);
+            await _permits.WaitAsync(linked.Token);
         }
         catch (OperationCanceledException)
         {

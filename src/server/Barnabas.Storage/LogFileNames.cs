@@ -92,10 +92,10 @@ public static class LogFileNames
         string.Create(CultureInfo.InvariantCulture, $"{partition.Topic}-{partition.Partition}");
 
     /// <summary>Returns the directory name of a partition that is scheduled for deletion: <c>topic-0.UNIQUE-delete</c>.</summary>
-    public static string DeleteDirectory(TopicPartition partition, string unique) => WithLimitedTopic(partition, unique, DeleteDirSuffix);
+    public static string DeleteDirectory(TopicPartition partition, string unique) => DirectoryNameWithSuffix(partition, unique, DeleteDirSuffix);
 
     /// <summary>Returns the directory name of a stray partition: <c>topic-0.UNIQUE-stray</c>.</summary>
-    public static string StrayDirectory(TopicPartition partition, string unique) => WithLimitedTopic(partition, unique, StrayDirSuffix);
+    public static string StrayDirectory(TopicPartition partition, string unique) => DirectoryNameWithSuffix(partition, unique, StrayDirSuffix);
 
     /// <summary>Returns the directory name of a future replica: <c>topic-0.UNIQUE-future</c>.</summary>
     public static string FutureDirectory(TopicPartition partition, string unique) => $"{PartitionDirectory(partition)}.{unique}{FutureDirSuffix}";
@@ -105,28 +105,28 @@ public static class LogFileNames
     {
         ArgumentNullException.ThrowIfNull(name);
         partition = null;
-        var plain = name;
-        if (HasEnding(name, DeleteDirSuffix) || HasEnding(name, FutureDirSuffix) || HasEnding(name, StrayDirSuffix))
+        var baseName = name;
+        if (HasSuffix(name, DeleteDirSuffix) || HasSuffix(name, FutureDirSuffix) || HasSuffix(name, StrayDirSuffix))
         {
             var dot = name.LastIndexOf('.');
             if (dot <= 0)
                 return false;
-            plain = name[..dot];
+            baseName = name[..dot];
         }
 
-        var dash = plain.LastIndexOf('-');
-        if (dash <= 0 || !int.TryParse(plain.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+        var dash = baseName.LastIndexOf('-');
+        if (dash <= 0 || !int.TryParse(baseName.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
             return false;
-        partition = new TopicPartition(plain[..dash], number);
+        partition = new TopicPartition(baseName[..dash], number);
         return true;
     }
 
-    internal static bool HasEnding(string name, string suffix) => name.EndsWith(suffix, StringComparison.Ordinal);
+    internal static bool HasSuffix(string name, string suffix) => name.EndsWith(suffix, StringComparison.Ordinal);
 
-    private static string WithLimitedTopic(TopicPartition partition, string unique, string suffix)
+    private static string DirectoryNameWithSuffix(TopicPartition partition, string unique, string suffix)
     {
-        var ending = string.Create(CultureInfo.InvariantCulture, $"-{partition.Partition}.{unique}{suffix}");
-        var room = Math.Min(partition.Topic.Length, MaxFileNameLength - ending.Length);
-        return partition.Topic[..room] + ending;
+        var nameSuffix = string.Create(CultureInfo.InvariantCulture, $"-{partition.Partition}.{unique}{suffix}");
+        var topicLength = Math.Min(partition.Topic.Length, MaxFileNameLength - nameSuffix.Length);
+        return partition.Topic[..topicLength] + nameSuffix;
     }
 }

@@ -49,7 +49,7 @@ public sealed partial class LogManager
         HashSet<TopicPartition> strays = [];
         foreach (var entry in entries)
         {
-            if (LogFileNames.HasEnding(entry.Name, LogFileNames.StrayDirSuffix) && LogFileNames.TryParsePartitionDirectory(entry.Name, out var stray))
+            if (LogFileNames.HasSuffix(entry.Name, LogFileNames.StrayDirSuffix) && LogFileNames.TryParsePartitionDirectory(entry.Name, out var stray))
                 strays.Add(stray.Value);
         }
 
@@ -59,7 +59,7 @@ public sealed partial class LogManager
             log.CheckpointedHighWatermark = highWatermarks.GetValueOrDefault(log.TopicPartition);
             log.MaybeIncrementHighWatermark(log.CheckpointedHighWatermark);
             var offset = cleanerOffsets.GetValueOrDefault(log.TopicPartition);
-            if (IsDoubtful(offset, log, strays.Contains(log.TopicPartition), out var reason))
+            if (MayBeStale(offset, log, strays.Contains(log.TopicPartition), out var reason))
                 MaintenanceLogMessages.CleanerOffsetIgnored(_services.Logger, offset, log.TopicPartition, reason);
             else
                 log.CleanerOffset = offset;
@@ -70,7 +70,7 @@ public sealed partial class LogManager
     /// Earlier versions and Apache Kafka can leave the cleaner offset of a deleted log behind. Trusting it would remove tombstones but not their
     /// values, whereas ignoring a valid one only repeats a compaction.
     /// </summary>
-    private static bool IsDoubtful(long cleanerOffset, UnifiedLog log, bool hasStray, [NotNullWhen(true)] out string? reason)
+    private static bool MayBeStale(long cleanerOffset, UnifiedLog log, bool hasStray, [NotNullWhen(true)] out string? reason)
     {
         reason =
             cleanerOffset <= log.FirstSegmentBaseOffset ? null

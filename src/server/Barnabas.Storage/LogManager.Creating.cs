@@ -13,25 +13,25 @@ public readonly record struct NewLog(TopicPartition Partition, Uuid TopicId, Log
 // Creates logs in parallel: a topic with 1,000 partitions needs thousands of blocking disk operations, which the disk can overlap.
 public sealed partial class LogManager
 {
-    private const int CreatingThreads = 8;
+    private const int CreationThreads = 8;
 
     /// <summary>Held while logs are created. Taken before the manager's lock.</summary>
-    private readonly Lock _creating = new();
+    private readonly Lock _creationLock = new();
 
     /// <summary>Creates the logs that do not exist yet. Failures are skipped; <see cref="GetOrCreateLog"/> reports them later.</summary>
     public void CreateLogs(IEnumerable<NewLog> logs)
     {
         ArgumentNullException.ThrowIfNull(logs);
-        lock (_creating)
+        lock (_creationLock)
         {
             CompleteDeletions();
-            List<(NewLog Log, LogDirectory Directory)> placed;
+            List<(NewLog Log, LogDirectory Directory)> placements;
             lock (_lock)
-                placed = _isShutDown ? [] : Place(logs);
+                placements = _isShutDown ? [] : Place(logs);
             var opened = new ConcurrentQueue<UnifiedLog>();
-            RunInParallel(placed, CreatingThreads, one =>
+            RunInParallel(placements, CreationThreads, placement =>
             {
-                if (TryOpen(one.Log, one.Directory) is { } log)
+                if (TryOpen(placement.Log, placement.Directory) is { } log)
                     opened.Enqueue(log);
             });
             lock (_lock)
@@ -61,7 +61,7 @@ public sealed partial class LogManager
 
     private List<(NewLog Log, LogDirectory Directory)> Place(IEnumerable<NewLog> logs)
     {
-        var placed = new List<(NewLog, LogDirectory)>();
+        var placements = new List<(NewLog, LogDirectory)>();
         var planned = new Dictionary<LogDirectory, int>();
         foreach (var log in logs)
         {
@@ -71,7 +71,7 @@ public sealed partial class LogManager
             {
                 var directory = Choose(log.Partition, log.DirectoryId, planned);
                 planned[directory] = planned.GetValueOrDefault(directory) + 1;
-                placed.Add((log, directory));
+                placements.Add((log, directory));
             }
             catch (KafkaStorageException)
             {
@@ -79,7 +79,7 @@ public sealed partial class LogManager
             }
         }
 
-        return placed;
+        return placements;
     }
 
     private UnifiedLog? TryOpen(NewLog log, LogDirectory directory)

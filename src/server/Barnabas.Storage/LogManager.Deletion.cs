@@ -115,12 +115,12 @@ public sealed partial class LogManager
         }
 
         foreach (var log in logs)
-            ScheduleFolderDeletion(directory, log.Directory, log.Config.FileDeleteDelay);
+            ScheduleDirectoryDeletion(directory, log.Directory, log.Config.FileDeleteDelay);
         foreach (var log in logs)
             directory.CorrectCheckpoints(log.TopicPartition, null);
     }
 
-    private void ScheduleFolderDeletion(LogDirectory directory, string path, TimeSpan delay) =>
+    private void ScheduleDirectoryDeletion(LogDirectory directory, string path, TimeSpan delay) =>
         _services
             .Workers.For(directory.State)
             .Schedule(delay, () =>

@@ -25,7 +25,7 @@ public sealed partial class LogManager
     )
     {
         var assignment = AssignmentOf?.Invoke(partition);
-        var isFuture = LogFileNames.HasEnding(path, LogFileNames.FutureDirSuffix);
+        var isFuture = LogFileNames.HasSuffix(path, LogFileNames.FutureDirSuffix);
         var topicId = ReadTopicId(path, partition, assignment);
         try
         {

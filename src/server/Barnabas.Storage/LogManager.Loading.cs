@@ -24,8 +24,8 @@ public sealed partial class LogManager
             catch (Exception e) when (e is IOException or KafkaStorageException)
             {
                 // Continue with the other directories. A failure that was already logged is not logged again.
-                var what = $"loading {directory.Path}";
-                directory.State.TakeOffline(what, e, e as KafkaStorageException ?? new KafkaStorageException($"Error while {what}: {e.Message}", e));
+                var operation = $"loading {directory.Path}";
+                directory.State.TakeOffline(operation, e, e as KafkaStorageException ?? new KafkaStorageException($"Error while {operation}: {e.Message}", e));
             }
         }
     }
@@ -38,30 +38,30 @@ public sealed partial class LogManager
         var startOffsets = directory.LogStartOffsets.Load();
         var cleanerOffsets = directory.CleanerOffsets.Load();
         var highWatermarks = directory.HighWatermarks.Load();
-        var folders = new List<(string Name, TopicPartition Partition)>();
+        var partitionDirs = new List<(string Name, TopicPartition Partition)>();
         var entries = _services.Disk.List(directory.Path);
         foreach (var entry in entries)
         {
-            if (entry.IsDirectory && IsLogFolder(directory, entry.Name, out var partition))
-                folders.Add((entry.Name, partition));
+            if (entry.IsDirectory && IsPartitionDirectory(directory, entry.Name, out var partition))
+                partitionDirs.Add((entry.Name, partition));
         }
 
-        _removedLogs.UnionWith(highWatermarks.Where(entry => entry.Value > 0).Select(entry => entry.Key).Except(folders.Select(folder => folder.Partition)));
+        _removedLogs.UnionWith(highWatermarks.Where(entry => entry.Value > 0).Select(entry => entry.Key).Except(partitionDirs.Select(dir => dir.Partition)));
         var loaded = 0;
-        RunInParallel(folders, _options.RecoveryThreadsPerDataDir, folder =>
+        RunInParallel(partitionDirs, _options.RecoveryThreadsPerDataDir, partitionDir =>
         {
-            var (name, partition) = folder;
+            var (name, partition) = partitionDir;
             var options = new LogOpenOptions(
                 recoveryPoints.GetValueOrDefault(partition),
                 startOffsets.GetValueOrDefault(partition),
                 directory.HadCleanShutdown,
                 cleanerOffsets.GetValueOrDefault(partition)
             );
-            LoadOne(directory, Path.Combine(directory.Path, name), partition, configOf?.Invoke(partition) ?? _options.DefaultConfig, options, isStray);
-            _services.Loading?.Report(new LogsLoaded(Interlocked.Increment(ref loaded), folders.Count));
+            LoadLog(directory, Path.Combine(directory.Path, name), partition, configOf?.Invoke(partition) ?? _options.DefaultConfig, options, isStray);
+            _services.Loading?.Report(new LogsLoaded(Interlocked.Increment(ref loaded), partitionDirs.Count));
         });
         // One fsync for all stray logs that were renamed.
-        if (LogsIn(directory).Length < folders.Count)
+        if (LogsIn(directory).Length < partitionDirs.Count)
             _services.Disk.FlushDirectory(directory.Path);
         RestoreOffsets(directory, entries, highWatermarks, cleanerOffsets);
         // Persist changed recovery points, so that the next recovery also checks any rebuilt data that is not durable yet.
@@ -79,7 +79,7 @@ public sealed partial class LogManager
         );
     }
 
-    private void LoadOne(
+    private void LoadLog(
         LogDirectory directory,
         string path,
         TopicPartition partition,
@@ -135,18 +135,18 @@ public sealed partial class LogManager
         Register(log);
     }
 
-    private bool IsLogFolder(LogDirectory directory, string name, out TopicPartition partition)
+    private bool IsPartitionDirectory(LogDirectory directory, string name, out TopicPartition partition)
     {
         partition = default;
         var path = Path.Combine(directory.Path, name);
-        if (LogFileNames.HasEnding(name, LogFileNames.DeleteDirSuffix))
+        if (LogFileNames.HasSuffix(name, LogFileNames.DeleteDirSuffix))
         {
             // The previous process renamed the directory but exited before deleting it.
-            ScheduleFolderDeletion(directory, path, _options.DefaultConfig.FileDeleteDelay);
+            ScheduleDirectoryDeletion(directory, path, _options.DefaultConfig.FileDeleteDelay);
             return false;
         }
 
-        if (LogFileNames.HasEnding(name, LogFileNames.StrayDirSuffix))
+        if (LogFileNames.HasSuffix(name, LogFileNames.StrayDirSuffix))
             return false;
         if (!LogFileNames.TryParsePartitionDirectory(name, out var parsed) || parsed.Value.Topic == LogFileNames.ClusterMetadataTopic)
             return false;

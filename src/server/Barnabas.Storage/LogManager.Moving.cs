@@ -96,7 +96,7 @@ public sealed partial class LogManager
                 _futureLogs.TryRemove(partition, out _);
                 replaced(future);
             });
-            ScheduleFolderDeletion(source, deleted, log.Config.FileDeleteDelay);
+            ScheduleDirectoryDeletion(source, deleted, log.Config.FileDeleteDelay);
             TryCheckpoint(destination);
             TryWrite(() => source.CorrectCheckpoints(partition, null));
             StorageLogMessages.MoveDone(_services.Logger, partition, source.Path, destination.Path);
@@ -163,8 +163,8 @@ public sealed partial class LogManager
         while (future.LatestEpoch is { } epoch)
         {
             var end = log.EndOffsetForEpoch(epoch);
-            var ownEnd = end.Epoch == epoch ? future.LogEndOffset : future.EndOffsetForEpoch(end.Epoch).Offset;
-            var common = end.Offset < 0 || ownEnd < 0 ? future.LogStartOffset : Math.Min(end.Offset, ownEnd);
+            var futureEnd = end.Epoch == epoch ? future.LogEndOffset : future.EndOffsetForEpoch(end.Epoch).Offset;
+            var common = end.Offset < 0 || futureEnd < 0 ? future.LogStartOffset : Math.Min(end.Offset, futureEnd);
             if (common >= future.LogEndOffset)
                 break;
             future.TruncateTo(common);

@@ -104,7 +104,7 @@ public sealed partial class LogManager : IDisposable
     {
         if (_logs.TryGetValue(partition, out var existing))
             return Reuse(existing, topicId, config);
-        lock (_creating)
+        lock (_creationLock)
             lock (_lock)
             {
                 if (_logs.TryGetValue(partition, out existing))
@@ -190,10 +190,10 @@ public sealed partial class LogManager : IDisposable
     {
         if (_preferred.TryRemove(partition, out var path) && Directories.FirstOrDefault(d => d.Path == path) is { State.IsOffline: false } preferred)
             return preferred;
-        if (directoryId is { } id && Directories.FirstOrDefault(d => d.Id == id) is { } wanted)
+        if (directoryId is { } id && Directories.FirstOrDefault(d => d.Id == id) is { } assigned)
         {
-            wanted.State.EnsureOnline();
-            return wanted;
+            assigned.State.EnsureOnline();
+            return assigned;
         }
 
         var live = LiveDirectories.ToArray();
@@ -249,7 +249,7 @@ public sealed partial class LogManager : IDisposable
 
     private IEnumerable<UnifiedLog> AllLogs() => _logs.Values.Concat(_futureLogs.Values);
 
-    private static bool IsFuture(UnifiedLog log) => LogFileNames.HasEnding(log.Directory, LogFileNames.FutureDirSuffix);
+    private static bool IsFuture(UnifiedLog log) => LogFileNames.HasSuffix(log.Directory, LogFileNames.FutureDirSuffix);
 
     private void ReleaseDirectories()
     {

@@ -8,7 +8,7 @@ namespace Barnabas.Storage;
 public sealed class LoneFlusher
 {
     private const int MinConsecutiveRequests = 4;
-    private const long QuickMicroseconds = 1000;
+    private const long MaxInlineFlushMicroseconds = 1000;
 
     // Averages over about eight flushes: one 100 ms stall moves the next 20 flushes to the worker threads.
     private const int Weight = 8;
@@ -32,13 +32,13 @@ public sealed class LoneFlusher
             return false;
         }
 
-        return requester != 0 && Volatile.Read(ref _averageMicroseconds) < QuickMicroseconds;
+        return requester != 0 && Volatile.Read(ref _averageMicroseconds) < MaxInlineFlushMicroseconds;
     }
 
     /// <summary>Adds a flush duration to the moving average.</summary>
-    internal void RecordFlushTime(TimeSpan took)
+    internal void RecordFlushTime(TimeSpan duration)
     {
         var average = Volatile.Read(ref _averageMicroseconds);
-        Volatile.Write(ref _averageMicroseconds, average + (((long)took.TotalMicroseconds - average) / Weight));
+        Volatile.Write(ref _averageMicroseconds, average + (((long)duration.TotalMicroseconds - average) / Weight));
     }
 }

@@ -9,7 +9,7 @@ public sealed class TailCacheBudget
     private readonly Queue<TailChunk> _chunks = new();
     private readonly TailBuffers _buffers = new();
     private long _bytes;
-    private int _dead;
+    private int _evictedCount;
     private long _idleCheckCount;
     private long _evictedBytesInUse;
 
@@ -41,7 +41,7 @@ public sealed class TailCacheBudget
                     EvictUnderLock(chunk);
             }
 
-            _dead = 0;
+            _evictedCount = 0;
             _buffers.Trim();
         }
     }
@@ -75,8 +75,8 @@ public sealed class TailCacheBudget
             _bytes += chunk.Capacity;
             while (_bytes > TotalBytes && _chunks.TryDequeue(out var oldest))
                 EvictUnderLock(oldest);
-            if (_dead > 64 && _dead > _chunks.Count / 2)
-                RemoveDead();
+            if (_evictedCount > 64 && _evictedCount > _chunks.Count / 2)
+                RemoveEvicted();
         }
     }
 
@@ -85,7 +85,7 @@ public sealed class TailCacheBudget
         lock (_lock)
         {
             if (EvictUnderLock(chunk))
-                _dead++;
+                _evictedCount++;
         }
     }
 
@@ -99,7 +99,7 @@ public sealed class TailCacheBudget
     }
 
     // Chunks that their log evicted stay in the queue until they reach its head or too many accumulate.
-    private void RemoveDead()
+    private void RemoveEvicted()
     {
         for (var i = _chunks.Count; i > 0; i--)
         {
@@ -108,6 +108,6 @@ public sealed class TailCacheBudget
                 _chunks.Enqueue(chunk);
         }
 
-        _dead = 0;
+        _evictedCount = 0;
     }
 }

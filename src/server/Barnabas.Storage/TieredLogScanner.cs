@@ -35,8 +35,8 @@ internal static class TieredLogScanner
 
         bool IsTiered(TopicPartition partition)
         {
-            var folder = Path.Combine(directory, LogFileNames.PartitionDirectory(partition));
-            if (BaseOffsets(disk, folder) is not [var first, .. var others])
+            var partitionDir = Path.Combine(directory, LogFileNames.PartitionDirectory(partition));
+            if (BaseOffsets(disk, partitionDir) is not [var first, .. var others])
                 return false;
             long? start = startOffsets.TryGetValue(partition, out var checkpointed) ? checkpointed : null;
             // Only closed segments are tiered.
@@ -45,18 +45,18 @@ internal static class TieredLogScanner
                 return true;
             if (!wasTieringEnabled || !tieredTopics.Contains(partition.Topic))
                 return false;
-            var epochs = ReadOrEmpty(new LeaderEpochCheckpointFile(disk, Path.Combine(folder, LogFileNames.LeaderEpochCheckpoint)).Read);
+            var epochs = ReadOrEmpty(new LeaderEpochCheckpointFile(disk, Path.Combine(partitionDir, LogFileNames.LeaderEpochCheckpoint)).Read);
             return epochs.Count > 0 && epochs[0].StartOffset < first;
         }
     }
 
-    private static long[] BaseOffsets(IDisk disk, string folder) =>
-        !disk.DirectoryExists(folder)
+    private static long[] BaseOffsets(IDisk disk, string partitionDir) =>
+        !disk.DirectoryExists(partitionDir)
             ? []
             :
             [
-                .. disk.List(folder)
-                    .Where(file => LogFileNames.HasEnding(file.Name, LogFileNames.LogSuffix))
+                .. disk.List(partitionDir)
+                    .Where(file => LogFileNames.HasSuffix(file.Name, LogFileNames.LogSuffix))
                     .Select(file => LogFileNames.TryParseOffset(file.Name, out var offset) ? offset : -1)
                     .Where(offset => offset >= 0),
             ];

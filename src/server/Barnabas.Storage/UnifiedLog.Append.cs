@@ -272,7 +272,7 @@ public sealed partial class UnifiedLog
     /// Searches the batches just before an offset for a duplicate. After a full cluster restart, producers resend their in-flight batches. Without this search
     /// they would get an out-of-order sequence error, bump their epoch and write duplicates.
     /// </summary>
-    private BatchMetadata? FindInLog(BatchHeader wanted, long before)
+    private BatchMetadata? FindInLog(BatchHeader batch, long before)
     {
         var offset = Math.Max(_logStartOffset, before - OffsetsToSearch);
         for (var searched = 0; offset < before && searched < BytesToSearch; )
@@ -285,10 +285,10 @@ public sealed partial class UnifiedLog
             {
                 var header = new BatchHeader(bytes[at..]);
                 if (
-                    header.ProducerId == wanted.ProducerId
-                    && header.ProducerEpoch == wanted.ProducerEpoch
-                    && header.BaseSequence == wanted.BaseSequence
-                    && header.LastSequence == wanted.LastSequence
+                    header.ProducerId == batch.ProducerId
+                    && header.ProducerEpoch == batch.ProducerEpoch
+                    && header.BaseSequence == batch.BaseSequence
+                    && header.LastSequence == batch.LastSequence
                     && !header.IsControl
                 )
                     return new BatchMetadata(header.LastSequence, header.LastOffset, header.LastOffsetDelta, header.MaxTimestamp);

@@ -30,10 +30,10 @@ public sealed partial class UnifiedLog
         catch (IOException e)
         {
             // Also on a full disk: only recovery can resolve a half-finished swap.
-            var what = $"Error while replacing compacted segments of {TopicPartition} in dir {LogDirectory.Path}";
-            var failure = new KafkaStorageException($"{what}: {e.Message}", e);
+            var message = $"Error while replacing compacted segments of {TopicPartition} in dir {LogDirectory.Path}";
+            var failure = new KafkaStorageException($"{message}: {e.Message}", e);
             cleaned.Dispose();
-            LogDirectory.TakeOffline(what, e, failure);
+            LogDirectory.TakeOffline(message, e, failure);
             throw failure;
         }
     }

@@ -182,12 +182,12 @@ public sealed partial class UnifiedLog
         return null;
     }
 
-    private KafkaException OutOfRange(long offset, string what, long bound) =>
+    private KafkaException OutOfRange(long offset, string boundDescription, long bound) =>
         new(
             ErrorCode.OffsetOutOfRange,
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"Received request for offset {offset} for partition {TopicPartition}, but we only have log {what}: {bound}."
+                $"Received request for offset {offset} for partition {TopicPartition}, but we only have log {boundDescription}: {bound}."
             )
         );
 

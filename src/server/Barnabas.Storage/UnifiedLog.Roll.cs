@@ -42,7 +42,7 @@ public sealed partial class UnifiedLog
         catch (IOException e) when (e.IsDiskFull())
         {
             _producers.MapEndOffset = mapEndOffset;
-            active.StayActive(Config.SegmentIndexBytes);
+            active.Reactivate(Config.SegmentIndexBytes);
             throw;
         }
 

@@ -74,10 +74,10 @@ public sealed partial class UnifiedLog
         active.Offsets.BecomeActive(Config.SegmentIndexBytes);
         active.Times.BecomeActive(Config.SegmentIndexBytes);
         active.IsFullyFlushed = false;
-        SetEnd(active.ReadNextOffset());
+        ResetLogEndOffset(active.ReadNextOffset());
         _epochs.TruncateFromEnd(LogEndOffset);
         _producers.TruncateAndReload(Segments[0].BaseOffset, LogEndOffset);
-        Replay();
+        RebuildProducerState();
         _services.Disk.FlushDirectory(Directory);
         FinishTruncation();
     }
@@ -113,11 +113,11 @@ public sealed partial class UnifiedLog
         _producers.TruncateFullyAndStartAt(newOffset);
         _services.Disk.FlushDirectory(Directory);
         Volatile.Write(ref _logStartOffset, Math.Min(logStartOffset, newOffset));
-        SetEnd(newOffset);
+        ResetLogEndOffset(newOffset);
         FinishTruncation();
     }
 
-    private void SetEnd(long logEndOffset)
+    private void ResetLogEndOffset(long logEndOffset)
     {
         _local.LogEndOffset = logEndOffset;
         _flusher.OnTruncated();
@@ -132,7 +132,7 @@ public sealed partial class UnifiedLog
     }
 
     /// <summary>Rebuilds the producer state by replaying the log from the latest snapshot.</summary>
-    private void Replay()
+    private void RebuildProducerState()
     {
         foreach (var segment in Segments)
         {

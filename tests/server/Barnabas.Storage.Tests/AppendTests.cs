@@ -34,7 +34,7 @@ public sealed class AppendTests : IDisposable
         using var log = _fixture.Open();
         var batch = Batches.Of("a");
         batch.Span[^1] ^= 1;
-        Assert.Equal(ErrorCode.CorruptMessage, Refused(log, batch).ErrorCode);
+        Assert.Equal(ErrorCode.CorruptMessage, AssertRejected(log, batch).ErrorCode);
         Assert.Equal(0, log.LogEndOffset);
     }
 
@@ -42,14 +42,14 @@ public sealed class AppendTests : IDisposable
     public void A_batch_above_max_message_bytes_fails_with_MessageTooLarge()
     {
         using var log = _fixture.Open(StorageFixture.Small with { MaxMessageBytes = 80 });
-        Assert.Equal(ErrorCode.MessageTooLarge, Refused(log, Batches.Of(new string('x', 100))).ErrorCode);
+        Assert.Equal(ErrorCode.MessageTooLarge, AssertRejected(log, Batches.Of(new string('x', 100))).ErrorCode);
     }
 
     [Fact]
     public void A_batch_above_segment_bytes_fails_with_RecordListTooLarge()
     {
         using var log = _fixture.Open(StorageFixture.Small with { SegmentBytes = 100 });
-        Assert.Equal(ErrorCode.RecordListTooLarge, Refused(log, Batches.Of(new string('x', 100))).ErrorCode);
+        Assert.Equal(ErrorCode.RecordListTooLarge, AssertRejected(log, Batches.Of(new string('x', 100))).ErrorCode);
     }
 
     [Fact]
@@ -57,14 +57,14 @@ public sealed class AppendTests : IDisposable
     {
         using var log = _fixture.Open();
         byte[] two = [.. Batches.Of("a").Span, .. Batches.Of("b").Span];
-        Assert.Equal(ErrorCode.InvalidRecord, Refused(log, two).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRecord, AssertRejected(log, two).ErrorCode);
     }
 
     [Fact]
     public void Control_batches_from_clients_are_rejected()
     {
         using var log = _fixture.Open();
-        Assert.Equal(ErrorCode.InvalidRecord, Refused(log, Batches.Marker(true, 1, 0, _fixture.Time.NowMs)).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRecord, AssertRejected(log, Batches.Marker(true, 1, 0, _fixture.Time.NowMs)).ErrorCode);
     }
 
     [Fact]
@@ -73,16 +73,16 @@ public sealed class AppendTests : IDisposable
         using var log = _fixture.Open();
         var batch = Batches.Of("a");
         batch.Span[16] = 1;
-        Assert.Equal(ErrorCode.InvalidRecord, Refused(log, batch).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRecord, AssertRejected(log, batch).ErrorCode);
     }
 
     [Fact]
     public void A_compacted_topic_rejects_records_without_a_key_and_lists_them()
     {
         using var log = _fixture.Open(StorageFixture.Small with { Compact = true });
-        var refused = Assert.IsType<RecordValidationException>(Refused(log, Batches.WithNullKey("v")));
-        Assert.Equal(ErrorCode.InvalidRecord, refused.ErrorCode);
-        Assert.Equal([new RecordError(0, "Compacted topic cannot accept message without key in topic partition t-0")], refused.RecordErrors);
+        var rejection = Assert.IsType<RecordValidationException>(AssertRejected(log, Batches.WithNullKey("v")));
+        Assert.Equal(ErrorCode.InvalidRecord, rejection.ErrorCode);
+        Assert.Equal([new RecordError(0, "Compacted topic cannot accept message without key in topic partition t-0")], rejection.RecordErrors);
     }
 
     [Theory]
@@ -92,10 +92,10 @@ public sealed class AppendTests : IDisposable
     {
         using var log = _fixture.Open();
         var tooLate = _fixture.Time.NowMs + 3_600_001;
-        var refused = Assert.IsType<RecordValidationException>(Refused(log, Batches.Compressed(compression, tooLate, "v")));
-        Assert.Equal(ErrorCode.InvalidTimestamp, refused.ErrorCode);
+        var rejection = Assert.IsType<RecordValidationException>(AssertRejected(log, Batches.Compressed(compression, tooLate, "v")));
+        Assert.Equal(ErrorCode.InvalidTimestamp, rejection.ErrorCode);
         log.UpdateConfig(StorageFixture.Small with { TimestampBeforeMaxMs = 10 });
-        Assert.Equal(ErrorCode.InvalidTimestamp, Refused(log, Batches.Compressed(compression, _fixture.Time.NowMs - 11, "v")).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidTimestamp, AssertRejected(log, Batches.Compressed(compression, _fixture.Time.NowMs - 11, "v")).ErrorCode);
         log.AppendAsLeader(Batches.Compressed(compression, _fixture.Time.NowMs - 10, "v"), 0);
     }
 
@@ -141,9 +141,9 @@ public sealed class AppendTests : IDisposable
         Assert.NotEqual(first.LogDirectory.Path, second.LogDirectory.Path);
         first.AppendAsLeader(Batches.Of("v"), 0);
         _fixture.Disk.FailsAt = path => path.StartsWith(first.LogDirectory.Path, StringComparison.Ordinal);
-        Assert.Equal(ErrorCode.KafkaStorageError, Refused(first, Batches.Of("w")).ErrorCode);
+        Assert.Equal(ErrorCode.KafkaStorageError, AssertRejected(first, Batches.Of("w")).ErrorCode);
         _fixture.Disk.FailsAt = null;
-        Assert.Equal(ErrorCode.KafkaStorageError, Refused(first, Batches.Of("w")).ErrorCode);
+        Assert.Equal(ErrorCode.KafkaStorageError, AssertRejected(first, Batches.Of("w")).ErrorCode);
         Assert.Throws<KafkaStorageException>(() => first.Read(0, 100, FetchIsolation.LogEnd, true));
         Assert.Equal([first.LogDirectory.Path], failed);
         Assert.Null(manager.GetLog(new TopicPartition("a", 0)));
@@ -183,21 +183,21 @@ public sealed class AppendTests : IDisposable
     public void Malformed_compressed_records_are_rejected(CompressionType compression)
     {
         using var log = _fixture.Open();
-        var sound = Batches.Compressed(compression, _fixture.Time.NowMs, "a", "b", "c");
-        var garbage = sound.ToArray();
+        var valid = Batches.Compressed(compression, _fixture.Time.NowMs, "a", "b", "c");
+        var garbage = valid.ToArray();
         for (var i = RecordBatchHeaderBytes; i < garbage.Length; i++)
             garbage[i] = (byte)((i * 37) + 11);
-        Assert.Equal(ErrorCode.InvalidRecord, Refused(log, WithCrc(garbage)).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRecord, AssertRejected(log, WithCrc(garbage)).ErrorCode);
         foreach (var count in new[] { 2, 4 })
         {
-            var miscounted = sound.ToArray();
+            var miscounted = valid.ToArray();
             BinaryPrimitives.WriteInt32BigEndian(miscounted.AsSpan(23), count - 1);
             BinaryPrimitives.WriteInt32BigEndian(miscounted.AsSpan(57), count);
-            Assert.Equal(ErrorCode.InvalidRecord, Refused(log, WithCrc(miscounted)).ErrorCode);
+            Assert.Equal(ErrorCode.InvalidRecord, AssertRejected(log, WithCrc(miscounted)).ErrorCode);
         }
 
         Assert.Equal(0, log.LogEndOffset);
-        log.AppendAsLeader(sound, 0);
+        log.AppendAsLeader(valid, 0);
         Assert.Equal(3, log.LogEndOffset);
     }
 
@@ -223,7 +223,7 @@ public sealed class AppendTests : IDisposable
         // Length, attributes, timestamp delta, then the offset delta as a zigzag varint.
         var plain = Batches.Of("a").ToArray();
         plain[RecordBatchHeaderBytes + 3] = 2 << 1;
-        Assert.Equal(ErrorCode.InvalidRecord, Refused(log, WithCrc(plain)).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRecord, AssertRejected(log, WithCrc(plain)).ErrorCode);
         using var buffer = new PooledBuffer(BufferPool.Shared, 256, 4096);
         CompressionCodecs.Get(CompressionType.Gzip).Compress(plain.AsSpan(RecordBatchHeaderBytes), buffer);
         byte[] zipped = [.. plain.AsSpan(0, RecordBatchHeaderBytes), .. buffer.WrittenSpan];
@@ -246,7 +246,7 @@ public sealed class AppendTests : IDisposable
         using var log = _fixture.Open(StorageFixture.Small with { TimestampType = TimestampType.LogAppendTime });
         var batch = Batches.Of("a").ToArray();
         batch[22] |= 0x08;
-        Assert.Equal(ErrorCode.InvalidTimestamp, Refused(log, WithCrc(batch)).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidTimestamp, AssertRejected(log, WithCrc(batch)).ErrorCode);
     }
 
     private static byte[] WithCrc(byte[] batch)
@@ -255,5 +255,5 @@ public sealed class AppendTests : IDisposable
         return batch;
     }
 
-    private static KafkaException Refused(UnifiedLog log, Memory<byte> batch) => Assert.ThrowsAny<KafkaException>(() => log.AppendAsLeader(batch, 0));
+    private static KafkaException AssertRejected(UnifiedLog log, Memory<byte> batch) => Assert.ThrowsAny<KafkaException>(() => log.AppendAsLeader(batch, 0));
 }

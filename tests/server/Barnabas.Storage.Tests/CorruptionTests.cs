@@ -37,7 +37,7 @@ public sealed class CorruptionTests : IDisposable
     [InlineData(0)]
     [InlineData(30)]
     [InlineData(90)]
-    public void Truncated_active_segment_after_clean_shutdown_keeps_new_records_readable(int extraBytes)
+    public void New_records_are_readable_if_the_active_segment_was_truncated_after_a_clean_shutdown(int extraBytes)
     {
         _manager.Shutdown();
         Disk.SetLength(PathOf(40), (5 * BatchBytes) + extraBytes);
@@ -70,7 +70,7 @@ public sealed class CorruptionTests : IDisposable
     [InlineData(16)]
     [InlineData(18)]
     [InlineData(80)]
-    public void Changed_byte_in_the_only_replica_takes_it_offline_until_the_batch_is_skipped(int position)
+    public void A_corrupt_batch_in_the_only_replica_keeps_the_log_offline_until_it_is_skipped(int position)
     {
         _manager.Dispose();
         Disk.FlipBit(PathOf(20), (4 * BatchBytes) + position);
@@ -96,7 +96,7 @@ public sealed class CorruptionTests : IDisposable
     [InlineData(400, 250)]
     [InlineData(480, 250)]
     [InlineData(1980, 1)]
-    public void Overwritten_range_above_the_recovery_point_is_corruption(int position, int length)
+    public void Recovery_reports_overwritten_bytes_above_the_recovery_point_as_corruption(int position, int length)
     {
         _manager.Dispose();
         Disk.Overwrite(PathOf(20), position, [.. Enumerable.Repeat((byte)'X', length)]);
@@ -105,7 +105,7 @@ public sealed class CorruptionTests : IDisposable
     }
 
     [Fact]
-    public void Corrupt_follower_is_truncated_and_keeps_the_removed_bytes()
+    public void Recovery_truncates_a_corrupt_follower_log_and_saves_the_removed_bytes()
     {
         _manager.Dispose();
         Disk.FlipBit(PathOf(20), (4 * BatchBytes) + 80);
@@ -125,7 +125,7 @@ public sealed class CorruptionTests : IDisposable
     }
 
     [Fact]
-    public void Lost_page_below_the_recovery_point_is_corruption()
+    public void Recovery_reports_a_lost_page_below_the_recovery_point_as_corruption()
     {
         _manager.Dispose();
         Disk.Overwrite(PathOf(20), 512, new byte[512]);
@@ -264,7 +264,7 @@ public sealed class CorruptionTests : IDisposable
     [InlineData("/data/replication-offset-checkpoint")]
     [InlineData("/data/log-start-offset-checkpoint")]
     [InlineData("/data/cleaner-offset-checkpoint")]
-    public void Empty_or_zeroed_auxiliary_file_loses_nothing(string path)
+    public void An_empty_or_zeroed_auxiliary_file_causes_no_data_loss(string path)
     {
         foreach (var (isClean, length) in new[] { (true, 0), (false, 0), (true, 408), (false, 408) })
         {

@@ -24,7 +24,7 @@ public sealed class DecompressionBudgetTests : IDisposable
     public void A_batch_that_exceeds_the_budget_is_rejected_with_a_retriable_error(CompressionType type)
     {
         using var log = _fixture.Open(Config);
-        Assert.Equal(ErrorCode.RequestTimedOut, Refused(log, Batches.Compressed(type, NowMs, new string('x', 3_900_000))));
+        Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, Batches.Compressed(type, NowMs, new string('x', 3_900_000))));
         Assert.Equal((0L, 0L), (log.LogEndOffset, _fixture.Decompression.RentedBytes));
         log.AppendAsLeader(Batches.Compressed(type, NowMs, "small"), 1);
         Assert.Equal((1L, 0L), (log.LogEndOffset, _fixture.Decompression.RentedBytes));
@@ -36,7 +36,7 @@ public sealed class DecompressionBudgetTests : IDisposable
         using var log = _fixture.Open(Config);
         var large = new string('x', 900_000);
         var held = new RecordBatch(Batches.Compressed(CompressionType.Zstd, NowMs, new string('y', 1_000_000))).Records(_fixture.Decompression).GetEnumerator();
-        Assert.Equal(ErrorCode.RequestTimedOut, Refused(log, Batches.Compressed(CompressionType.Zstd, NowMs, large)));
+        Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, Batches.Compressed(CompressionType.Zstd, NowMs, large)));
         held.Dispose();
         log.AppendAsLeader(Batches.Compressed(CompressionType.Zstd, NowMs, large), 1);
         Assert.Equal((1L, 0L), (log.LogEndOffset, _fixture.Decompression.RentedBytes));
@@ -46,7 +46,7 @@ public sealed class DecompressionBudgetTests : IDisposable
     public void Recompression_counts_against_the_budget()
     {
         using var log = _fixture.Open(Config with { CompressionType = CompressionType.Lz4 });
-        Assert.Equal(ErrorCode.RequestTimedOut, Refused(log, Batches.Of(new string('x', 2_000_000))));
+        Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, Batches.Of(new string('x', 2_000_000))));
         log.AppendAsLeader(Batches.Of(new string('x', 100_000)), 1);
         Assert.Equal((1L, 0L), (log.LogEndOffset, _fixture.Decompression.RentedBytes));
     }
@@ -57,12 +57,12 @@ public sealed class DecompressionBudgetTests : IDisposable
         using var log = _fixture.Open(Config);
         var own = new RecordBatch(Batches.Compressed(CompressionType.Zstd, NowMs, new string('y', 3_900_000))).Records(log.Decompression).GetEnumerator();
         Assert.True(_fixture.Decompression.RentedBytes > _fixture.Decompression.MaxRentedBytes);
-        Assert.Equal(ErrorCode.RequestTimedOut, Refused(log, Batches.Compressed(CompressionType.Zstd, NowMs, "small")));
+        Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, Batches.Compressed(CompressionType.Zstd, NowMs, "small")));
         own.Dispose();
         Assert.Equal(0, _fixture.Decompression.RentedBytes);
         log.AppendAsLeader(Batches.Compressed(CompressionType.Zstd, NowMs, "small"), 1);
     }
 
-    private static ErrorCode Refused(UnifiedLog log, Memory<byte> batch) =>
+    private static ErrorCode AssertRejected(UnifiedLog log, Memory<byte> batch) =>
         Assert.Throws<BufferPoolExhaustedException>(() => log.AppendAsLeader(batch, 1)).ErrorCode;
 }

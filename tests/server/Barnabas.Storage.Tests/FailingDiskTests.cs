@@ -56,11 +56,11 @@ public sealed class FailingDiskTests : IDisposable
 
         _fixture.Disk.Crash();
         _fixture.NewServices();
-        using var again = Started();
+        using var restarted = Started();
         Assert.Equal(["/data"], _failed);
-        Assert.Equal((3L, 4L), (again.GetLog(First)!.LogEndOffset, again.GetLog(Second)!.LogEndOffset));
-        Append(again.GetLog(First)!, 1);
-        Assert.True(again.GetLog(First)!.FlushAsync(4).IsCompletedSuccessfully);
+        Assert.Equal((3L, 4L), (restarted.GetLog(First)!.LogEndOffset, restarted.GetLog(Second)!.LogEndOffset));
+        Append(restarted.GetLog(First)!, 1);
+        Assert.True(restarted.GetLog(First)!.FlushAsync(4).IsCompletedSuccessfully);
     }
 
     [Fact]
@@ -124,11 +124,11 @@ public sealed class FailingDiskTests : IDisposable
 
         _fixture.NewServices();
         _fixture.Disk.FailsAt = static path => path.StartsWith("/data/", StringComparison.Ordinal);
-        using var again = Started();
+        using var restarted = Started();
         Assert.Equal(["/data"], _failed);
-        Assert.Null(again.GetLog(First));
-        Append(again.GetLog(Second)!, 1);
-        Assert.Equal(Other, again.GetOrCreateLog(new TopicPartition("c", 0), StorageFixture.TopicId, StorageFixture.Small).LogDirectory.Path);
+        Assert.Null(restarted.GetLog(First));
+        Append(restarted.GetLog(Second)!, 1);
+        Assert.Equal(Other, restarted.GetOrCreateLog(new TopicPartition("c", 0), StorageFixture.TopicId, StorageFixture.Small).LogDirectory.Path);
     }
 
     private void AssertOnlyTheFirstFailed(LogManager manager, UnifiedLog second)

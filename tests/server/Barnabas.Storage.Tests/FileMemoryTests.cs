@@ -11,13 +11,13 @@ public sealed class FileMemoryTests : IDisposable
     private const int BatchBytes = 32 * 1024;
     private const int ReadBytes = 1024 * 1024;
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("barnabas-file-memory-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("barnabas-file-memory-").FullName;
     private readonly LogServices _services = StorageFixture.ServicesOn(new PhysicalDisk(), TimeProvider.System, StorageFixture.SmallDecompression());
 
     public void Dispose()
     {
         _services.Workers.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(_directory, recursive: true);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class FileMemoryTests : IDisposable
     }
 
     [Fact]
-    public void A_read_ends_before_the_high_watermark()
+    public void A_large_read_stops_at_the_high_watermark()
     {
         using var log = Filled(100, BatchBytes);
         log.UpdateHighWatermark(20);
@@ -65,7 +65,7 @@ public sealed class FileMemoryTests : IDisposable
         var log = Filled(40, BatchBytes);
         using var data = log.Read(0, ReadBytes, FetchIsolation.LogEnd, true, mayBeInFile: true);
         log.Close();
-        Directory.Delete(Path.Combine(_folder, "t-0"), recursive: true);
+        Directory.Delete(Path.Combine(_directory, "t-0"), recursive: true);
         Assert.Equal(data.NextOffset, Batches.Values(data.Records).Count);
     }
 
@@ -136,8 +136,8 @@ public sealed class FileMemoryTests : IDisposable
     private UnifiedLog Open(LogOpenOptions options) =>
         UnifiedLog.Open(
             _services,
-            new LogDirectoryState(_folder, NullLogger.Instance),
-            Path.Combine(_folder, "t-0"),
+            new LogDirectoryState(_directory, NullLogger.Instance),
+            Path.Combine(_directory, "t-0"),
             StorageFixture.Partition,
             StorageFixture.TopicId,
             new LogConfig { SegmentBytes = 64 * 1024 * 1024 },

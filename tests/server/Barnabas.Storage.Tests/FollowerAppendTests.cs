@@ -25,7 +25,7 @@ public sealed class FollowerAppendTests : IDisposable
     }
 
     [Fact]
-    public void Fetch_larger_than_a_segment_is_split_between_batches()
+    public void AppendAsFollower_splits_a_fetch_larger_than_a_segment_at_batch_boundaries()
     {
         using var log = _fixture.Open();
         long[] offsets = [.. Enumerable.Range(0, 100).Select(static i => (long)i)];
@@ -82,7 +82,7 @@ public sealed class FollowerAppendTests : IDisposable
     }
 
     [Fact]
-    public void Segment_with_offsets_beyond_its_index_range_is_recovered_whole()
+    public void Recovery_keeps_all_batches_of_a_segment_whose_offsets_overflow_its_index()
     {
         long[] offsets = [0, 1, 2, 3_000_000_000, 3_000_000_001, 3_000_000_002, 3_000_000_003];
         _fixture.Disk.CreateDirectory("/data/t-0");
@@ -102,7 +102,7 @@ public sealed class FollowerAppendTests : IDisposable
     }
 
     [Fact]
-    public void Power_loss_leaves_a_prefix_of_a_log_with_gaps()
+    public void A_log_with_offset_gaps_recovers_a_prefix_of_its_records_after_power_loss()
     {
         for (var seed = 1; seed <= 600; seed++)
         {

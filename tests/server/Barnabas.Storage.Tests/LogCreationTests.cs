@@ -16,16 +16,16 @@ public sealed class LogCreationTests : IDisposable
     public void An_idle_log_keeps_only_one_file_open()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Open files are counted in /proc.");
-        var folder = Directory.CreateTempSubdirectory("barnabas-").FullName;
+        var root = Directory.CreateTempSubdirectory("barnabas-").FullName;
         var services = StorageFixture.ServicesOn(new PhysicalDisk(), TimeProvider.System, StorageFixture.SmallDecompression());
-        var directory = new LogDirectoryState(folder, NullLogger.Instance);
+        var directory = new LogDirectoryState(root, NullLogger.Instance);
         var logs = Enumerable
             .Range(0, 20)
             .Select(i =>
                 UnifiedLog.Open(
                     services,
                     directory,
-                    Path.Combine(folder, $"t-{i}"),
+                    Path.Combine(root, $"t-{i}"),
                     new TopicPartition("t", i),
                     StorageFixture.TopicId,
                     StorageFixture.Small,
@@ -37,12 +37,12 @@ public sealed class LogCreationTests : IDisposable
         {
             // LinkTarget is null for a descriptor that another test has closed meanwhile.
             var targets = Directory.EnumerateFiles("/proc/self/fd").Select(static file => new FileInfo(file).LinkTarget);
-            Assert.InRange(targets.Count(target => target?.StartsWith(folder, StringComparison.Ordinal) == true), 1, logs.Count);
+            Assert.InRange(targets.Count(target => target?.StartsWith(root, StringComparison.Ordinal) == true), 1, logs.Count);
         }
         finally
         {
             logs.ForEach(log => log.Dispose());
-            Directory.Delete(folder, recursive: true);
+            Directory.Delete(root, recursive: true);
         }
     }
 

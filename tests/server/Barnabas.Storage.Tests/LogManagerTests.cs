@@ -24,19 +24,19 @@ public sealed class LogManagerTests : IDisposable
         Assert.Equal("0\n1\n3 0\n", _fixture.Disk.ReadAllText("/data/t-0/leader-epoch-checkpoint"));
         Assert.Equal($"version: 0\ntopic_id: {StorageFixture.TopicId}", _fixture.Disk.ReadAllText("/data/t-0/partition.metadata"));
         Assert.Contains("00000000000000000100.snapshot", _fixture.Disk.List("/data/t-0").Select(static e => e.Name));
-        using var again = Started();
-        Assert.True(again.HadCleanShutdown);
-        Assert.Equal(42, again.PreviousBrokerEpoch);
+        using var restarted = Started();
+        Assert.True(restarted.HadCleanShutdown);
+        Assert.Equal(42, restarted.PreviousBrokerEpoch);
         Assert.False(_fixture.Disk.FileExists("/data/.kafka_cleanshutdown"));
-        Assert.Equal((100L, StorageFixture.TopicId), (again.GetLog(Partition)!.LogEndOffset, again.GetLog(Partition)!.TopicId));
+        Assert.Equal((100L, StorageFixture.TopicId), (restarted.GetLog(Partition)!.LogEndOffset, restarted.GetLog(Partition)!.TopicId));
     }
 
     [Fact]
     public void A_second_process_cannot_use_the_directory()
     {
         using var manager = Started();
-        var refused = Assert.Throws<LogDirectoryInUseException>(() => _fixture.NewManager());
-        Assert.Contains("Failed to acquire lock on file .lock in /data", refused.Message, StringComparison.Ordinal);
+        var rejection = Assert.Throws<LogDirectoryInUseException>(() => _fixture.NewManager());
+        Assert.Contains("Failed to acquire lock on file .lock in /data", rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -128,13 +128,13 @@ public sealed class LogManagerTests : IDisposable
             manager.Shutdown();
         }
 
-        var told = new ProgressRecorder();
-        using var again = new LogManager(
+        var progress = new ProgressRecorder();
+        using var restarted = new LogManager(
             new LogManagerOptions { LogDirs = [StorageFixture.LogDir], RecoveryThreadsPerDataDir = 0 },
-            StorageFixture.ServicesOn(_fixture.Disk, _fixture.Time, _fixture.Decompression, loading: told)
+            StorageFixture.ServicesOn(_fixture.Disk, _fixture.Time, _fixture.Decompression, loading: progress)
         );
-        again.Startup();
-        Assert.Equal([new LogsLoaded(1, 3), new LogsLoaded(2, 3), new LogsLoaded(3, 3)], told);
+        restarted.Startup();
+        Assert.Equal([new LogsLoaded(1, 3), new LogsLoaded(2, 3), new LogsLoaded(3, 3)], progress);
     }
 
     [Fact]
@@ -146,9 +146,9 @@ public sealed class LogManagerTests : IDisposable
             manager.Shutdown();
         }
 
-        using var again = _fixture.NewManager();
-        again.Startup(isStray: static (_, id) => id == StorageFixture.TopicId);
-        Assert.Null(again.GetLog(Partition));
+        using var restarted = _fixture.NewManager();
+        restarted.Startup(isStray: static (_, id) => id == StorageFixture.TopicId);
+        Assert.Null(restarted.GetLog(Partition));
         Assert.Single(Folders(), static n => n.EndsWith("-stray", StringComparison.Ordinal));
     }
 
@@ -219,10 +219,10 @@ public sealed class LogManagerTests : IDisposable
         foreach (var suffix in new[] { ".log", ".index", ".timeindex" })
             _fixture.Disk.Rename($"/data/t-0/{names[0][..20]}{suffix}", $"/data/t-0/{names[0][..20]}{suffix}.swap");
         _fixture.Disk.Open("/data/t-0/00000000000000000099.log.cleaned", DiskFileMode.OpenOrCreate).Dispose();
-        using var again = _fixture.Open(null, new LogOpenOptions(HadCleanShutdown: true));
-        Assert.Equal((0L, 100L), (again.LogStartOffset, again.LogEndOffset));
+        using var restarted = _fixture.Open(null, new LogOpenOptions(HadCleanShutdown: true));
+        Assert.Equal((0L, 100L), (restarted.LogStartOffset, restarted.LogEndOffset));
         Assert.DoesNotContain(Files(), static n => n.EndsWith(".cleaned", StringComparison.Ordinal) || n.EndsWith(".swap", StringComparison.Ordinal));
-        using var data = again.Read(0, 1, FetchIsolation.LogEnd, true);
+        using var data = restarted.Read(0, 1, FetchIsolation.LogEnd, true);
         Assert.Equal(["0"], Batches.Values(data.Records));
     }
 
@@ -240,8 +240,8 @@ public sealed class LogManagerTests : IDisposable
         _fixture.Disk.DeleteFile($"/data/t-0/{files[0]}");
         using (var damaged = _fixture.Disk.Open($"/data/t-0/{files[1]}", DiskFileMode.OpenExisting))
             damaged.SetLength(damaged.Length + 5);
-        using var again = _fixture.Open(null, new LogOpenOptions(HadCleanShutdown: true));
-        Assert.Equal((segments, 100L), (again.SegmentCount, again.LogEndOffset));
+        using var restarted = _fixture.Open(null, new LogOpenOptions(HadCleanShutdown: true));
+        Assert.Equal((segments, 100L), (restarted.SegmentCount, restarted.LogEndOffset));
         Assert.Equal(before, _fixture.Disk.ReadAllBytes($"/data/t-0/{files[0]}"));
     }
 
@@ -253,9 +253,9 @@ public sealed class LogManagerTests : IDisposable
         log.Dispose();
         using (var file = _fixture.Disk.Open("/data/t-0/00000000000000000000.log", DiskFileMode.OpenExisting))
             file.SetLength(file.Length - 3);
-        using var again = _fixture.Open();
-        Assert.Equal(4, again.LogEndOffset);
-        Assert.Equal(4, again.AppendAsLeader(Batches.Of("x"), 0).FirstOffset);
+        using var restarted = _fixture.Open();
+        Assert.Equal(4, restarted.LogEndOffset);
+        Assert.Equal(4, restarted.AppendAsLeader(Batches.Of("x"), 0).FirstOffset);
     }
 
     [Fact]
@@ -296,9 +296,9 @@ public sealed class LogManagerTests : IDisposable
         }
 
         Assert.Equal("0\n1\nt 0 4\n", _fixture.Disk.ReadAllText("/other/recovery-point-offset-checkpoint"));
-        using var again = Started(StorageFixture.LogDir, "/other");
-        Assert.True(again.AsyncDelete(Partition));
-        Assert.Null(again.GetFutureLog(Partition));
+        using var restarted = Started(StorageFixture.LogDir, "/other");
+        Assert.True(restarted.AsyncDelete(Partition));
+        Assert.Null(restarted.GetFutureLog(Partition));
         _fixture.Time.Advance(TimeSpan.FromMilliseconds(StorageFixture.Small.FileDeleteDelayMs));
         Assert.DoesNotContain(_fixture.Disk.List("/other"), static e => e.IsDirectory);
     }
@@ -316,12 +316,12 @@ public sealed class LogManagerTests : IDisposable
         const string cleaner = "/data/cleaner-offset-checkpoint";
         using (var file = _fixture.Disk.Open(cleaner, DiskFileMode.CreateOrTruncate))
             file.Write("0\n2\nt 0 60\nu 0 5\n"u8, 0);
-        using var again = Started();
-        again.GetLog(Partition)!.TruncateTo(80);
+        using var restarted = Started();
+        restarted.GetLog(Partition)!.TruncateTo(80);
         Assert.Equal("0\n2\nt 0 60\nu 0 5\n", _fixture.Disk.ReadAllText(cleaner));
-        again.GetLog(Partition)!.TruncateTo(40);
+        restarted.GetLog(Partition)!.TruncateTo(40);
         Assert.Equal("0\n2\nt 0 40\nu 0 5\n", _fixture.Disk.ReadAllText(cleaner));
-        again.AsyncDelete(Partition);
+        restarted.AsyncDelete(Partition);
         Assert.Equal("0\n1\nu 0 5\n", _fixture.Disk.ReadAllText(cleaner));
     }
 

@@ -73,24 +73,24 @@ public sealed class LoneFlusherTests
             StorageFixture.Small,
             new LogOpenOptions()
         );
-        var asker = 0;
-        var byAsker = new List<bool>();
+        var requesterThreadId = 0;
+        var ranInline = new List<bool>();
         fixture.Disk.FlushFailsAt = path =>
         {
-            byAsker.Add(Environment.CurrentManagedThreadId == asker);
+            ranInline.Add(Environment.CurrentManagedThreadId == requesterThreadId);
             return false;
         };
         for (var i = 0; i < 6; i++)
         {
             log.AppendAsLeader(Batches.Of("a"), 0);
-            asker = Environment.CurrentManagedThreadId;
+            requesterThreadId = Environment.CurrentManagedThreadId;
             await log.FlushAsync(log.LogEndOffset, requester: 7);
             // Leave the storage thread, which runs the waiters' continuations.
             await Task.Yield();
         }
 
         Assert.Equal(6, log.FlushedOffset);
-        Assert.Equal([false, false, false, false, true, true], byAsker);
+        Assert.Equal([false, false, false, false, true, true], ranInline);
     }
 
     private List<bool> RequestFlushes(long requester, int times) => [.. Enumerable.Range(0, times).Select(_ => _flusher.ShouldFlushInline(requester))];

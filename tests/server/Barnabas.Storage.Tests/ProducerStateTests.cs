@@ -22,7 +22,7 @@ public sealed class ProducerStateTests : IDisposable
             Assert.Equal((i * 2L, i * 2L + 1), (info.FirstOffset, info.LastOffset));
         }
 
-        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, Refused(log, sequence: 2, values: 2));
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, AssertRejected(log, sequence: 2, values: 2));
         Assert.Equal(14, log.LogEndOffset);
     }
 
@@ -36,13 +36,13 @@ public sealed class ProducerStateTests : IDisposable
             log.Close();
         }
 
-        using var again = _fixture.Open(null, new LogOpenOptions(HadCleanShutdown: true));
+        using var restarted = _fixture.Open(null, new LogOpenOptions(HadCleanShutdown: true));
         Assert.Equal(
             [0L, 1L, 2L, 3L, 4L],
-            Enumerable.Range(0, 5).Select(i => Append(again, sequence: i)).Select(info => info.IsDuplicate ? info.FirstOffset : -1)
+            Enumerable.Range(0, 5).Select(i => Append(restarted, sequence: i)).Select(info => info.IsDuplicate ? info.FirstOffset : -1)
         );
-        Append(again, sequence: 5);
-        Assert.Equal(6, again.LogEndOffset);
+        Append(restarted, sequence: 5);
+        Assert.Equal(6, restarted.LogEndOffset);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ProducerStateTests : IDisposable
     {
         using var log = _fixture.Open();
         Append(log, 0);
-        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, Refused(log, 2));
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, AssertRejected(log, 2));
         Append(log, 1);
     }
 
@@ -59,8 +59,8 @@ public sealed class ProducerStateTests : IDisposable
     {
         using var log = _fixture.Open();
         Append(log, 0, epoch: 3);
-        Assert.Equal(ErrorCode.InvalidProducerEpoch, Refused(log, 1, epoch: 2));
-        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, Refused(log, 1, epoch: 4));
+        Assert.Equal(ErrorCode.InvalidProducerEpoch, AssertRejected(log, 1, epoch: 2));
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, AssertRejected(log, 1, epoch: 4));
         Append(log, 0, epoch: 4);
     }
 
@@ -85,7 +85,7 @@ public sealed class ProducerStateTests : IDisposable
     }
 
     [Fact]
-    public void State_survives_a_clean_restart_and_an_unclean_one()
+    public void Producer_state_survives_clean_and_unclean_restarts()
     {
         var log = _fixture.Open();
         for (var i = 0; i < 60; i++)
@@ -103,7 +103,7 @@ public sealed class ProducerStateTests : IDisposable
 
     private LogAppendInfo Append(UnifiedLog log, int sequence, short epoch = 0, int values = 1) => log.AppendAsLeader(Batch(sequence, epoch, values), 0);
 
-    private ErrorCode Refused(UnifiedLog log, int sequence, short epoch = 0, int values = 1) =>
+    private ErrorCode AssertRejected(UnifiedLog log, int sequence, short epoch = 0, int values = 1) =>
         Assert.ThrowsAny<KafkaException>(() => Append(log, sequence, epoch, values)).ErrorCode;
 
     private Memory<byte> Batch(int sequence, short epoch, int values) =>

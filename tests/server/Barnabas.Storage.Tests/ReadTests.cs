@@ -49,7 +49,7 @@ public sealed class ReadTests : IDisposable
     }
 
     [Fact]
-    public void Offsets_outside_the_log_are_out_of_range()
+    public void Read_outside_the_log_fails_with_OffsetOutOfRange()
     {
         using var log = Filled(true, 3);
         log.UpdateHighWatermark(9);
@@ -62,7 +62,7 @@ public sealed class ReadTests : IDisposable
     }
 
     [Fact]
-    public void Every_offset_of_many_segments_is_found_from_disk_and_memory()
+    public void Read_finds_every_offset_in_a_reopened_log_with_many_segments()
     {
         using var log = Filled(true, 200);
         Assert.True(log.SegmentCount > 5);

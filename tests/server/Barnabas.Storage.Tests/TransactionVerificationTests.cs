@@ -26,7 +26,7 @@ public sealed class TransactionVerificationTests : IDisposable
     [Fact]
     public void Only_the_first_batch_of_a_transaction_requires_a_verification_guard()
     {
-        Assert.Equal(ErrorCode.InvalidTxnState, Refused(epoch: 0, sequence: 0, guard: null));
+        Assert.Equal(ErrorCode.InvalidTxnState, AssertRejected(epoch: 0, sequence: 0, guard: null));
         Append(epoch: 0, sequence: 0, Verify(epoch: 0));
         Append(epoch: 0, sequence: 1, guard: null);
     }
@@ -45,8 +45,8 @@ public sealed class TransactionVerificationTests : IDisposable
     {
         var late = Verify(epoch: 0);
         End(epoch: 1, transactionVersion: 2);
-        Assert.Equal(ErrorCode.InvalidProducerEpoch, Refused(epoch: 0, sequence: 0, Verify(epoch: 0)));
-        Assert.Equal(ErrorCode.InvalidTxnState, Refused(epoch: 0, sequence: 0, late));
+        Assert.Equal(ErrorCode.InvalidProducerEpoch, AssertRejected(epoch: 0, sequence: 0, Verify(epoch: 0)));
+        Assert.Equal(ErrorCode.InvalidTxnState, AssertRejected(epoch: 0, sequence: 0, late));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class TransactionVerificationTests : IDisposable
         End(epoch: 0, transactionVersion: 0);
         var late = Verify(epoch: 0, supportsEpochBump: false);
         End(epoch: 0, transactionVersion: 0);
-        Assert.Equal(ErrorCode.InvalidTxnState, Refused(epoch: 0, sequence: 1, late));
+        Assert.Equal(ErrorCode.InvalidTxnState, AssertRejected(epoch: 0, sequence: 1, late));
     }
 
     private VerificationGuard? Verify(short epoch, bool supportsEpochBump = true) =>
@@ -70,7 +70,7 @@ public sealed class TransactionVerificationTests : IDisposable
             new TransactionAppend(guard)
         );
 
-    private ErrorCode Refused(short epoch, int sequence, VerificationGuard? guard) =>
+    private ErrorCode AssertRejected(short epoch, int sequence, VerificationGuard? guard) =>
         Assert.ThrowsAny<KafkaException>(() => Append(epoch, sequence, guard)).ErrorCode;
 
     private void End(short epoch, short transactionVersion) =>

@@ -24,7 +24,7 @@ public sealed class UnusedTailTests : IDisposable
     public void A_tail_cache_that_is_read_between_checks_is_retained()
     {
         using var log = Filled();
-        for (var look = 0; look < 5; look++)
+        for (var check = 0; check < 5; check++)
         {
             _fixture.Services.TailCache.GiveUpUnused();
             AssertRead(log, fromMemory: true);

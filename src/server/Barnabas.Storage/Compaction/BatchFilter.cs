@@ -27,16 +27,16 @@ internal sealed class BatchFilter(
     {
         var header = new BatchHeader(bytes.Span);
         var batch = new RecordBatch(bytes);
-        var canGo = header.IsControl ? transactions.OnControlBatch(header, bytes) : transactions.OnBatch(header);
-        var recordsGo = canGo && (!header.IsControl || batch.DeleteHorizonMs <= horizons.ExpiredMs);
-        var keepsEmpty = IsLastOfProducer(header) || header.NextOffset == roundEnd;
+        var isDiscardable = header.IsControl ? transactions.OnControlBatch(header, bytes) : transactions.OnBatch(header);
+        var discardsRecords = isDiscardable && (!header.IsControl || batch.DeleteHorizonMs <= horizons.ExpiredMs);
+        var retainsEmptyBatch = IsLastOfProducer(header) || header.NextOffset == roundEnd;
         Records = (Records.Read + header.RecordCount, Records.Kept);
-        if (recordsGo)
-            return keepsEmpty ? Empty(batch) : default;
-        var (kept, hasTombstone) = header.IsControl ? (header.RecordCount, canGo) : Count(batch);
+        if (discardsRecords)
+            return retainsEmptyBatch ? Empty(batch) : default;
+        var (kept, hasTombstone) = header.IsControl ? (header.RecordCount, isDiscardable) : Count(batch);
         Records = (Records.Read, Records.Kept + kept);
         if (kept == 0)
-            return keepsEmpty ? Empty(batch) : default;
+            return retainsEmptyBatch ? Empty(batch) : default;
         var needsHorizon = hasTombstone && !batch.HasDeleteHorizon;
         if (kept == header.RecordCount && !needsHorizon)
             return bytes;
@@ -56,7 +56,7 @@ internal sealed class BatchFilter(
         var hasTombstone = false;
         foreach (ref readonly var record in batch.Records(pool))
         {
-            if (!IsKept(batch, record))
+            if (!ShouldRetain(batch, record))
                 continue;
             kept++;
             // A tombstone's retention starts when the values before it are removed, which needs its key in the map.
@@ -65,7 +65,7 @@ internal sealed class BatchFilter(
         return (kept, hasTombstone);
     }
 
-    private bool IsKept(RecordBatch batch, in RecordView record)
+    private bool ShouldRetain(RecordBatch batch, in RecordView record)
     {
         if (record.Offset >= mappedEnd)
             return true;
@@ -98,7 +98,7 @@ internal sealed class BatchFilter(
         );
         foreach (ref readonly var record in batch.Records(pool))
         {
-            if (batch.IsControl || IsKept(batch, record))
+            if (batch.IsControl || ShouldRetain(batch, record))
                 builder.AppendWithOffset(record.Offset, record.Timestamp, record.Key, record.Value, record.HeaderCount == 0 ? null : record.Headers.ToArray());
         }
         builder.OverrideLastOffset(batch.LastOffset);

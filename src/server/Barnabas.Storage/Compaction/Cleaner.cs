@@ -112,7 +112,7 @@ internal sealed class Cleaner(
                     yield break;
                 }
 
-                if (IsStepOver(batch.Length))
+                if (IsStepLimitReached(batch.Length))
                     yield return EndStep();
             }
 
@@ -209,7 +209,7 @@ internal sealed class Cleaner(
             output.Write(kept.Span);
             Stats.BytesRead += batch.Length;
             Stats.BytesWritten += kept.Length;
-            if (IsStepOver(batch.Length + kept.Length))
+            if (IsStepLimitReached(batch.Length + kept.Length))
                 yield return EndStep();
         }
 
@@ -233,7 +233,7 @@ internal sealed class Cleaner(
         }
     }
 
-    private bool IsStepOver(int bytes) => (_stepBytes += bytes) >= Math.Min(_windowBytes, MaxStepBytes);
+    private bool IsStepLimitReached(int bytes) => (_stepBytes += bytes) >= Math.Min(_windowBytes, MaxStepBytes);
 
     private Action? EndStep()
     {

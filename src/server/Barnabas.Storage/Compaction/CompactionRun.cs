@@ -4,7 +4,7 @@ namespace Barnabas.Storage.Compaction;
 /// One compaction of one log, from <see cref="MaintenanceLock.TryBeginCompaction"/> to its end. Runs the steps of a <see cref="Cleaner"/> under
 /// the log's maintenance lock until they are done or the compaction is aborted. One thread takes the steps; any thread may call <see cref="End"/>.
 /// </summary>
-internal sealed class CompactionRun(UnifiedLog log, Cleaner cleaner, long beganMs)
+internal sealed class CompactionRun(UnifiedLog log, Cleaner cleaner, long startMs)
 {
     private readonly IEnumerator<Action?> _steps = cleaner.Steps().GetEnumerator();
     private volatile bool _hasEnded;
@@ -14,7 +14,7 @@ internal sealed class CompactionRun(UnifiedLog log, Cleaner cleaner, long beganM
     public CleanerStats Stats => cleaner.Stats;
 
     /// <summary>When the compaction began, in Unix epoch milliseconds.</summary>
-    public long BeganMs => beganMs;
+    public long StartMs => startMs;
 
     /// <summary>Whether all steps were taken.</summary>
     public bool IsComplete { get; private set; }
@@ -57,8 +57,8 @@ internal sealed class CompactionRun(UnifiedLog log, Cleaner cleaner, long beganM
         catch (IOException e)
         {
             // Recovery would discard every later swap above a leftover output, after that swap's sources were removed.
-            var what = $"Error while removing an unfinished compacted segment of {log.TopicPartition}";
-            log.LogDirectory.TakeOffline(what, e, new KafkaStorageException($"{what}: {e.Message}", e));
+            var message = $"Error while removing an unfinished compacted segment of {log.TopicPartition}";
+            log.LogDirectory.TakeOffline(message, e, new KafkaStorageException($"{message}: {e.Message}", e));
         }
 
         return log.Maintenance.EndCompaction();

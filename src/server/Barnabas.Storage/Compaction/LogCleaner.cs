@@ -82,9 +82,9 @@ public sealed class LogCleaner : IDisposable
             return false;
         foreach (var pause in Steps(run).Where(static pause => pause > TimeSpan.Zero))
         {
-            using var over = new CancellationTokenSource(pause, _services.Time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, _stopping.Token);
-            either.Token.WaitHandle.WaitOne();
+            using var delay = new CancellationTokenSource(pause, _services.Time);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource(delay.Token, _stopping.Token);
+            linked.Token.WaitHandle.WaitOne();
         }
 
         return !_stopping.IsCancellationRequested;
@@ -297,7 +297,7 @@ public sealed class LogCleaner : IDisposable
 
     private void Complete(CompactionRun run)
     {
-        var (log, stats, elapsedMs) = (run.Log, run.Stats, _services.NowMs - run.BeganMs);
+        var (log, stats, elapsedMs) = (run.Log, run.Stats, _services.NowMs - run.StartMs);
         log.UncleanableSinceMs = null;
         _services.Isolate("Checkpointing the cleaner offset", log, _manager.DirectoryOf(log).CleanerOffsets.Write);
         StorageLogMessages.Cleaned(

@@ -36,9 +36,9 @@ internal sealed class OffsetMap
     /// <summary>Returns the number of slots for the expected key count, limited by the buffer size.</summary>
     public static int SlotsFor(long bufferBytes, long keys, double loadFactor)
     {
-        var affordable = Math.Min(bufferBytes / BytesPerSlot, Array.MaxLength);
-        var wanted = Math.Min(affordable, (long)(keys / Math.Clamp(loadFactor, 0.01, 1.0)) + 2);
-        return (int)Math.Max(2, wanted);
+        var maxSlots = Math.Min(bufferBytes / BytesPerSlot, Array.MaxLength);
+        var slots = Math.Min(maxSlots, (long)(keys / Math.Clamp(loadFactor, 0.01, 1.0)) + 2);
+        return (int)Math.Max(2, slots);
     }
 
     /// <summary>Sets a key's offset. Offsets must be added in increasing order.</summary>

@@ -8,7 +8,7 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
 {
     private const long DefaultCapacityBytes = 1L << 40;
 
-    private readonly MemoryDiskSpace _room = new() { Capacity = DefaultCapacityBytes / MemoryFile.BlockBytes };
+    private readonly MemoryDiskSpace _space = new() { Capacity = DefaultCapacityBytes / MemoryFile.BlockBytes };
     private readonly Lock _lock = new();
     private readonly MemoryDirectory _root = new();
     private readonly HashSet<string> _locks = new(StringComparer.Ordinal);
@@ -16,8 +16,8 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
     /// <summary>The total capacity, allocated in 16 KiB blocks. Writes beyond it fail with a disk-full error.</summary>
     public long CapacityBytes
     {
-        get => _room.Capacity * MemoryFile.BlockBytes;
-        set => _room.Capacity = value / MemoryFile.BlockBytes;
+        get => _space.Capacity * MemoryFile.BlockBytes;
+        set => _space.Capacity = value / MemoryFile.BlockBytes;
     }
 
     /// <inheritdoc/>
@@ -25,8 +25,8 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
     {
         lock (_lock)
         {
-            var (folder, name) = Parent(path);
-            var file = folder.Entries.GetValueOrDefault(name) switch
+            var (parent, name) = Parent(path);
+            var file = parent.Entries.GetValueOrDefault(name) switch
             {
                 MemoryFile existing => existing,
                 MemoryDirectory => throw new IOException($"{path} is a directory"),
@@ -34,7 +34,7 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
                 _ => null,
             };
             if (file is null)
-                folder.Entries[name] = file = new MemoryFile(time, _room);
+                parent.Entries[name] = file = new MemoryFile(time, _space);
             else if (mode == DiskFileMode.CreateOrTruncate)
                 file.SetLength(0);
             return new MemoryDiskFile(path, file);
@@ -60,12 +60,12 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
     {
         lock (_lock)
         {
-            var folder = _root;
+            var parent = _root;
             foreach (var part in Parts(path))
             {
-                if (!folder.Entries.TryGetValue(part, out var entry))
-                    folder.Entries[part] = entry = new MemoryDirectory();
-                folder = entry as MemoryDirectory ?? throw new IOException($"{path}: {part} is a file");
+                if (!parent.Entries.TryGetValue(part, out var entry))
+                    parent.Entries[part] = entry = new MemoryDirectory();
+                parent = entry as MemoryDirectory ?? throw new IOException($"{path}: {part} is a file");
             }
         }
     }
@@ -75,9 +75,9 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
     {
         lock (_lock)
         {
-            var folder = Find(directory) as MemoryDirectory ?? throw Missing(directory);
-            var entries = new List<DiskEntry>(folder.Entries.Count);
-            foreach (var (name, entry) in folder.Entries)
+            var parent = Find(directory) as MemoryDirectory ?? throw Missing(directory);
+            var entries = new List<DiskEntry>(parent.Entries.Count);
+            foreach (var (name, entry) in parent.Entries)
                 entries.Add(entry is MemoryFile file ? new DiskEntry(name, false, file.Length, file.LastModifiedMs) : new DiskEntry(name, true, 0, 0));
             return entries;
         }
@@ -88,13 +88,13 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
     {
         lock (_lock)
         {
-            var (folder, name) = Parent(from);
-            var (newFolder, newName) = Parent(to);
-            if (!folder.Entries.Remove(name, out var entry))
+            var (parent, name) = Parent(from);
+            var (newParent, newName) = Parent(to);
+            if (!parent.Entries.Remove(name, out var entry))
                 throw new FileNotFoundException($"Could not find file '{from}'.", from);
-            if (newFolder.Entries.GetValueOrDefault(newName) is { } replaced)
+            if (newParent.Entries.GetValueOrDefault(newName) is { } replaced)
                 ReleaseSpace(replaced);
-            newFolder.Entries[newName] = entry;
+            newParent.Entries[newName] = entry;
         }
     }
 
@@ -112,9 +112,9 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
         {
             if (Find(path) is not MemoryFile)
                 return false;
-            var (folder, name) = Parent(path);
-            ReleaseSpace(folder.Entries[name]);
-            return folder.Entries.Remove(name);
+            var (parent, name) = Parent(path);
+            ReleaseSpace(parent.Entries[name]);
+            return parent.Entries.Remove(name);
         }
     }
 
@@ -125,9 +125,9 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
         {
             if (Find(path) is not MemoryDirectory)
                 return;
-            var (folder, name) = Parent(path);
-            ReleaseSpace(folder.Entries[name]);
-            folder.Entries.Remove(name);
+            var (parent, name) = Parent(path);
+            ReleaseSpace(parent.Entries[name]);
+            parent.Entries.Remove(name);
         }
     }
 
@@ -152,7 +152,7 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
     }
 
     /// <inheritdoc/>
-    public DiskSpace Space(string path) => new(CapacityBytes, _room.Left * MemoryFile.BlockBytes);
+    public DiskSpace Space(string path) => new(CapacityBytes, _space.FreeBlocks * MemoryFile.BlockBytes);
 
     private static DirectoryNotFoundException Missing(string path) => new($"Could not find a part of the path '{path}'.");
 
@@ -160,8 +160,8 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
     {
         if (entry is MemoryFile file)
             file.Unlink();
-        else if (entry is MemoryDirectory folder)
-            foreach (var child in folder.Entries.Values)
+        else if (entry is MemoryDirectory parent)
+            foreach (var child in parent.Entries.Values)
                 ReleaseSpace(child);
     }
 
@@ -172,7 +172,7 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
         object entry = _root;
         foreach (var part in Parts(path))
         {
-            if (entry is not MemoryDirectory folder || !folder.Entries.TryGetValue(part, out var next))
+            if (entry is not MemoryDirectory parent || !parent.Entries.TryGetValue(part, out var next))
                 return null;
             entry = next;
         }

@@ -1,13 +1,13 @@
 namespace Barnabas.Storage.Disks;
 
 /// <summary>The sparse content of a <see cref="MemoryDisk"/> file. Unwritten blocks read as zeros and use no memory.</summary>
-internal sealed class MemoryFile(TimeProvider time, MemoryDiskSpace room)
+internal sealed class MemoryFile(TimeProvider time, MemoryDiskSpace space)
 {
     internal const int BlockBytes = 16 * 1024;
 
     private readonly Lock _lock = new();
     private readonly List<byte[]?> _blocks = [];
-    private MemoryDiskSpace _room = room;
+    private MemoryDiskSpace _space = space;
     private long _length;
 
     public long Length
@@ -52,7 +52,7 @@ internal sealed class MemoryFile(TimeProvider time, MemoryDiskSpace room)
                     _blocks.Add(null);
                 if (_blocks[block] is not { } bytes)
                 {
-                    _room.Allocate();
+                    _space.Allocate();
                     _blocks[block] = bytes = new byte[BlockBytes];
                 }
 
@@ -87,21 +87,21 @@ internal sealed class MemoryFile(TimeProvider time, MemoryDiskSpace room)
     {
         lock (_lock)
         {
-            _room.Release(_blocks.Count(static block => block is not null));
-            _room = MemoryDiskSpace.Unlimited;
+            _space.Release(_blocks.Count(static block => block is not null));
+            _space = MemoryDiskSpace.Unlimited;
         }
     }
 
     private void ReleaseBlocks(int from)
     {
-        _room.Release(_blocks.Skip(from).Count(static block => block is not null));
+        _space.Release(_blocks.Skip(from).Count(static block => block is not null));
         _blocks.RemoveRange(from, _blocks.Count - from);
     }
 
-    private static (int Block, int At, int Count) Locate(long position, int wanted)
+    private static (int Block, int At, int Count) Locate(long position, int maxBytes)
     {
         var at = (int)(position % BlockBytes);
-        return ((int)(position / BlockBytes), at, Math.Min(wanted, BlockBytes - at));
+        return ((int)(position / BlockBytes), at, Math.Min(maxBytes, BlockBytes - at));
     }
 
     private void Touch() => LastModifiedMs = time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -115,7 +115,7 @@ internal sealed class MemoryDiskSpace
 
     public long Capacity { get; set; }
 
-    public long Left => Math.Max(0, Capacity - Interlocked.Read(ref _used));
+    public long FreeBlocks => Math.Max(0, Capacity - Interlocked.Read(ref _used));
 
     public void Allocate()
     {

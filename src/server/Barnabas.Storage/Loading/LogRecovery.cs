@@ -48,7 +48,7 @@ internal sealed class LogRecovery(
             }
 
             var isLast = i == segments.Count - 1;
-            var isComplete = isLast ? damage is null or { IsBlank: true } && !IsShort(end, damage) : IsContinued(i, end, damage);
+            var isComplete = isLast ? damage is null or { IsBlank: true } && !EndsBelowDurableOffset(end, damage) : IsNextSegmentContiguous(i, end, damage);
             if (!isComplete)
             {
                 Truncate(i, end, damage);
@@ -89,10 +89,10 @@ internal sealed class LogRecovery(
     private bool IsCompacted(long offset) => config.Compact || offset < options.CleanerOffset;
 
     // After a crash, the recovery point checkpoint may predate a truncation; then the file ends exactly at a batch.
-    private bool IsShort(long end, SegmentDamage? damage) => end < options.DurableOffset && (damage is not null || options.IsEndKnown);
+    private bool EndsBelowDurableOffset(long end, SegmentDamage? damage) => end < options.DurableOffset && (damage is not null || options.IsEndKnown);
 
     /// <summary>Whether the next segment continues the log without losing an offset.</summary>
-    private bool IsContinued(int index, long end, SegmentDamage? damage)
+    private bool IsNextSegmentContiguous(int index, long end, SegmentDamage? damage)
     {
         var next = segments[index + 1];
         if (next.BaseOffset == end || options.SkipsCorruptBatches && next.BaseOffset > end)
@@ -134,7 +134,7 @@ internal sealed class LogRecovery(
         // Remove segments durably in reverse order and the damaged bytes last, so that recovery after another crash reaches the same result.
         for (var i = segments.Count - 1; i > index; i--)
         {
-            SetAside(segments[i]);
+            Quarantine(segments[i]);
             segments.RemoveAt(i);
         }
 
@@ -185,7 +185,7 @@ internal sealed class LogRecovery(
         RecoveryLogMessages.Saved(services.Logger, partition, path);
     }
 
-    private void SetAside(LogSegment segment)
+    private void Quarantine(LogSegment segment)
     {
         if (segment.Size > 0)
         {

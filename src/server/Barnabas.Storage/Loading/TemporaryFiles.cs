@@ -9,19 +9,19 @@ internal static class TemporaryFiles
     {
         var minCleaned = long.MaxValue;
         var swaps = new List<(string Name, long Offset)>();
-        var worthless = new List<string>();
+        var filesToDelete = new List<string>();
         foreach (var entry in disk.List(directory))
         {
             if (entry.IsDirectory)
                 continue;
             if (entry.Name.EndsWith(LogFileNames.DeletedSuffix, StringComparison.Ordinal) || entry.Name.EndsWith(".tmp", StringComparison.Ordinal))
             {
-                worthless.Add(entry.Name);
+                filesToDelete.Add(entry.Name);
             }
             else if (entry.Name.EndsWith(LogFileNames.CleanedSuffix, StringComparison.Ordinal) && LogFileNames.TryParseOffset(entry.Name, out var cleaned))
             {
                 minCleaned = Math.Min(minCleaned, cleaned);
-                worthless.Add(entry.Name);
+                filesToDelete.Add(entry.Name);
             }
             else if (entry.Name.EndsWith(LogFileNames.SwapSuffix, StringComparison.Ordinal) && LogFileNames.TryParseOffset(entry.Name, out var swap))
             {
@@ -30,7 +30,7 @@ internal static class TemporaryFiles
         }
 
         // Swap files at or above an incomplete .cleaned file belong to an unfinished split (KAFKA-6264).
-        var abandoned = swaps.FindAll(s => s.Offset >= minCleaned || IsTornBesideSource(disk, directory, s.Offset));
+        var abandoned = swaps.FindAll(s => s.Offset >= minCleaned || IsTornAndSourceExists(disk, directory, s.Offset));
         foreach (var swap in abandoned)
         {
             disk.DeleteFile(Path.Combine(directory, swap.Name));
@@ -40,15 +40,15 @@ internal static class TemporaryFiles
         // Delete the .cleaned files last: without them, a swap file that survives a crash would appear complete.
         if (abandoned.Count > 0)
             disk.FlushDirectory(directory);
-        foreach (var name in worthless)
+        foreach (var name in filesToDelete)
             disk.DeleteFile(Path.Combine(directory, name));
         if (swaps.Count > 0)
             FinishSwap(disk, directory, config, swaps);
-        if (worthless.Count > 0 || swaps.Count > 0)
+        if (filesToDelete.Count > 0 || swaps.Count > 0)
             disk.FlushDirectory(directory);
     }
 
-    private static bool IsTornBesideSource(IDisk disk, string directory, long offset)
+    private static bool IsTornAndSourceExists(IDisk disk, string directory, long offset)
     {
         var source = Path.Combine(directory, LogFileNames.ForOffset(offset, LogFileNames.LogSuffix));
         if (!disk.FileExists(source) || !disk.FileExists(source + LogFileNames.SwapSuffix))

@@ -33,35 +33,35 @@ internal sealed partial class LogSegment
             return null;
         if (found.Offset >= upperOffset)
             return new SegmentRead(found.Offset, found.Position, [], 0, 0, offset, false);
-        var wanted = Math.Min(maxBytes, end - found.Position);
-        if (wanted < found.Size)
+        var bytesToRead = Math.Min(maxBytes, end - found.Position);
+        if (bytesToRead < found.Size)
         {
             if (!minOneMessage)
                 return new SegmentRead(found.Offset, found.Position, [], 0, 0, offset, true);
-            wanted = found.Size;
+            bytesToRead = found.Size;
         }
 
         // A consumer that stops at a corrupt batch fetches it again, so checking the first batch after a seek finds it without slowing sequential reads.
         var isSeek = _hint?.Position != found.Position;
-        var askedTo = 0;
-        if (wanted >= MinZeroCopyBytes)
+        var readAheadEnd = 0;
+        if (bytesToRead >= MinZeroCopyBytes)
         {
-            askedTo = ReadAhead(found.Position, wanted, end);
+            readAheadEnd = ReadAhead(found.Position, bytesToRead, end);
             // This check costs a copy, which is not worth it for the batches that this process has just written.
             if (mayBeInFile && isSeek && (IsFullyFlushed || found.Position < _sizeAtOpen))
                 VerifyBatch(found);
-            if (mayBeInFile && ReadFromFile(found, wanted, upperOffset, askedTo) is { } inFile)
+            if (mayBeInFile && ReadFromFile(found, bytesToRead, upperOffset, readAheadEnd) is { } inFile)
                 return inFile;
         }
 
-        var buffer = ByteArrayPool.Instance.Rent(wanted);
+        var buffer = ByteArrayPool.Instance.Rent(bytesToRead);
         try
         {
-            var read = LogFile().Read(buffer.AsSpan(0, wanted), found.Position);
+            var read = LogFile().Read(buffer.AsSpan(0, bytesToRead), found.Position);
             var (length, next) = WholeBatches(buffer.AsSpan(0, read), upperOffset);
             if (length == 0 || isSeek && !BatchScanner.IsCrcValid(buffer.AsSpan(0, found.Size)))
                 throw NoBatchAt(found.Position);
-            _hint = new ReadHint(next, found.Position + length, askedTo);
+            _hint = new ReadHint(next, found.Position + length, readAheadEnd);
             var result = new SegmentRead(found.Offset, found.Position, buffer, 0, length, next, false);
             buffer = null;
             return result;
@@ -93,29 +93,29 @@ internal sealed partial class LogSegment
     private InvalidDataException NoBatchAt(int position) => new($"{LogPath} has no valid batch at position {position}");
 
     // Requests read-ahead explicitly, because interleaved header reads defeat the kernel's heuristic. Returns the end of the requested range.
-    private int ReadAhead(int position, int wanted, int end)
+    private int ReadAhead(int position, int bytesToRead, int end)
     {
         var hint = _hint;
-        var goesOn = hint?.Position == position;
-        long from = goesOn ? Math.Max(hint!.AskedTo, position) : position;
-        var needed = (long)position + wanted + (goesOn ? ReadAheadBytes / 2 : 0);
+        var isSequential = hint?.Position == position;
+        long from = isSequential ? Math.Max(hint!.ReadAheadEnd, position) : position;
+        var needed = (long)position + bytesToRead + (isSequential ? ReadAheadBytes / 2 : 0);
         if (needed <= from)
             return (int)from;
-        var to = Math.Min(end, goesOn ? Math.Max(needed, from + ReadAheadBytes) : needed);
+        var to = Math.Min(end, isSequential ? Math.Max(needed, from + ReadAheadBytes) : needed);
         if (to > from)
             LogFile().WillNeed(from, to - from);
         return (int)Math.Max(from, to);
     }
 
     // Returns null if a zero-copy read is unsupported or would be slower than a copy.
-    private SegmentRead? ReadFromFile(BatchLocation found, int wanted, long upperOffset, int askedTo)
+    private SegmentRead? ReadFromFile(BatchLocation found, int bytesToRead, long upperOffset, int readAheadEnd)
     {
         var file = LogFile();
         if (file.Handle is not { } handle)
             return null;
         var (length, next, batches) = (0, -1L, 0);
         using var scanner = Scan(found.Position, BatchHeader.Size);
-        while (scanner.MoveNext() && scanner.NextPosition - found.Position <= wanted && scanner.Header.BaseOffset < upperOffset)
+        while (scanner.MoveNext() && scanner.NextPosition - found.Position <= bytesToRead && scanner.Header.BaseOffset < upperOffset)
         {
             next = scanner.Header.NextOffset;
             length = (int)(scanner.NextPosition - found.Position);
@@ -125,7 +125,7 @@ internal sealed partial class LogSegment
 
         if (length < MinZeroCopyBytes)
             return null;
-        _hint = new ReadHint(next, found.Position + length, askedTo);
+        _hint = new ReadHint(next, found.Position + length, readAheadEnd);
         return new SegmentRead(found.Offset, found.Position, [], 0, length, next, false, new SegmentMemory(file, handle, found.Position, length));
     }
 

@@ -11,7 +11,7 @@ internal sealed partial class LogSegment : IDisposable
 {
     private const int ReserveBytes = 1024 * 1024;
     private static readonly byte[] Zeros = new byte[64 * 1024];
-    private static readonly ReadOnlyMemory<byte>[] ZerosOfReserve = [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(Zeros, ReserveBytes / Zeros.Length)];
+    private static readonly ReadOnlyMemory<byte>[] ReserveZeros = [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(Zeros, ReserveBytes / Zeros.Length)];
 
     private readonly IDisk _disk;
     private readonly Lock _fileLock = new();
@@ -161,7 +161,7 @@ internal sealed partial class LogSegment : IDisposable
     }
 
     /// <summary>Reactivates the segment after a roll failed because the disk is full.</summary>
-    public void StayActive(int maxIndexBytes)
+    public void Reactivate(int maxIndexBytes)
     {
         Offsets.BecomeActive(maxIndexBytes);
         Times.BecomeActive(maxIndexBytes);
@@ -259,7 +259,7 @@ internal sealed partial class LogSegment : IDisposable
 
     private void Reserve(int from)
     {
-        LogFile().Write(ZerosOfReserve, from);
+        LogFile().Write(ReserveZeros, from);
         _reserved = from + ReserveBytes;
     }
 
@@ -302,5 +302,5 @@ internal sealed partial class LogSegment : IDisposable
     private string NameOf(string fileSuffix) => Path.Combine(Directory, LogFileNames.ForOffset(BaseOffset, fileSuffix + Suffix));
 
     /// <summary>The position after the last read, which lets sequential readers skip the index lookup, and the end of the read-ahead range.</summary>
-    private sealed record ReadHint(long Offset, int Position, int AskedTo);
+    private sealed record ReadHint(long Offset, int Position, int ReadAheadEnd);
 }

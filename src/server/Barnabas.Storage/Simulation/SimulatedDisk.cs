@@ -310,7 +310,7 @@ public sealed class SimulatedDisk : IDisk
 
         public void WillNeed(long position, long length) => disk.Advised?.Invoke(path, position, length);
 
-        public void Write(ReadOnlySpan<byte> buffer, long position) => Write(buffer, WithoutZerosAtEnd(buffer), position);
+        public void Write(ReadOnlySpan<byte> buffer, long position) => Write(buffer, LengthWithoutTrailingZeros(buffer), position);
 
         public void Write(IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position)
         {
@@ -319,7 +319,7 @@ public sealed class SimulatedDisk : IDisk
             foreach (var buffer in buffers)
             {
                 if (!buffer.Equals(seen))
-                    (seen, end) = (buffer, WithoutZerosAtEnd(buffer.Span));
+                    (seen, end) = (buffer, LengthWithoutTrailingZeros(buffer.Span));
                 Write(buffer.Span, end, position);
                 position += buffer.Length;
             }
@@ -351,7 +351,7 @@ public sealed class SimulatedDisk : IDisk
 
         public void Dispose() => _isClosed = true;
 
-        private static int WithoutZerosAtEnd(ReadOnlySpan<byte> bytes) => bytes.LastIndexOfAnyExcept((byte)0) + 1;
+        private static int LengthWithoutTrailingZeros(ReadOnlySpan<byte> bytes) => bytes.LastIndexOfAnyExcept((byte)0) + 1;
 
         private void Write(ReadOnlySpan<byte> buffer, int end, long position)
         {
@@ -361,7 +361,7 @@ public sealed class SimulatedDisk : IDisk
                 if (disk.IsFullAt?.Invoke(path) == true)
                 {
                     var half = buffer[..(buffer.Length / 2)];
-                    inode.Write(half[..WithoutZerosAtEnd(half)], half.Length, position);
+                    inode.Write(half[..LengthWithoutTrailingZeros(half)], half.Length, position);
                     throw DiskExtensions.DiskFull(path);
                 }
 

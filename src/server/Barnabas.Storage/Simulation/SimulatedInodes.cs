@@ -8,7 +8,7 @@ internal sealed class SimulatedFileInode : SimulatedInode
     private readonly List<Change> _pending = [];
     private Content _current = new();
     private Content _durable = new();
-    private bool _hasLost;
+    private bool _hasLostWrites;
 
     public long Length => _current.Length;
 
@@ -32,7 +32,7 @@ internal sealed class SimulatedFileInode : SimulatedInode
 
     public void Flush()
     {
-        if (_hasLost)
+        if (_hasLostWrites)
         {
             // After a failed flush, the kernel treats the lost pages as clean, so only newer changes become durable.
             foreach (var change in _pending)
@@ -50,7 +50,7 @@ internal sealed class SimulatedFileInode : SimulatedInode
     public void LoseUnflushed()
     {
         _pending.Clear();
-        _hasLost = true;
+        _hasLostWrites = true;
     }
 
     /// <summary>Keeps a random subset of the unflushed changes. A write may be torn to any range of its bytes.</summary>
@@ -72,7 +72,7 @@ internal sealed class SimulatedFileInode : SimulatedInode
 
         _current = _durable.Share();
         _pending.Clear();
-        _hasLost = false;
+        _hasLostWrites = false;
     }
 
     /// <summary>A zero-padded write, or a length change if the data is null.</summary>
@@ -130,7 +130,7 @@ internal sealed class SimulatedFileInode : SimulatedInode
             {
                 var (block, at) = Math.DivRem(position + done, BlockBytes);
                 var part = data.Slice(done, (int)Math.Min(BlockBytes - at, data.Length - done));
-                part.CopyTo(Own(block).AsSpan((int)at));
+                part.CopyTo(WritableBlock(block).AsSpan((int)at));
                 done += part.Length;
             }
 
@@ -173,12 +173,12 @@ internal sealed class SimulatedFileInode : SimulatedInode
                 if (count == BlockBytes)
                     _blocks[block] = null;
                 else if (_blocks[block] is not null)
-                    Own(block).AsSpan((int)at, (int)count).Clear();
+                    WritableBlock(block).AsSpan((int)at, (int)count).Clear();
                 from += count;
             }
         }
 
-        private byte[] Own(long index)
+        private byte[] WritableBlock(long index)
         {
             var block = _blocks[index];
             if (block is null)

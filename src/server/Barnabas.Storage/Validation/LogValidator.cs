@@ -22,8 +22,8 @@ internal static class LogValidator
         var target = config.CompressionType ?? source;
         // Uncompressed control batches are never compressed.
         var recompress = source != target && !(source == CompressionType.None && batch.IsControl);
-        var walked = CheckRecords(new RecordBatch(bytes), partition, config, nowMs, pool);
-        if (!walked.AreConsecutive && origin == AppendOrigin.Client)
+        var summary = CheckRecords(new RecordBatch(bytes), partition, config, nowMs, pool);
+        if (!summary.AreConsecutive && origin == AppendOrigin.Client)
         {
             // Old clients assign wrong offset deltas in compressed batches. Rebuild those batches, as Kafka does.
             recompress |= source != CompressionType.None;
@@ -33,7 +33,7 @@ internal static class LogValidator
 
         if (recompress)
             return new ValidatedBatch(Recompressor.Rebuild(bytes, target, partition, config, nowMs, pool), AppendTime(config, nowMs));
-        SetTimestamp(bytes.Span, batch, config, walked.MaxTimestamp, nowMs);
+        SetTimestamp(bytes.Span, batch, config, summary.MaxTimestamp, nowMs);
         return new ValidatedBatch(bytes, AppendTime(config, nowMs));
     }
 
@@ -41,7 +41,7 @@ internal static class LogValidator
     /// <exception cref="InvalidRecordException">The records cannot be decompressed, are malformed, or do not match the header's record count.</exception>
     /// <exception cref="DecompressedSizeExceededException">The decompressed records exceed the pool's size limit.</exception>
     /// <exception cref="BufferPoolExhaustedException">All of the pool's memory is in use.</exception>
-    private static WalkedRecords CheckRecords(RecordBatch batch, TopicPartition partition, LogConfig config, long nowMs, BufferPool pool)
+    private static RecordsSummary CheckRecords(RecordBatch batch, TopicPartition partition, LogConfig config, long nowMs, BufferPool pool)
     {
         List<RecordError>? errors = null;
         var timestampErrors = false;
@@ -85,7 +85,7 @@ internal static class LogValidator
 
         if (errors is not null)
             throw CreateValidationException(errors, timestampErrors);
-        return new WalkedRecords(maxTimestamp, areConsecutive);
+        return new RecordsSummary(maxTimestamp, areConsecutive);
     }
 
     private static BatchHeader SingleBatch(ReadOnlySpan<byte> bytes, TopicPartition partition, LogConfig config, AppendOrigin origin)
@@ -169,5 +169,5 @@ internal static class LogValidator
 
     private static long AppendTime(LogConfig config, long nowMs) => config.TimestampType == TimestampType.LogAppendTime ? nowMs : -1;
 
-    private readonly record struct WalkedRecords(long MaxTimestamp, bool AreConsecutive);
+    private readonly record struct RecordsSummary(long MaxTimestamp, bool AreConsecutive);
 }

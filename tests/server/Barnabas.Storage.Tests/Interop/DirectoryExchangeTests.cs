@@ -134,9 +134,9 @@ public sealed class DirectoryExchangeTests : IDisposable
     }
 
     /// <summary>Appends an incomplete batch, as kill -9 during a write would.</summary>
-    private static void Tear(string folder)
+    private static void Tear(string partitionDir)
     {
-        var last = Directory.GetFiles(folder, "*.log").Order(StringComparer.Ordinal).Last();
+        var last = Directory.GetFiles(partitionDir, "*.log").Order(StringComparer.Ordinal).Last();
         using var file = new FileStream(last, FileMode.Append);
         file.Write(Batches.Assigned(350, 0, "torn").Span[..70]);
     }

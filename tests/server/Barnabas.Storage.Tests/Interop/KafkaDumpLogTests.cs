@@ -29,8 +29,8 @@ public sealed class KafkaDumpLogTests : IDisposable
         Assert.Equal(records, Regex.Count(deep, @"\| offset:", RegexOptions.None, TimeSpan.FromSeconds(5)));
         Assert.Contains("producerId: 7", deep, StringComparison.Ordinal);
         Assert.Contains("firstOffset:", deep, StringComparison.Ordinal);
-        var sane = await ApacheKafka.DumpAsync(indexes.Where(static f => !f.EndsWith(".txnindex", StringComparison.Ordinal)), "--index-sanity-check");
-        Assert.Contains("passed sanity check", sane, StringComparison.Ordinal);
+        var sanityOutput = await ApacheKafka.DumpAsync(indexes.Where(static f => !f.EndsWith(".txnindex", StringComparison.Ordinal)), "--index-sanity-check");
+        Assert.Contains("passed sanity check", sanityOutput, StringComparison.Ordinal);
         await ApacheKafka.DumpAsync(indexes.Where(static f => !f.EndsWith(".txnindex", StringComparison.Ordinal)), "--verify-index-only");
     }
 

@@ -92,7 +92,7 @@ public sealed class CheckpointOwnershipTests : IDisposable
     }
 
     [Fact]
-    public void A_moved_log_is_compacted_from_its_start_and_leaves_no_entry_behind()
+    public void Moving_a_log_resets_its_cleaner_offset_and_removes_its_old_checkpoint_entry()
     {
         CompactedUpTo4();
         _fixture.Manager.Checkpoint();

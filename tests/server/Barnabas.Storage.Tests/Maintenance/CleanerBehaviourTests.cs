@@ -119,7 +119,7 @@ public sealed class CleanerBehaviourTests
     }
 
     [Fact]
-    public void The_io_limit_paces_a_compaction_and_a_new_limit_applies_at_once()
+    public void The_io_limit_throttles_compaction_and_a_new_limit_applies_immediately()
     {
         using var fixture = new MaintenanceFixture(cleaner: new() { MaxIoBytesPerSecond = 100 });
         var log = fixture.Create();

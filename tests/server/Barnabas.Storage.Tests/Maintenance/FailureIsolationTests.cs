@@ -30,7 +30,7 @@ public sealed class FailureIsolationTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_failed_compaction_marks_only_its_log_and_is_retried_after_an_hour(bool isFileMissing)
+    public void A_failed_compaction_marks_only_its_log_uncleanable_and_is_retried_after_an_hour(bool isFileMissing)
     {
         FailOn(nameof(IDisk.SetLastModified), isFileMissing ? new FileNotFoundException() : new InvalidOperationException());
         CompactAll();
@@ -48,7 +48,7 @@ public sealed class FailureIsolationTests : IDisposable
     }
 
     [Fact]
-    public void A_failure_while_selecting_a_log_marks_only_that_log()
+    public void A_failure_while_selecting_a_log_marks_only_that_log_uncleanable()
     {
         _fixture.Manager.Shutdown();
         _fixture.Crash();

@@ -19,15 +19,15 @@ public class CrashTests(ITestOutputHelper output)
         }
 
         // For long runs: run BARNABAS_SEEDS seeds starting at BARNABAS_FIRST_SEED, without a time limit.
-        var wanted = Number("BARNABAS_SEEDS");
+        var requestedSeeds = Number("BARNABAS_SEEDS");
         var first = Number("BARNABAS_FIRST_SEED") ?? 0;
         var clock = Stopwatch.StartNew();
         var crashes = 0;
         var seeds = 0;
-        for (; seeds < (wanted ?? DefaultSeeds) && (wanted is not null || clock.Elapsed < Budget); seeds++)
+        for (; seeds < (requestedSeeds ?? DefaultSeeds) && (requestedSeeds is not null || clock.Elapsed < Budget); seeds++)
             crashes += RunSeed(first + seeds);
         output.WriteLine($"{crashes} crash points over {seeds} seeds from {first} in {clock.Elapsed.TotalSeconds:F1} s");
-        Assert.True(wanted is not null || crashes >= 1000, $"only {crashes} crash points in {clock.Elapsed}");
+        Assert.True(requestedSeeds is not null || crashes >= 1000, $"only {crashes} crash points in {clock.Elapsed}");
     }
 
     private static int? Number(string variable) =>

@@ -56,8 +56,8 @@ internal static class Invariants
     {
         foreach (var batch in read)
         {
-            var wanted = model.Batches.Concat(model.InFlight).FirstOrDefault(b => b.Bytes.AsSpan().SequenceEqual(batch.Bytes));
-            Require(wanted is not null, "NoForeignByte", $"batch at {batch.BaseOffset} was never appended there");
+            var appended = model.Batches.Concat(model.InFlight).FirstOrDefault(b => b.Bytes.AsSpan().SequenceEqual(batch.Bytes));
+            Require(appended is not null, "NoForeignByte", $"batch at {batch.BaseOffset} was never appended there");
         }
     }
 
