@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 
 namespace Barnabas.Cli.Verbs;
