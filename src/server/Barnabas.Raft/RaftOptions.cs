@@ -62,4 +62,7 @@ public sealed record RaftOptions
 
     /// <summary>False when the owner drains the driver's loop itself, as simulations do.</summary>
     public bool OwnThread { get; init; } = true;
+
+    /// <summary>Whether a request names a different cluster. A request without a cluster id is accepted.</summary>
+    internal bool IsOtherCluster(string? clusterId) => clusterId is not null && clusterId != ClusterId;
 }

@@ -1,5 +1,5 @@
 using Barnabas.Protocol.Compression;
-using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Messages;
 using Barnabas.Protocol.Threading;
 using Barnabas.Raft.Log;
 using Barnabas.Raft.Quorum;
@@ -17,56 +17,91 @@ namespace Barnabas.Raft.Driver;
 /// </summary>
 public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
 {
-    private const int MaxReadBytes = 8 << 20;
     private readonly RaftOptions _options;
-    private readonly IRaftLog _log;
-    private readonly IDisk _disk;
-    private readonly BufferPool _decompression;
     private readonly TimeProvider _time;
-    private readonly long _startTimestamp;
     private readonly ILogger _logger;
+    private readonly MonotonicClock _clock;
     private readonly EventLoop _loop;
+    private readonly LoopInvoker _invoker;
     private readonly RaftNode _node;
-    private readonly VoterSetHistory _history;
-    private readonly SnapshotStore _snapshots;
-    private readonly List<ListenerContext> _listeners = [];
-    private readonly Lock _appendLock = new();
-    private List<PendingAppend> _pending = [];
-    private long _nextAppendOffset;
-    private bool _drainPosted;
-    private volatile LeaderSnapshot _leader = new(new LeaderAndEpoch(null, 0), null);
+    private readonly QuorumStatus _status;
+    private readonly ReplicaStorage _storage;
+    private readonly QuorumStateStore _stateStore;
+    private readonly ReplicaRecovery _recovery;
+    private readonly SnapshotCleaner _cleaner;
+    private readonly PeerEndpoints _peers;
+    private readonly VoterDirectories _directories;
+    private readonly RequestSender _sender;
+    private readonly ListenerNotifier _listeners;
+    private readonly AppendQueue _appends;
+    private readonly ElectionTimer _electionTimer;
+    private readonly VoteRequester _voteRequester;
+    private readonly LeaderLifecycle _leadership;
+    private readonly FollowerFetcher _fetcher;
+    private readonly ElectionRequestHandler _electionHandler;
+    private readonly FetchRequestHandler _fetchHandler;
 
     private RaftDriver(RaftOptions options, IRaftLog log, IDisk disk, BufferPool decompression, TimeProvider time, ILogger logger)
     {
-        _decompression = decompression;
         _options = options;
-        _log = log;
-        _disk = disk;
         _time = time;
-        _startTimestamp = time.GetTimestamp();
         _logger = logger;
+        _clock = new MonotonicClock(time);
         _loop = new EventLoop($"raft-{options.NodeId}", time, options.OwnThread);
+        _invoker = new LoopInvoker(options.NodeId, _loop, logger);
         _node = new RaftNode(new ReplicaKey(options.NodeId, options.DirectoryId));
-        _history = new VoterSetHistory(options.StaticVoters);
-        _snapshots = new SnapshotStore(disk, options.LogDirectory, decompression);
+        _status = new QuorumStatus(options.NodeId, _clock);
+        _storage = new ReplicaStorage(options, log, disk, decompression);
+        _stateStore = new QuorumStateStore(options, disk, _storage.VoterHistory, logger);
+        _recovery = new ReplicaRecovery(options, _node, _storage, disk, logger);
+        _cleaner = new SnapshotCleaner(options, _storage, _status, _loop, time, logger);
+        _peers = new PeerEndpoints(options, _node.Self, _storage.VoterHistory, _status, logger);
+        _directories = new VoterDirectories(options, _node, _storage.VoterHistory, _status);
+        _sender = new RequestSender(options.Network, _loop);
+        _listeners = new ListenerNotifier(_node, _storage, _status);
+        _appends = new AppendQueue(options.NodeId, log, _status, _loop, DrainAppends);
+
+        ActionExecutor execute = actions => ExecuteActions(actions);
+        _electionTimer = new ElectionTimer(options, _node, _stateStore, _loop, execute);
+        _voteRequester = new VoteRequester(options, _node, _storage, _stateStore, _peers, _sender, _loop, execute, logger);
+        _leadership = new LeaderLifecycle(options, _node, _peers, _sender, _loop, _clock, execute, logger);
+        _fetcher = new FollowerFetcher(options, _node, _storage, _status, _stateStore, _peers, _sender, _loop, execute, logger);
+        _electionHandler = new ElectionRequestHandler(options, _node, _storage, _stateStore, _peers, _invoker, execute, logger);
+        _fetchHandler = new FetchRequestHandler(options, _node, _storage, _status, _peers, _directories, _loop, _invoker, _clock, execute);
     }
 
-    private sealed record LeaderSnapshot(LeaderAndEpoch Leader, long? HighWatermark, long ReportedHighWatermark = -1);
+    /// <inheritdoc/>
+    public LeaderAndEpoch LeaderAndEpoch => _status.Leader;
 
     /// <inheritdoc/>
-    public LeaderAndEpoch LeaderAndEpoch => _leader.Leader;
+    public long? HighWatermark => _status.HighWatermark;
 
     /// <inheritdoc/>
-    public long? HighWatermark => _leader.HighWatermark;
+    public long? QuorumHighWatermark => _status.QuorumHighWatermark;
 
     /// <inheritdoc/>
-    public long? QuorumHighWatermark => _leader is { HighWatermark: { } own } known ? Math.Max(own, known.ReportedHighWatermark) : null;
+    public OffsetAndEpoch? LatestSnapshotId => _storage.Snapshots.Latest;
 
     /// <inheritdoc/>
-    public OffsetAndEpoch? LatestSnapshotId => _snapshots.Latest;
+    public short KRaftVersion => _storage.VoterHistory.KRaftVersion;
 
     /// <inheritdoc/>
-    public short KRaftVersion => _history.KRaftVersion;
+    public VoterSet UpdatedVoters => _directories.UpdatedVoters;
+
+    /// <summary>The entry that this node should have in the voter set.</summary>
+    public Voter Self => _directories.Self;
+
+    /// <summary>The remote leader's controller endpoint, or null if there is no remote leader or its endpoint is unknown.</summary>
+    public VoterEndpoint? LeaderEndpointNow => _peers.RemoteLeader;
+
+    /// <summary>The time since this node last fetched from the leader or was the leader; null if it never has. Thread-safe.</summary>
+    public TimeSpan? TimeSinceQuorumContact => _status.TimeSinceQuorumContact;
+
+    /// <summary>Whether this node has lost records of its log and has yet to fetch them. The voters that it knows may be outdated meanwhile.</summary>
+    public bool IsMissingRecords => _node.IsMissingRecords;
+
+    /// <summary>Whether <see cref="Start"/> would begin a new metadata log without asking any other node.</summary>
+    public bool IsOnlyVoterWithEmptyLog => _storage.Log.EndOffset == 0 && !IsMissingRecords && _storage.VoterHistory.Latest.IsOnlyVoter(_node.Self);
 
     /// <summary>The loop, for owners that drain it themselves.</summary>
     public EventLoop Loop => _loop;
@@ -81,7 +116,7 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
     public static RaftDriver Open(RaftOptions options, MetadataLogConfig config, LogServices services, LogDirectoryState logDirectory, ILogger logger) =>
         Open(
             options,
-            UnifiedRaftLog.Open(services, logDirectory, options.LogDirectory, config, HasConfiguredPeers(options)),
+            UnifiedRaftLog.Open(services, logDirectory, options.LogDirectory, config, ReplicaRecovery.HasConfiguredPeers(options)),
             services.Disk,
             services.Decompression.Unrefused,
             services.Time,
@@ -93,7 +128,8 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
         var driver = new RaftDriver(options, log, disk, decompression, time, logger);
         try
         {
-            driver.Load();
+            driver._recovery.Load();
+            driver._stateStore.Load(driver._node.Self, driver.IsMissingRecords);
             return driver;
         }
         catch
@@ -108,19 +144,54 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
     {
         _loop.Post(Initialize);
         _loop.Start();
-        ScheduleCleaning();
+        _cleaner.ScheduleCleaning();
+    }
+
+    /// <inheritdoc/>
+    public void Register(IRaftListener listener) => _loop.Post(() => _listeners.Register(listener));
+
+    /// <inheritdoc/>
+    public long ScheduleAppend(int epoch, IReadOnlyList<ReadOnlyMemory<byte>> records)
+    {
+        if (records.Count == 0)
+            throw new ArgumentException("An append must contain at least one record.", nameof(records));
+        return _appends.Schedule(epoch, offset => new PendingAppend.Data(epoch, offset, records));
+    }
+
+    /// <inheritdoc/>
+    public long ScheduleVoters(int epoch, short? kraftVersion, VoterSet voters) =>
+        _appends.Schedule(epoch, offset => new PendingAppend.Voters(epoch, offset, kraftVersion, voters));
+
+    /// <inheritdoc/>
+    public SnapshotWriter? CreateSnapshot(OffsetAndEpoch id, long lastContainedLogTimeMs)
+    {
+        if (id.Offset > (_status.HighWatermark ?? 0))
+        {
+            throw new ArgumentException($"Snapshot {id} would hold records that are not committed: the high watermark is {_status.HighWatermark}.");
+        }
+        return _storage.Snapshots.Create(id, lastContainedLogTimeMs, _storage.VoterHistory, _time, (written, bytes) =>
+        {
+            RaftDriverLogMessages.SnapshotWritten(_logger, written, bytes);
+            _loop.Post(_cleaner.Clean);
+        });
     }
 
     /// <inheritdoc/>
     public QuorumDescription Describe()
     {
-        var (leader, highWatermark) = (_leader.Leader, _leader.HighWatermark);
-        var now = NowMs;
+        var (leader, highWatermark) = (_status.Leader, _status.HighWatermark);
+        var now = _clock.NowMs;
         var start = _time.GetUtcNow().ToUnixTimeMilliseconds() - now;
-        var (voters, observers) = _node.Describe(_log.EndOffset, now);
-        return new QuorumDescription(leader, highWatermark ?? -1, [.. voters.Select(ByTheClock)], [.. observers.Select(ByTheClock)], _history.Latest);
+        var (voters, observers) = _node.Describe(_storage.Log.EndOffset, now);
+        return new QuorumDescription(
+            leader,
+            highWatermark ?? -1,
+            [.. voters.Select(WithWallClockTimes)],
+            [.. observers.Select(WithWallClockTimes)],
+            _storage.VoterHistory.Latest
+        );
 
-        ReplicaDescription ByTheClock(ReplicaDescription replica) =>
+        ReplicaDescription WithWallClockTimes(ReplicaDescription replica) =>
             replica with
             {
                 LastFetchTimestampMs = replica.LastFetchTimestampMs < 0 ? -1 : start + replica.LastFetchTimestampMs,
@@ -128,130 +199,58 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
             };
     }
 
+    /// <summary>Handles Vote (API 52).</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="listener">The listener whose leader endpoint to return; null if the request version has no endpoints.</param>
+    public Task<VoteResponse> VoteAsync(VoteRequest request, string? listener) => _electionHandler.VoteAsync(request, listener);
+
+    /// <summary>Handles BeginQuorumEpoch (API 53).</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="listener">The listener that received the request; null if the request version has no endpoints.</param>
+    public Task<BeginQuorumEpochResponse> BeginEpochAsync(BeginQuorumEpochRequest request, string? listener) =>
+        _electionHandler.BeginEpochAsync(request, listener);
+
+    /// <summary>Handles EndQuorumEpoch (API 54).</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="listener">The listener that received the request; null if the request version has no endpoints.</param>
+    public Task<EndQuorumEpochResponse> EndEpochAsync(EndQuorumEpochRequest request, string? listener) => _electionHandler.EndEpochAsync(request, listener);
+
+    /// <summary>Handles Fetch (API 1) for the metadata log. Waits for new records up to the request's maximum wait time.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="listener">The listener that received the request; null if the request version has no endpoints.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    public Task<FetchResponse> FetchAsync(FetchRequest request, string? listener, CancellationToken cancellation) =>
+        _fetchHandler.FetchAsync(request, listener, cancellation);
+
+    /// <summary>Handles FetchSnapshot (API 59).</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="listener">The listener that received the request; null if the request version has no endpoints.</param>
+    public Task<FetchSnapshotResponse> FetchSnapshotAsync(FetchSnapshotRequest request, string? listener) =>
+        _fetchHandler.FetchSnapshotAsync(request, listener);
+
+    /// <summary>Resigns leadership before shutdown, so that the other voters need not wait for the fetch timeout.</summary>
+    public async Task ResignAsync()
+    {
+        var responses = await _invoker.InvokeAsync(() =>
+        {
+            if (_node.Role != RaftRole.Leader || _node.Voters.IsOnlyVoter(_node.Self))
+                return [];
+            return _leadership.Resign();
+        });
+        await Task.WhenAny(Task.WhenAll(responses), Task.Delay(LeaderLifecycle.EndQuorumEpochTimeout, _time));
+    }
+
     /// <summary>Writes the pending batches, stops the thread and closes the log.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _stopping.CancelLaterAsync();
+        await _sender.CancelAsync();
         _loop.Close();
         if (!_options.OwnThread)
             _loop.RunPending();
         // A failure was logged and reaches the owner through Completion.
         await _loop.Completion.Ended();
         _loop.Dispose();
-        _log.Dispose();
-        _stopping.Dispose();
-    }
-
-    private void Initialize()
-    {
-        try
-        {
-            var lastEpoch = Math.Max(_log.LastEpoch, _snapshots.Latest?.Epoch ?? 0);
-            // Flush any records that the previous run left unflushed before acknowledging anything.
-            _log.Flush();
-            ExecuteActions(_node.Initialize(_electionState, lastEpoch, _history.Latest));
-        }
-        catch (Exception e)
-        {
-            RaftDriverLogMessages.Failed(_logger, e);
-            throw;
-        }
-    }
-
-    /// <summary>Executes the state machine's actions, then notifies listeners and waiting fetches.</summary>
-    /// <param name="actions">The actions.</param>
-    /// <param name="written">The batches just written, which caught-up listeners receive directly.</param>
-    private void ExecuteActions(IReadOnlyList<RaftAction> actions, List<CommittedBatch>? written = null)
-    {
-        foreach (var action in actions)
-        {
-            switch (action)
-            {
-                case RaftAction.Persist persist:
-                    Save(persist.State);
-                    break;
-                case RaftAction.StartEpoch start:
-                    if (TryStartEpoch(start))
-                        break;
-                    ResignLeadership();
-                    return;
-                case RaftAction.AdvanceHighWatermark advance:
-                    _log.UpdateHighWatermark(advance.Offset);
-                    RecordCommitted(advance.Offset);
-                    _leader = _leader with { HighWatermark = advance.Offset };
-                    foreach (var listener in _listeners)
-                        Deliver(listener, written ?? []);
-                    CompleteFetches(all: false);
-                    // A leader that was removed from the voter set resigns once the removal is committed.
-                    if (_node.Role == RaftRole.Leader && !_node.IsVoter && _history.LatestOffset < advance.Offset)
-                        _ = ResignAsync();
-                    break;
-                case RaftAction.LeaderChanged changed:
-                    OnLeaderChanged(changed.Leader);
-                    break;
-                case RaftAction.AwaitElection wait:
-                    AwaitElection(wait);
-                    break;
-                case RaftAction.RequestVotes wanted:
-                    RequestVotes(wanted);
-                    break;
-            }
-        }
-        Follow();
-    }
-
-    private void OnLeaderChanged(LeaderAndEpoch leader)
-    {
-        RaftDriverLogMessages.LeaderChanged(_logger, leader.LeaderId is { } id ? $"{id}" : "unknown", leader.Epoch);
-        lock (_appendLock)
-        {
-            _nextAppendOffset = _log.EndOffset;
-            // Drop the pending appends of earlier epochs. Their callers are notified through the leader change.
-            _pending.RemoveAll(append => !leader.IsLeader(_options.NodeId) || append.Epoch != leader.Epoch);
-            if (_leader.Leader.LeaderId == _options.NodeId)
-                Volatile.Write(ref _leaderHeardAtMs, NowMs);
-            _leader = _leader with { Leader = leader };
-        }
-        CompleteFetches(all: true);
-        foreach (var listener in _listeners)
-            Deliver(listener, []);
-        if (leader.IsLeader(_options.NodeId))
-            StartQuorumChecks();
-        else
-            RestartFetching();
-    }
-
-    /// <returns>False if the disk is full.</returns>
-    private bool TryStartEpoch(RaftAction.StartEpoch start)
-    {
-        _election?.Dispose();
-        if (_isFull)
-            return false;
-        var baseOffset = _log.EndOffset;
-        var voters = _history.Latest;
-        var version = _history.KRaftVersion;
-        var isBootstrap = _history.LatestIsBootstrap;
-        List<(ControlRecordType, ReadOnlyMemory<byte>)> records = [KRaftControl.LeaderChangeRecord(_node.Self.Id, voters, start.GrantingVoters)];
-        // Copy the voters from the bootstrap snapshot to the log, so that they are replicated.
-        if (isBootstrap)
-            records.AddRange([KRaftControl.KRaftVersionRecord(version), KRaftControl.VotersRecord(voters)]);
-        try
-        {
-            _log.Append(RaftBatch.Control(baseOffset, start.Epoch, _time.GetUtcNow().ToUnixTimeMilliseconds(), records), start.Epoch);
-        }
-        catch (Exception e) when (e.IsDiskFull())
-        {
-            BecomeFull(e);
-            return false;
-        }
-        if (isBootstrap)
-        {
-            _history.AddVersion(baseOffset + 1, version);
-            _history.AddVoters(baseOffset + 2, voters);
-        }
-        _log.Flush();
-        _node.EpochStarted(baseOffset);
-        ExecuteActions(_node.Flushed(_log.EndOffset));
-        return true;
+        _storage.Log.Dispose();
+        _sender.Dispose();
     }
 }

@@ -67,6 +67,8 @@ internal sealed class SnapshotStore(IDisk disk, string directory, BufferPool dec
             _snapshots = found;
     }
 
+    internal SnapshotDownload StartDownload(OffsetAndEpoch id, int attempt) => new(disk, PathOf(id), id, attempt);
+
     /// <summary>Registers a snapshot downloaded from another replica.</summary>
     internal void Add(OffsetAndEpoch id, long bytes)
     {

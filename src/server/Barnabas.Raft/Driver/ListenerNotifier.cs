@@ -1,27 +1,34 @@
 using Barnabas.Protocol.Records;
+using Barnabas.Raft.Quorum;
 
 namespace Barnabas.Raft.Driver;
 
-/// <content>Delivers snapshots, committed batches and leader changes to listeners, in log order.</content>
-public sealed partial class RaftDriver
+/// <summary>Delivers snapshots, committed batches and leader changes to listeners, in log order. Used only on the Raft thread.</summary>
+internal sealed class ListenerNotifier(RaftNode node, ReplicaStorage storage, QuorumStatus status)
 {
-    /// <inheritdoc/>
-    public void Register(IRaftListener listener) =>
-        _loop.Post(() =>
-        {
-            var context = new ListenerContext(listener);
-            _listeners.Add(context);
-            Deliver(context, []);
-        });
+    private readonly List<ListenerContext> _listeners = [];
+
+    internal void Register(IRaftListener listener)
+    {
+        var context = new ListenerContext(listener);
+        _listeners.Add(context);
+        Deliver(context, []);
+    }
+
+    internal void NotifyAll(List<CommittedBatch>? written = null)
+    {
+        foreach (var listener in _listeners)
+            Deliver(listener, written ?? []);
+    }
 
     /// <summary>Delivers records up to the high watermark, reusing the batches just written if the listener needs them next.</summary>
     private void Deliver(ListenerContext context, List<CommittedBatch> written)
     {
-        if (_leader.HighWatermark is { } highWatermark)
+        if (status.HighWatermark is { } highWatermark)
             DeliverCommitted(context, written, highWatermark);
-        var leader = _leader.Leader;
+        var leader = status.Leader;
         // Notify a listener of local leadership only after it has received all records committed in earlier epochs.
-        if (context.LastLeader == leader || (leader.IsLeader(_options.NodeId) && context.NextOffset <= _node.EpochStartOffset))
+        if (context.LastLeader == leader || (leader.IsLeader(node.Self.Id) && context.NextOffset <= node.EpochStartOffset))
             return;
         context.LastLeader = leader;
         context.Listener.HandleLeaderChange(leader);
@@ -34,10 +41,10 @@ public sealed partial class RaftDriver
             context.NextOffset = written[^1].LastOffset + 1;
             context.Listener.HandleCommit(written);
         }
-        if ((context.NextOffset == 0 || context.NextOffset < _log.StartOffset) && _snapshots.Latest is { } id && id.Offset > context.NextOffset)
+        if ((context.NextOffset == 0 || context.NextOffset < storage.Log.StartOffset) && storage.Snapshots.Latest is { } id && id.Offset > context.NextOffset)
         {
             context.NextOffset = id.Offset;
-            context.Listener.HandleLoadSnapshot(_snapshots.Read(id));
+            context.Listener.HandleLoadSnapshot(storage.Snapshots.Read(id));
         }
         while (context.NextOffset < highWatermark)
         {
@@ -49,7 +56,7 @@ public sealed partial class RaftDriver
 
     private List<CommittedBatch> ReadCommitted(long from, long highWatermark)
     {
-        var bytes = _log.Read(from, MaxReadBytes);
+        var bytes = storage.Log.Read(from, MetadataPartition.MaxReadBytes);
         List<CommittedBatch> batches = [];
         foreach (var batch in RecordBatches.EnumerateComplete(bytes))
         {
@@ -61,7 +68,7 @@ public sealed partial class RaftDriver
             List<ReadOnlyMemory<byte>> records = [];
             if (!batch.IsControl)
             {
-                foreach (var record in batch.Records(_decompression))
+                foreach (var record in batch.Records(storage.Decompression))
                 {
                     // A snapshot may end inside a batch.
                     if (record.Offset >= from)

@@ -1,0 +1,123 @@
+using System.Collections.Concurrent;
+using Barnabas.Protocol;
+using Barnabas.Raft.Quorum;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Raft.Driver;
+
+/// <summary>
+/// Resolves the endpoints of other replicas from the configuration, the voter set and their messages. Used only on the Raft thread, except that
+/// <see cref="RemoteLeader"/> is thread-safe.
+/// </summary>
+internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterSetHistory history, QuorumStatus status, ILogger logger)
+{
+    // Endpoints learned from peers, for replicas that are missing from the voter set or have a different address there.
+    private readonly ConcurrentDictionary<int, VoterEndpoint> _endpoints = new();
+    private int _nextBootstrapServer;
+    private bool _isAddressConflictLogged;
+    private int _leaderWithoutAddress = -1;
+
+    internal VoterEndpoint? RemoteLeader => status.Leader.LeaderId is { } leader && leader != options.NodeId ? EndpointOf(leader) : null;
+
+    internal VoterEndpoint? EndpointOf(int nodeId)
+    {
+        if (ConfiguredOnlyVoter(nodeId) is { } configured)
+            return configured;
+        // A former leader may have moved since it announced its address; the voter set then has the new one.
+        if (_endpoints.TryGetValue(nodeId, out var reported) && nodeId == status.Leader.LeaderId)
+            return reported;
+        if (!history.Latest.Voters.TryGetValue(nodeId, out var voter) || voter.Endpoints.Count == 0)
+            return reported;
+        return voter.Endpoints.FirstOrDefault(endpoint => options.Endpoints.Any(own => own.Listener == endpoint.Listener)) ?? voter.Endpoints[0];
+    }
+
+    /// <summary>Returns the leader's endpoint to include in a response on the given listener, if there is one.</summary>
+    internal IEnumerable<(int Id, string Host, ushort Port)> AdvertisedEndpoint(int? leaderId, string? listener)
+    {
+        if (listener is null || leaderId is not { } leader)
+            yield break;
+        var endpoints =
+            leader == options.NodeId ? options.Endpoints
+            : history.Latest.Voters.TryGetValue(leader, out var voter) ? voter.Endpoints
+            : [];
+        // controller.quorum.voters has one address per voter. It can replace another listener's only if the caller needs no other security settings.
+        var plaintext = options.PlaintextListeners;
+        var found = endpoints.FirstOrDefault(endpoint => endpoint.Listener == listener)
+            ?? endpoints.FirstOrDefault(endpoint => plaintext.Contains(listener) && plaintext.Contains(endpoint.Listener));
+        if (found is not null)
+            yield return (leader, found.Host, (ushort)found.Port);
+    }
+
+    /// <summary>Records an endpoint that a peer has reported.</summary>
+    internal void Update(int nodeId, string host, int port)
+    {
+        if (nodeId == options.NodeId && !options.Endpoints.Any(own => own.Host == host && own.Port == port) && !_isAddressConflictLogged)
+        {
+            var isFormerAddress =
+                history.Latest.Voters.TryGetValue(nodeId, out var stored)
+                && stored.Key == self
+                && stored.Endpoints.Any(endpoint => endpoint.Host == host && endpoint.Port == port);
+            if (isFormerAddress)
+                RaftDriverLogMessages.FormerAddressStored(logger, nodeId, host, port);
+            else
+                RaftDriverLogMessages.IdTaken(logger, nodeId, host, port);
+            _isAddressConflictLogged = true;
+        }
+        if (ConfiguredOnlyVoter(nodeId) is not null)
+            return;
+        var reported = new VoterEndpoint("", host, port);
+        if (nodeId == options.NodeId || host.Length == 0 || (_endpoints.TryGetValue(nodeId, out var known) && known == reported))
+            return;
+        _endpoints[nodeId] = reported;
+        // Nodes on one machine must have distinct ports, so this address points to this node.
+        if (host is "localhost" or "127.0.0.1" && options.Endpoints.Any(own => own.Port == port))
+            RaftDriverLogMessages.AdvertisedHere(logger, nodeId, host, port);
+    }
+
+    internal void WarnIfAddressIsUnknown(int leaderId)
+    {
+        if (leaderId < 0 || leaderId == options.NodeId || leaderId == _leaderWithoutAddress || EndpointOf(leaderId) is not null)
+            return;
+        _leaderWithoutAddress = leaderId;
+        RaftDriverLogMessages.LeaderAddressUnknown(logger, leaderId);
+    }
+
+    /// <summary>The next node to ask for the leader: the bootstrap servers and the voters of the log, in turn.</summary>
+    internal VoterEndpoint? NextBootstrapServer()
+    {
+        var voters = history.Latest.Voters.Keys.Where(id => id != options.NodeId).Select(EndpointOf).OfType<VoterEndpoint>();
+        // As in Apache Kafka, a dynamic quorum without bootstrap servers uses the addresses in controller.quorum.voters instead.
+        var configured =
+            options.BootstrapServers.Count > 0 || history.KRaftVersion == 0
+                ? options.BootstrapServers
+                : options.StaticVoters.Voters.Values.Where(voter => voter.Key.Id != options.NodeId).SelectMany(voter => voter.Endpoints);
+        VoterEndpoint[] servers =
+        [
+            .. configured
+                .Concat(voters)
+                .DistinctBy(server => (server.Host, server.Port))
+                .Where(server => !options.Endpoints.Any(own => own.Host == server.Host && own.Port == server.Port)),
+        ];
+        if (servers.Length == 0)
+            return null;
+        var index = _nextBootstrapServer % servers.Length;
+        _nextBootstrapServer = index + 1;
+        return servers[index];
+    }
+
+    /// <summary>
+    /// The configured address of the only voter, if controller.quorum.voters lists just that node. It also applies after an upgrade to kraft.version 1,
+    /// because the name that the voter advertises may not resolve here.
+    /// </summary>
+    private VoterEndpoint? ConfiguredOnlyVoter(int nodeId)
+    {
+        var key = new ReplicaKey(nodeId, Uuid.Zero);
+        return
+            options.BootstrapServers.Count == 0
+            && options.StaticVoters.IsOnlyVoter(key)
+            && history.Latest.IsOnlyVoter(key)
+            && options.StaticVoters.Voters[nodeId].Endpoints is [var endpoint, ..]
+            ? endpoint
+            : null;
+    }
+}

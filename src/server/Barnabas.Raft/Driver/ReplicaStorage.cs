@@ -1,0 +1,53 @@
+using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Records;
+using Barnabas.Raft.Log;
+using Barnabas.Raft.Quorum;
+using Barnabas.Raft.Snapshots;
+using Barnabas.Storage;
+
+namespace Barnabas.Raft.Driver;
+
+/// <summary>
+/// The metadata log, its snapshots and the voter sets that they contain. The log belongs to the Raft thread; the snapshots and the voter history are
+/// thread-safe.
+/// </summary>
+internal sealed class ReplicaStorage(RaftOptions options, IRaftLog log, IDisk disk, BufferPool decompression)
+{
+    internal IRaftLog Log { get; } = log;
+
+    internal SnapshotStore Snapshots { get; } = new(disk, options.LogDirectory, decompression);
+
+    internal VoterSetHistory VoterHistory { get; } = new(options.StaticVoters);
+
+    internal BufferPool Decompression { get; } = decompression;
+
+    internal int LastEpoch => Math.Max(Log.LastEpoch, Snapshots.Latest?.Epoch ?? 0);
+
+    internal OffsetAndEpoch LogEnd => new(Log.EndOffset, LastEpoch);
+
+    /// <summary>The offset to which the log must be truncated if the leader's log ends an epoch at this point.</summary>
+    internal long TruncationOffset(OffsetAndEpoch diverging) =>
+        Log.EndOffsetFor(diverging.Epoch) is not { } own ? Log.StartOffset
+        : own.Epoch == diverging.Epoch ? Math.Min(own.Offset, diverging.Offset)
+        : own.Offset;
+
+    /// <summary>Applies the log's control records to the voter history, starting at an offset.</summary>
+    internal void ReadControlRecords(long from)
+    {
+        for (var offset = from; offset < Log.EndOffset; )
+        {
+            var bytes = Log.Read(offset, MetadataPartition.MaxReadBytes);
+            if (bytes.IsEmpty)
+                break;
+            foreach (var batch in RecordBatches.EnumerateComplete(bytes))
+            {
+                if (batch.IsControl)
+                {
+                    foreach (var record in batch.Records(Decompression))
+                        KRaftControl.Apply(record, record.Offset, VoterHistory);
+                }
+                offset = batch.NextOffset;
+            }
+        }
+    }
+}
