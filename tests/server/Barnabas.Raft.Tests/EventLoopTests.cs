@@ -5,7 +5,7 @@ namespace Barnabas.Raft.Tests;
 public sealed class EventLoopTests
 {
     [Fact]
-    public void A_loop_that_was_never_started_ends_when_it_is_closed()
+    public void Close_completes_a_loop_that_was_never_started()
     {
         using var loop = new EventLoop("test", TimeProvider.System, ownThread: true);
         loop.Post(() => { });

@@ -11,7 +11,7 @@ internal sealed class MemoryLog : IRaftLog
 
     public int Flushes { get; private set; }
 
-    public bool Fails { get; set; }
+    public bool SimulateDiskFailure { get; set; }
 
     public bool IsFull { get; set; }
 
@@ -39,7 +39,7 @@ internal sealed class MemoryLog : IRaftLog
 
     public void Append(Memory<byte> batches, int epoch)
     {
-        if (Fails)
+        if (SimulateDiskFailure)
             throw new IOException("the disk fails");
         ThrowIfFull();
         foreach (var batch in RecordBatches.Enumerate(batches))

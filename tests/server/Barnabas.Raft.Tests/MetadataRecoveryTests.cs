@@ -39,7 +39,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     public void Dispose() => _workers.Dispose();
 
     [Fact]
-    public void Single_voter_rejects_a_change_to_any_byte_that_affects_a_committed_record()
+    public void Single_voter_fails_to_start_if_any_byte_of_a_committed_record_is_corrupt()
     {
         var intact = _disk.ReadAllBytes(Segment);
         var batchBytes = intact.AsSpan().IndexOf("value-1"u8) - intact.AsSpan().IndexOf("value-0"u8);
@@ -58,7 +58,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     }
 
     [Fact]
-    public void Changed_byte_is_detected_in_a_log_that_an_earlier_version_wrote()
+    public void Corruption_is_detected_in_a_log_written_by_an_earlier_version()
     {
         _disk.DeleteFile($"{LogDirectory}/{CommittedOffsetFile.FileName}");
         DamageValue();
@@ -66,7 +66,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     }
 
     [Fact]
-    public void Single_voter_rejects_a_missing_segment()
+    public void Single_voter_fails_to_start_if_a_segment_is_missing()
     {
         _disk.DeleteFile(Segment);
         Assert.Contains("were committed", Assert.Throws<InvalidDataException>(() => Start(voters: 1)).Message);
@@ -81,7 +81,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_voter_that_lost_records_votes_by_its_previous_log_end_offset_and_starts_no_election()
+    public async Task A_voter_that_lost_records_rejects_candidates_without_them_and_does_not_start_an_election()
     {
         DamageValue();
         Start(voters: 3, run: false);
@@ -148,7 +148,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     }
 
     [Fact]
-    public void Log_that_diverged_from_a_downloaded_snapshot_is_emptied()
+    public void Log_that_diverged_from_a_downloaded_snapshot_is_fully_truncated()
     {
         var id = new OffsetAndEpoch(5, 2);
         using (var writer = new SnapshotWriter(_disk, $"{LogDirectory}/{SnapshotFiles.Name(id)}", id, 0, 0, VoterSet.Empty, _time))

@@ -11,10 +11,10 @@ namespace Barnabas.Raft.Tests;
 public sealed class RaftDriverTests : IDisposable
 {
     private static readonly ReplicaKey Self = new(1, new Uuid(3, 4));
-    private readonly string _folder = Directory.CreateTempSubdirectory("barnabas-raft-").FullName;
+    private readonly string _directory = Directory.CreateTempSubdirectory("barnabas-raft-").FullName;
     private readonly MemoryLog _log = new();
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
     public void Pending_batches_share_one_flush_and_commit_after_it()
@@ -54,7 +54,7 @@ public sealed class RaftDriverTests : IDisposable
         driver.Register(listener);
         driver.Start();
         driver.Loop.RunPending();
-        _log.Fails = true;
+        _log.SimulateDiskFailure = true;
         driver.ScheduleAppend(1, [Value("lost")]);
         driver.Loop.RunPending();
         Assert.IsType<IOException>(driver.Completion.Exception!.InnerException);
@@ -71,7 +71,7 @@ public sealed class RaftDriverTests : IDisposable
             var log = new MemoryLog();
             List<string> committed = [];
             var number = 0;
-            for (var life = 0; life < 4; life++)
+            for (var incarnation = 0; incarnation < 4; incarnation++)
             {
                 var driver = Open(log);
                 var listener = new Recorder();
@@ -167,7 +167,7 @@ public sealed class RaftDriverTests : IDisposable
         }
     }
 
-    private string LogDirectory => Path.Combine(_folder, "__cluster_metadata-0");
+    private string LogDirectory => Path.Combine(_directory, "__cluster_metadata-0");
 
     private static ReadOnlyMemory<byte> Value(string text) => System.Text.Encoding.UTF8.GetBytes(text);
 

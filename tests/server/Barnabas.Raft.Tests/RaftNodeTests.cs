@@ -51,8 +51,8 @@ public sealed class RaftNodeTests
     {
         var node = new RaftNode(Key(1));
         Assert.Contains(new RaftAction.AwaitElection(ElectionWait.Election), node.Initialize(ElectionState.Initial, 0, Voters(1, 2, 3)));
-        var asked = Assert.Single(node.StartElection().OfType<RaftAction.RequestVotes>());
-        Assert.Equal([2, 3], asked.Voters.Select(v => v.Id));
+        var request = Assert.Single(node.StartElection().OfType<RaftAction.RequestVotes>());
+        Assert.Equal([2, 3], request.Voters.Select(v => v.Id));
         Assert.Empty(node.VoteAnswered(Key(3), 1, isPreVote: false, granted: false));
         Assert.Contains(new RaftAction.LeaderChanged(new LeaderAndEpoch(1, 1)), node.VoteAnswered(Key(2), 1, isPreVote: false, granted: true));
     }
@@ -75,8 +75,8 @@ public sealed class RaftNodeTests
         var node = new RaftNode(Key(1));
         node.Initialize(new ElectionState(4, 2, null), 4, Voters(1, 2, 3));
         node.LeaderHeard(4);
-        var asked = Assert.Single(node.ElectionTimedOut(4).OfType<RaftAction.RequestVotes>());
-        Assert.Equal((4, true, 4), (asked.Epoch, asked.IsPreVote, node.Epoch));
+        var request = Assert.Single(node.ElectionTimedOut(4).OfType<RaftAction.RequestVotes>());
+        Assert.Equal((4, true, 4), (request.Epoch, request.IsPreVote, node.Epoch));
         node.VoteAnswered(Key(2), 4, isPreVote: true, granted: false);
         Assert.Contains(node.VoteAnswered(Key(3), 4, isPreVote: true, granted: false), a =>
             a is RaftAction.AwaitElection { Wait: ElectionWait.BackOff, Step: 1 }
@@ -101,7 +101,7 @@ public sealed class RaftNodeTests
     }
 
     [Fact]
-    public void A_higher_epoch_ends_leadership()
+    public void A_leader_steps_down_when_it_observes_a_higher_epoch()
     {
         var node = new RaftNode(Key(1));
         node.Initialize(ElectionState.Initial, 0, Voters(1, 2, 3));

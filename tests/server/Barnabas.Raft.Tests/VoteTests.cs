@@ -12,19 +12,19 @@ public sealed class VoteTests
     public void A_leader_rejects_vote_requests_for_its_own_epoch()
     {
         var node = Leader();
-        Assert.Equal((ErrorCode.None, false), Ask(node, 2, 4, new(99, 3)));
+        Assert.Equal((ErrorCode.None, false), RequestVote(node, 2, 4, new(99, 3)));
         Assert.Equal(RaftRole.Leader, node.Role);
     }
 
     [Fact]
-    public void A_higher_epoch_ends_leadership_and_a_log_that_is_behind_gets_no_vote()
+    public void A_leader_steps_down_for_a_higher_epoch_but_rejects_a_candidate_with_a_stale_log()
     {
         var node = Leader();
-        Assert.Equal((ErrorCode.None, false), Ask(node, 2, 7, new(9, 3)));
+        Assert.Equal((ErrorCode.None, false), RequestVote(node, 2, 7, new(9, 3)));
         Assert.Equal((RaftRole.Unattached, 7), (node.Role, node.Epoch));
-        Assert.Equal((ErrorCode.None, true), Ask(node, 3, 7, new(10, 3)));
-        Assert.Equal((ErrorCode.None, false), Ask(node, 2, 7, new(99, 6)));
-        Assert.Equal((ErrorCode.None, true), Ask(node, 3, 7, new(10, 3)));
+        Assert.Equal((ErrorCode.None, true), RequestVote(node, 3, 7, new(10, 3)));
+        Assert.Equal((ErrorCode.None, false), RequestVote(node, 2, 7, new(99, 6)));
+        Assert.Equal((ErrorCode.None, true), RequestVote(node, 3, 7, new(10, 3)));
     }
 
     [Fact]
@@ -41,9 +41,9 @@ public sealed class VoteTests
     public void Granting_a_pre_vote_does_not_record_a_vote()
     {
         var node = Leader();
-        Ask(node, 2, 7, new(9, 3));
-        Assert.Equal((ErrorCode.None, true), Ask(node, 2, 7, OwnLog, preVote: true));
-        Assert.Equal((ErrorCode.None, true), Ask(node, 3, 7, OwnLog, preVote: true));
+        RequestVote(node, 2, 7, new(9, 3));
+        Assert.Equal((ErrorCode.None, true), RequestVote(node, 2, 7, OwnLog, preVote: true));
+        Assert.Equal((ErrorCode.None, true), RequestVote(node, 3, 7, OwnLog, preVote: true));
         Assert.Null(node.VotedFor);
     }
 
@@ -57,7 +57,7 @@ public sealed class VoteTests
     public void Invalid_and_stale_vote_requests_are_rejected(int epoch, int id, int lastEpoch, long offset, ErrorCode error)
     {
         var node = Leader();
-        Assert.Equal((error, false), Ask(node, id, epoch, new(offset, lastEpoch)));
+        Assert.Equal((error, false), RequestVote(node, id, epoch, new(offset, lastEpoch)));
         Assert.Equal((RaftRole.Leader, 4), (node.Role, node.Epoch));
     }
 
@@ -96,12 +96,12 @@ public sealed class VoteTests
     {
         var node = Leader();
         node.EpochBegun(2, 6, null);
-        Assert.Equal((ErrorCode.None, true), Ask(node, 3, 6, OwnLog, preVote: true));
+        Assert.Equal((ErrorCode.None, true), RequestVote(node, 3, 6, OwnLog, preVote: true));
         node.LeaderHeard(6);
-        Assert.Equal((ErrorCode.None, false), Ask(node, 3, 6, OwnLog, preVote: true));
+        Assert.Equal((ErrorCode.None, false), RequestVote(node, 3, 6, OwnLog, preVote: true));
         Assert.Contains(new RaftAction.AwaitElection(ElectionWait.Moment), node.LeaderLost(6));
-        Assert.Equal((ErrorCode.None, true), Ask(node, 3, 6, OwnLog, preVote: true));
-        Assert.Equal((ErrorCode.None, false), Ask(node, 3, 6, OwnLog));
+        Assert.Equal((ErrorCode.None, true), RequestVote(node, 3, 6, OwnLog, preVote: true));
+        Assert.Equal((ErrorCode.None, false), RequestVote(node, 3, 6, OwnLog));
     }
 
     /// <summary>The candidate may not have replicated the record that removed this node from the voter set.</summary>
@@ -112,9 +112,9 @@ public sealed class VoteTests
         node.Initialize(ElectionState.Initial, 3, VoterSet.Of(new Voter(Key(2), [], 0, 1), new Voter(Key(3), [], 0, 1)));
         node.EpochBegun(2, 6, null);
         Assert.Contains(new RaftAction.AwaitElection(ElectionWait.LeaderSilence), node.LeaderHeard(6));
-        Assert.Equal((ErrorCode.None, false), Ask(node, 3, 6, OwnLog, preVote: true));
+        Assert.Equal((ErrorCode.None, false), RequestVote(node, 3, 6, OwnLog, preVote: true));
         Assert.Empty(node.ElectionTimedOut(6));
-        Assert.Equal((ErrorCode.None, true), Ask(node, 3, 6, OwnLog, preVote: true));
+        Assert.Equal((ErrorCode.None, true), RequestVote(node, 3, 6, OwnLog, preVote: true));
         Assert.Equal(RaftRole.Follower, node.Role);
     }
 
@@ -136,8 +136,8 @@ public sealed class VoteTests
                 switch (random.Next(4))
                 {
                     case 0:
-                        var asked = new Candidacy(Key(id), epoch, new(random.Next(20), random.Next(5)), null, random.Next(3) == 0);
-                        if (node.VoteRequested(asked, OwnLog) is { VoteGranted: true } && !asked.IsPreVote)
+                        var request = new Candidacy(Key(id), epoch, new(random.Next(20), random.Next(5)), null, random.Next(3) == 0);
+                        if (node.VoteRequested(request, OwnLog) is { VoteGranted: true } && !request.IsPreVote)
                         {
                             Assert.True(votes.TryAdd(epoch, Key(id)) || votes[epoch] == Key(id), $"seed {seed}: two votes in epoch {epoch}");
                         }
@@ -161,7 +161,7 @@ public sealed class VoteTests
         }
     }
 
-    private static (ErrorCode Error, bool Granted) Ask(RaftNode node, int id, int epoch, OffsetAndEpoch log, bool preVote = false)
+    private static (ErrorCode Error, bool Granted) RequestVote(RaftNode node, int id, int epoch, OffsetAndEpoch log, bool preVote = false)
     {
         var reply = node.VoteRequested(new Candidacy(Key(id), epoch, log, null, preVote), OwnLog);
         return (reply.Error, reply.VoteGranted);

@@ -58,7 +58,7 @@ public sealed partial class RaftNode
         Role = IsVoter ? RaftRole.Resigned : RaftRole.Unattached;
         LeaderId = null;
         EpochStartOffset = -1;
-        return IsVoter ? [new RaftAction.LeaderChanged(LeaderAndEpoch), Wait()] : [new RaftAction.LeaderChanged(LeaderAndEpoch)];
+        return IsVoter ? [new RaftAction.LeaderChanged(LeaderAndEpoch), ResetElectionTimer()] : [new RaftAction.LeaderChanged(LeaderAndEpoch)];
     }
 
     /// <summary>Returns the preferred successors: the other voters, by descending log end offset.</summary>

@@ -24,22 +24,22 @@ public sealed partial class RaftNode
     /// <param name="ownLog">The epoch of this node's last record, and its log end offset.</param>
     public RaftReply VoteRequested(Candidacy asked, OffsetAndEpoch ownLog)
     {
-        var isImpossible = asked.IsPreVote ? asked.Log.Epoch > asked.Epoch : asked.Log.Epoch >= asked.Epoch;
-        if (isImpossible || asked.Log.Offset < 0 || asked.Log.Epoch < 0)
+        var hasInvalidLogEpoch = asked.IsPreVote ? asked.Log.Epoch > asked.Epoch : asked.Log.Epoch >= asked.Epoch;
+        if (hasInvalidLogEpoch || asked.Log.Offset < 0 || asked.Log.Epoch < 0)
             return new RaftReply(ErrorCode.InvalidRequest, []);
-        if (Check(asked.Candidate.Id, asked.Epoch) is { } error)
+        if (ValidateRequest(asked.Candidate.Id, asked.Epoch) is { } error)
             return new RaftReply(error, []);
         List<RaftAction> actions = [.. asked.Epoch > Epoch ? ObserveEpoch(asked.Epoch, null) : []];
         if (!IsAddressedToSelf(asked.Addressee))
             return new RaftReply(ErrorCode.InvalidVoterKey, actions);
-        var granted = Grants(asked, asked.Log >= ownLog);
+        var granted = CanGrantVote(asked, asked.Log >= ownLog);
         if (granted && !asked.IsPreVote && VotedFor is null)
         {
             VotedFor = asked.Candidate;
             // Persist the vote before responding, so that a restart cannot cause a second vote in this epoch.
             actions.Add(new RaftAction.Persist(new ElectionState(Epoch, null, VotedFor)));
             if (IsVoter)
-                actions.Add(Wait());
+                actions.Add(ResetElectionTimer());
         }
         return new RaftReply(ErrorCode.None, actions, granted);
     }
@@ -47,12 +47,12 @@ public sealed partial class RaftNode
     /// <summary>Handles BeginQuorumEpoch from a leader.</summary>
     public RaftReply EpochBegun(int leaderId, int epoch, ReplicaKey? addressee)
     {
-        if (Check(leaderId, epoch) is { } error)
+        if (ValidateRequest(leaderId, epoch) is { } error)
             return new RaftReply(error, []);
         if (!IsConsistent(leaderId, epoch))
             return new RaftReply(ErrorCode.UnknownServerError, []);
         // The request proves that the leader is alive, so a prospective candidate returns to following it.
-        var actions = epoch == Epoch && Role == RaftRole.Prospective && LeaderId == leaderId ? FollowAgain() : ObserveEpoch(epoch, leaderId);
+        var actions = epoch == Epoch && Role == RaftRole.Prospective && LeaderId == leaderId ? ResumeFollowing() : ObserveEpoch(epoch, leaderId);
         return new RaftReply(IsAddressedToSelf(addressee) ? ErrorCode.None : ErrorCode.InvalidVoterKey, actions);
     }
 
@@ -62,7 +62,7 @@ public sealed partial class RaftNode
     /// <param name="successors">The preferred successors, in order. A voter that is not listed waits longest.</param>
     public RaftReply EpochEnded(int leaderId, int epoch, IReadOnlyList<int> successors)
     {
-        if (Check(leaderId, epoch) is { } error)
+        if (ValidateRequest(leaderId, epoch) is { } error)
             return new RaftReply(error, []);
         if (!IsConsistent(leaderId, epoch))
             return new RaftReply(ErrorCode.UnknownServerError, []);
@@ -70,16 +70,16 @@ public sealed partial class RaftNode
         if (Role == RaftRole.Follower && LeaderId == leaderId)
         {
             _hasLeaderContact = false;
-            var place = 0;
-            while (place < successors.Count && successors[place] != Self.Id)
-                place++;
+            var rank = 0;
+            while (rank < successors.Count && successors[rank] != Self.Id)
+                rank++;
             if (IsVoter)
-                actions.Add(place == 0 ? new RaftAction.AwaitElection(ElectionWait.Moment) : new RaftAction.AwaitElection(ElectionWait.BackOff, place));
+                actions.Add(rank == 0 ? new RaftAction.AwaitElection(ElectionWait.Moment) : new RaftAction.AwaitElection(ElectionWait.BackOff, rank));
         }
         return new RaftReply(ErrorCode.None, actions);
     }
 
-    private ErrorCode? Check(int remoteId, int epoch) =>
+    private ErrorCode? ValidateRequest(int remoteId, int epoch) =>
         epoch < Epoch ? ErrorCode.FencedLeaderEpoch
         // Reject the maximum epoch, because no election could follow it.
         : remoteId < 0 || epoch == int.MaxValue ? ErrorCode.InvalidRequest
@@ -92,15 +92,15 @@ public sealed partial class RaftNode
     private bool IsAddressedToSelf(ReplicaKey? addressee) =>
         addressee is not { } key || (key.Id == Self.Id && (key.DirectoryId == Uuid.Zero || key.DirectoryId == Self.DirectoryId));
 
-    private bool Grants(Candidacy asked, bool isUpToDate) =>
+    private bool CanGrantVote(Candidacy request, bool isUpToDate) =>
         Role switch
         {
             RaftRole.Leader => false,
-            RaftRole.Follower => asked.IsPreVote && isUpToDate && !_hasLeaderContact,
-            RaftRole.Candidate or RaftRole.Resigned => asked.IsPreVote && isUpToDate,
-            _ when asked.IsPreVote => isUpToDate,
-            _ when VotedFor is { } voted => voted.Id == asked.Candidate.Id
-                && (voted.DirectoryId == Uuid.Zero || voted.DirectoryId == asked.Candidate.DirectoryId),
+            RaftRole.Follower => request.IsPreVote && isUpToDate && !_hasLeaderContact,
+            RaftRole.Candidate or RaftRole.Resigned => request.IsPreVote && isUpToDate,
+            _ when request.IsPreVote => isUpToDate,
+            _ when VotedFor is { } voted => voted.Id == request.Candidate.Id
+                && (voted.DirectoryId == Uuid.Zero || voted.DirectoryId == request.Candidate.DirectoryId),
             _ => LeaderId is null && isUpToDate,
         };
 }

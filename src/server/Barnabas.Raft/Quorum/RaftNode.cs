@@ -102,7 +102,7 @@ public sealed partial class RaftNode(ReplicaKey self)
         }
         if (_voters.IsOnlyVoter(Self) && !IsMissingRecords)
             return StartElection();
-        return IsVoter ? [new RaftAction.LeaderChanged(LeaderAndEpoch), Wait()] : [new RaftAction.LeaderChanged(LeaderAndEpoch)];
+        return IsVoter ? [new RaftAction.LeaderChanged(LeaderAndEpoch), ResetElectionTimer()] : [new RaftAction.LeaderChanged(LeaderAndEpoch)];
     }
 
     /// <summary>Handles the expiry of the <see cref="RaftAction.AwaitElection"/> timer.</summary>
@@ -123,7 +123,7 @@ public sealed partial class RaftNode(ReplicaKey self)
             // The voters in its log may be outdated, so it looks for the leader itself.
             if (Role == RaftRole.Resigned)
                 Role = RaftRole.Unattached;
-            return [Wait()];
+            return [ResetElectionTimer()];
         }
         if (Role is RaftRole.Prospective or RaftRole.Candidate)
             return LoseElection();
@@ -195,7 +195,7 @@ public sealed partial class RaftNode(ReplicaKey self)
             _lostElections = 0;
         List<RaftAction> actions = [new RaftAction.Persist(new ElectionState(Epoch, LeaderId, VotedFor)), new RaftAction.LeaderChanged(LeaderAndEpoch)];
         if (IsVoter)
-            actions.Add(Wait());
+            actions.Add(ResetElectionTimer());
         return actions;
     }
 
@@ -205,7 +205,7 @@ public sealed partial class RaftNode(ReplicaKey self)
         if (epoch != Epoch || LeaderId is null || Role is not (RaftRole.Follower or RaftRole.Prospective))
             return [];
         _hasLeaderContact = true;
-        return Role == RaftRole.Prospective ? FollowAgain() : [Wait()];
+        return Role == RaftRole.Prospective ? ResumeFollowing() : [ResetElectionTimer()];
     }
 
     /// <summary>Handles a refused connection to the leader, which allows an election without waiting for the fetch timeout.</summary>
@@ -229,10 +229,10 @@ public sealed partial class RaftNode(ReplicaKey self)
         _progress.AdoptDirectories(voters);
         if (Role == RaftRole.Leader)
             return AdvanceToMajority();
-        return IsVoter && !wasVoter ? [Wait()] : [];
+        return IsVoter && !wasVoter ? [ResetElectionTimer()] : [];
     }
 
-    private RaftAction.AwaitElection Wait() => new(Role == RaftRole.Follower ? ElectionWait.LeaderSilence : ElectionWait.Election);
+    private RaftAction.AwaitElection ResetElectionTimer() => new(Role == RaftRole.Follower ? ElectionWait.LeaderSilence : ElectionWait.Election);
 
     private List<RaftAction> StartVoteRound(List<RaftAction> actions, bool isPreVote)
     {
@@ -248,16 +248,16 @@ public sealed partial class RaftNode(ReplicaKey self)
         _lostElections++;
         // The other voters still have contact with the leader, so resume following it.
         if (Role == RaftRole.Prospective && LeaderId is not null)
-            return FollowAgain();
+            return ResumeFollowing();
         Role = RaftRole.Unattached;
         return [new RaftAction.AwaitElection(ElectionWait.BackOff, _lostElections)];
     }
 
-    private IReadOnlyList<RaftAction> FollowAgain()
+    private IReadOnlyList<RaftAction> ResumeFollowing()
     {
         _ballot = null;
         Role = RaftRole.Follower;
-        return [_hasLeaderContact ? Wait() : new RaftAction.AwaitElection(ElectionWait.BackOff, _lostElections)];
+        return [_hasLeaderContact ? ResetElectionTimer() : new RaftAction.AwaitElection(ElectionWait.BackOff, _lostElections)];
     }
 
     private void BecomeLeader(List<RaftAction> actions, IReadOnlyList<ReplicaKey> granting)

@@ -27,7 +27,7 @@ internal sealed class ReplicaProgress
             replica = voters.Voters[replica.Id].Key;
         if (!_states.TryGetValue(replica, out var known))
         {
-            _states = _states.RemoveRange(_states.Where(entry => !voters.IsVoter(entry.Key) && IsForgotten(entry.Value, nowMs)).Select(entry => entry.Key));
+            _states = _states.RemoveRange(_states.Where(entry => !voters.IsVoter(entry.Key) && IsExpired(entry.Value, nowMs)).Select(entry => entry.Key));
             if (!voters.IsVoter(replica) && _states.Count >= MaxObservers)
                 return;
             known = new State(-1, -1, -1, -1);
@@ -75,14 +75,14 @@ internal sealed class ReplicaProgress
     internal IReadOnlyList<ReplicaDescription> Observers(VoterSet voters, long nowMs) =>
         [
             .. _states
-                .Where(entry => !voters.IsVoter(entry.Key) && !IsForgotten(entry.Value, nowMs))
+                .Where(entry => !voters.IsVoter(entry.Key) && !IsExpired(entry.Value, nowMs))
                 .OrderBy(entry => entry.Key.Id)
                 .Select(entry => Describe(entry.Key, entry.Value)),
         ];
 
     internal void Clear() => _states = ImmutableDictionary<ReplicaKey, State>.Empty;
 
-    private static bool IsForgotten(State state, long nowMs) => nowMs - state.FetchedMs > ObserverSessionMs;
+    private static bool IsExpired(State state, long nowMs) => nowMs - state.FetchedMs > ObserverSessionMs;
 
     private static ReplicaDescription Describe(ReplicaKey key, State state) => new(key, state.EndOffset, state.FetchedMs, state.CaughtUpMs);
 }

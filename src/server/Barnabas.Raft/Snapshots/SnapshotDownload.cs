@@ -6,7 +6,7 @@ namespace Barnabas.Raft.Snapshots;
 /// <summary>A snapshot being downloaded from the leader. The file gets its final name when it is complete and flushed.</summary>
 internal sealed class SnapshotDownload(IDisk disk, string path, OffsetAndEpoch id, int attempt) : IDisposable
 {
-    private readonly string _part = PartPath(path, attempt);
+    private readonly string _partPath = PartPath(path, attempt);
     private readonly IDiskFile _file = disk.Open(PartPath(path, attempt), DiskFileMode.CreateOrTruncate);
     private bool _isFinished;
 
@@ -14,21 +14,21 @@ internal sealed class SnapshotDownload(IDisk disk, string path, OffsetAndEpoch i
 
     internal long Position { get; private set; }
 
-    internal void Write(ReadOnlySpan<byte> piece)
+    internal void Write(ReadOnlySpan<byte> chunk)
     {
-        _file.Write(piece, Position);
-        Position += piece.Length;
+        _file.Write(chunk, Position);
+        Position += chunk.Length;
     }
 
     /// <summary>Verifies the snapshot and gives it its final name.</summary>
     /// <exception cref="InvalidDataException">The snapshot is damaged.</exception>
     internal SnapshotReader Finish(BufferPool decompression)
     {
-        var snapshot = SnapshotReader.Read(disk, _part, Id, decompression);
+        var snapshot = SnapshotReader.Read(disk, _partPath, Id, decompression);
         _file.Flush();
         _file.Dispose();
         _isFinished = true;
-        disk.Rename(_part, path);
+        disk.Rename(_partPath, path);
         disk.FlushDirectory(Path.GetDirectoryName(path)!);
         return snapshot;
     }
@@ -39,7 +39,7 @@ internal sealed class SnapshotDownload(IDisk disk, string path, OffsetAndEpoch i
             return;
         _isFinished = true;
         _file.Dispose();
-        disk.DeleteFile(_part);
+        disk.DeleteFile(_partPath);
     }
 
     // An abandoned download may be disposed after another of the same snapshot has begun.

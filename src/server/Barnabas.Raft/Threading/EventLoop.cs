@@ -12,7 +12,7 @@ public sealed class EventLoop : IDisposable
     private readonly Queue<Event> _events = new();
     private readonly TimeProvider _time;
     private readonly Thread? _thread;
-    private readonly OneThread? _process;
+    private readonly OneThread? _simulation;
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly HashSet<DelayedEvent> _delayed = [];
     private bool _closed;
@@ -27,8 +27,8 @@ public sealed class EventLoop : IDisposable
         _time = time;
         if (!ownThread)
             return;
-        _process = OneThread.Here;
-        if (_process is null)
+        _simulation = OneThread.Here;
+        if (_simulation is null)
             _thread = new Thread(Run) { IsBackground = true, Name = name };
     }
 
@@ -44,7 +44,7 @@ public sealed class EventLoop : IDisposable
                 return;
             _started = true;
             foreach (var _ in _events)
-                WakeProcess();
+                WakeSimulation();
         }
         _thread?.Start();
     }
@@ -62,7 +62,7 @@ public sealed class EventLoop : IDisposable
             if (_events.Count == 1)
                 Monitor.Pulse(_events);
             if (_started)
-                WakeProcess();
+                WakeSimulation();
             return true;
         }
     }
@@ -118,13 +118,13 @@ public sealed class EventLoop : IDisposable
             _closed = true;
             delayed = [.. _delayed];
             // A thread that never ran cannot end the loop.
-            if ((_thread ?? (object?)_process) is not null && !_started)
+            if ((_thread ?? (object?)_simulation) is not null && !_started)
                 _completion.TrySetResult();
             Monitor.PulseAll(_events);
-            WakeProcess();
+            WakeSimulation();
         }
-        foreach (var one in delayed)
-            one.Dispose();
+        foreach (var pending in delayed)
+            pending.Dispose();
     }
 
     /// <summary>Closes the loop and waits for its thread, unless called from it.</summary>
@@ -136,7 +136,7 @@ public sealed class EventLoop : IDisposable
     }
 
     /// <summary>Schedules one event on the simulated process, which has no threads.</summary>
-    private void WakeProcess() => _process?.Post(static loop => ((EventLoop)loop!).RunPending(1), this);
+    private void WakeSimulation() => _simulation?.Post(static loop => ((EventLoop)loop!).RunPending(1), this);
 
     private void Run()
     {
@@ -180,8 +180,8 @@ public sealed class EventLoop : IDisposable
                 _events.Clear();
             }
             _completion.TrySetException(e);
-            foreach (var one in lost)
-                one.Failed?.Invoke(e);
+            foreach (var pending in lost)
+                pending.Failed?.Invoke(e);
             return false;
         }
     }

@@ -2,7 +2,7 @@ namespace Barnabas.Raft.Tests.Simulation;
 
 public sealed class QuorumTests
 {
-    private static readonly int Seeds = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_QUORUM_SEEDS"), out var asked) ? asked : 300;
+    private static readonly int Seeds = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_QUORUM_SEEDS"), out var configured) ? configured : 300;
 
     [Fact]
     public void Three_voters_elect_a_leader_and_all_replicas_receive_its_records()
@@ -14,7 +14,7 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void When_the_leader_is_killed_another_leads_within_half_a_second()
+    public void Failover_completes_within_500_ms_after_the_leader_is_killed()
     {
         for (var seed = 1; seed <= 200; seed++)
         {
@@ -22,9 +22,9 @@ public sealed class QuorumTests
             quorum.RunUntil(() => quorum.Leader is { IsLeadershipDelivered: true }, 3_000, "an election");
             quorum.Append();
             quorum.Run(700);
-            var lost = quorum.Leader!;
-            lost.Kill();
-            quorum.RunUntil(() => quorum.Leader is { IsLeadershipDelivered: true } leader && leader != lost, 500, "another leader");
+            var killed = quorum.Leader!;
+            killed.Kill();
+            quorum.RunUntil(() => quorum.Leader is { IsLeadershipDelivered: true } leader && leader != killed, 500, "another leader");
         }
     }
 
@@ -34,9 +34,9 @@ public sealed class QuorumTests
         using var quorum = new SimulatedQuorum(seed: 2, voters: 3, observers: 1);
         quorum.RunUntil(() => quorum.Leader is { IsLeadershipDelivered: true }, 3_000, "an election");
         quorum.Run(700);
-        var lost = quorum.Leader!;
-        lost.Kill();
-        quorum.RunUntil(() => quorum.Leader is { IsLeadershipDelivered: true } leader && leader != lost, 500, "another leader");
+        var killed = quorum.Leader!;
+        killed.Kill();
+        quorum.RunUntil(() => quorum.Leader is { IsLeadershipDelivered: true } leader && leader != killed, 500, "another leader");
         var value = quorum.Append();
         quorum.RunUntil(() => quorum.Replicas[3].Values.SequenceEqual([value!]), 500, "replication to the observer");
     }
@@ -63,7 +63,7 @@ public sealed class QuorumTests
         quorum.Run(100);
         former.ClockError = TimeSpan.FromSeconds(secondsAhead);
         foreach (var other in quorum.Replicas.Where(replica => replica != former))
-            quorum.Cut(former.Id, other.Id);
+            quorum.Disconnect(former.Id, other.Id);
         quorum.RunUntil(() => !former.Driver.LeaderAndEpoch.IsLeader(former.Id), 4_000, "the end of its leadership");
         quorum.RunUntil(() => quorum.Leader is { IsLeadershipDelivered: true }, 4_000, "another leader");
     }
@@ -110,35 +110,35 @@ public sealed class QuorumTests
     [Fact]
     public void Committed_values_survive_message_loss_network_partitions_and_crashes()
     {
-        var only = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_SEED"), out var replayed) ? replayed : (int?)null;
-        for (var seed = only ?? 1; seed <= (only ?? Seeds); seed++)
+        var replaySeed = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_SEED"), out var replayed) ? replayed : (int?)null;
+        for (var seed = replaySeed ?? 1; seed <= (replaySeed ?? Seeds); seed++)
         {
             var random = new Random(seed);
             using var quorum = new SimulatedQuorum(seed, voters: 1 + (2 * random.Next(3)), observers: random.Next(2)) { LossRate = random.Next(3) * 0.05 };
             for (var step = 0; step < 60; step++)
             {
-                var one = quorum.Replicas[random.Next(quorum.Replicas.Count)];
+                var target = quorum.Replicas[random.Next(quorum.Replicas.Count)];
                 switch (random.Next(11))
                 {
                     case 0:
-                        one.Kill();
+                        target.Kill();
                         break;
                     case 1 or 2:
-                        if (!one.IsUp)
-                            one.Start();
+                        if (!target.IsUp)
+                            target.Start();
                         break;
                     case 3:
-                        quorum.Cut(one.Id, 1 + random.Next(quorum.Replicas.Count));
+                        quorum.Disconnect(target.Id, 1 + random.Next(quorum.Replicas.Count));
                         break;
                     case 4:
                         quorum.Heal();
                         break;
                     case 5:
-                        if (one.IsUp)
-                            one.Snapshot();
+                        if (target.IsUp)
+                            target.Snapshot();
                         break;
                     case 6:
-                        one.IsFull = !one.IsFull;
+                        target.IsFull = !target.IsFull;
                         break;
                     default:
                         quorum.Append();

@@ -16,11 +16,11 @@ namespace Barnabas.Raft.Tests.Simulation;
 /// </summary>
 internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
 {
-    private readonly OneThread _thread = new();
+    private readonly SingleThreadContext _context = new();
     private readonly SynchronizationContext? _outer = SynchronizationContext.Current;
     private readonly Random _random;
     private readonly VoterSet _voters;
-    private readonly HashSet<(int, int)> _cuts = [];
+    private readonly HashSet<(int, int)> _disconnectedLinks = [];
     private readonly Dictionary<int, int> _leaders = [];
     private readonly List<string> _committed = [];
     private int _number;
@@ -30,7 +30,7 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
         Seed = seed;
         _random = new Random(seed);
         _voters = VoterSet.Of(Enumerable.Range(1, voters).Select(id => new Voter(Key(id), [new VoterEndpoint("CONTROLLER", "node", id)], 0, 1)));
-        SynchronizationContext.SetSynchronizationContext(_thread);
+        SynchronizationContext.SetSynchronizationContext(_context);
         Replicas = [.. Enumerable.Range(1, voters + observers).Select(id => new Replica(this, id))];
         foreach (var replica in Replicas)
             replica.Start();
@@ -50,13 +50,13 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
     internal Replica? Leader =>
         Replicas.Where(replica => replica.IsUp && replica.Driver.LeaderAndEpoch.IsLeader(replica.Id)).MaxBy(replica => replica.Driver.LeaderAndEpoch.Epoch);
 
-    internal void Cut(int one, int other)
+    internal void Disconnect(int first, int second)
     {
-        _cuts.Add((one, other));
-        _cuts.Add((other, one));
+        _disconnectedLinks.Add((first, second));
+        _disconnectedLinks.Add((second, first));
     }
 
-    internal void Heal() => _cuts.Clear();
+    internal void Heal() => _disconnectedLinks.Clear();
 
     /// <summary>Appends a value on the node that believes it is the leader. The value may be lost.</summary>
     internal string? Append()
@@ -74,24 +74,24 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
     {
         for (var i = 0; i < milliseconds; i++)
         {
-            Settle();
+            RunUntilIdle();
             Time.Advance(TimeSpan.FromMilliseconds(1));
         }
-        Settle();
+        RunUntilIdle();
     }
 
     /// <returns>How many milliseconds passed until the condition held.</returns>
-    internal int RunUntil(Func<bool> condition, int limit, string what)
+    internal int RunUntil(Func<bool> condition, int limit, string description)
     {
         for (var passed = 0; passed <= limit; passed++)
         {
-            Settle();
+            RunUntilIdle();
             if (condition())
                 return passed;
             Time.Advance(TimeSpan.FromMilliseconds(1));
         }
         throw new Xunit.Sdk.XunitException(
-            $"seed {Seed}: {what} did not happen within {limit} ms. {string.Join("; ", Replicas.Select(replica => replica.ToString()))}"
+            $"seed {Seed}: {description} did not happen within {limit} ms. {string.Join("; ", Replicas.Select(replica => replica.ToString()))}"
         );
     }
 
@@ -100,9 +100,9 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
     {
         var sender = Replicas.First(replica => replica.IsSending);
         var target = Replicas[to.Port - 1];
-        var life = (Sender: sender.Life, Target: target.Life);
+        var incarnations = (Sender: sender.Incarnation, Target: target.Incarnation);
         await Task.Delay(Delay(), Time, cancellation);
-        if (!target.IsUp && !_cuts.Contains((sender.Id, target.Id)))
+        if (!target.IsUp && !_disconnectedLinks.Contains((sender.Id, target.Id)))
             throw new PeerGoneException($"Connection to {to} refused");
         if (!IsDelivered(sender, target))
             return await LoseAsync<TResponse>(timeout, cancellation);
@@ -112,7 +112,7 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
         if (response is null)
             throw new KafkaException(ErrorCode.NetworkException, "the connection ended");
         await Task.Delay(Delay(), Time, cancellation);
-        if (life != (sender.Life, target.Life) || !target.IsUp)
+        if (incarnations != (sender.Incarnation, target.Incarnation) || !target.IsUp)
             throw new KafkaException(ErrorCode.NetworkException, "the connection ended");
         return IsDelivered(target, sender) ? (TResponse)response : await LoseAsync<TResponse>(timeout, cancellation);
     }
@@ -130,25 +130,25 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
         throw new KafkaException(ErrorCode.NetworkException, "the request timed out");
     }
 
-    private bool IsDelivered(Replica from, Replica to) => !_cuts.Contains((from.Id, to.Id)) && _random.NextDouble() >= LossRate;
+    private bool IsDelivered(Replica from, Replica to) => !_disconnectedLinks.Contains((from.Id, to.Id)) && _random.NextDouble() >= LossRate;
 
     private TimeSpan Delay() => TimeSpan.FromMilliseconds(_random.Next(1, 4));
 
-    private void Settle()
+    private void RunUntilIdle()
     {
         while (true)
         {
-            var ran = _thread.RunReady();
+            var ran = _context.RunReady();
             foreach (var replica in Replicas)
                 ran |= replica.Run();
             if (!ran)
                 break;
         }
         foreach (var replica in Replicas.Where(replica => replica.IsUp))
-            Check(replica);
+            CheckInvariants(replica);
     }
 
-    private void Check(Replica replica)
+    private void CheckInvariants(Replica replica)
     {
         Assert.True(replica.Driver.Completion.Exception is null, $"seed {Seed}: node {replica.Id} failed: {replica.Driver.Completion.Exception}");
         var (leader, epoch) = replica.Driver.LeaderAndEpoch;
@@ -178,7 +178,7 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
 
         internal bool IsUp { get; private set; }
 
-        internal int Life { get; private set; }
+        internal int Incarnation { get; private set; }
 
         /// <summary>How far this node's clock is ahead of the true time.</summary>
         internal TimeSpan ClockError { get; set; }
@@ -235,7 +235,7 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
             Driver.Register(this);
             Driver.Start();
             IsUp = true;
-            Life++;
+            Incarnation++;
         }
 
         /// <summary>Crashes the node. Unflushed data is lost.</summary>
@@ -244,7 +244,7 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
             if (!IsUp)
                 return;
             IsUp = false;
-            Life++;
+            Incarnation++;
             foreach (var waiting in _inFlight)
                 waiting.TrySetResult(null);
             _inFlight.Clear();
@@ -290,19 +290,19 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
         /// <returns>The response, or null if the node was killed before responding.</returns>
         internal Task<IResponse?> HandleAsync(IRequest request)
         {
-            var answer = new TaskCompletionSource<IResponse?>(TaskCreationOptions.RunContinuationsAsynchronously);
-            _inFlight.Add(answer);
-            _ = AnswerAsync();
-            return answer.Task;
+            var response = new TaskCompletionSource<IResponse?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _inFlight.Add(response);
+            _ = RespondAsync();
+            return response.Task;
 
-            async Task AnswerAsync()
+            async Task RespondAsync()
             {
-                answer.TrySetResult(await AskDriverAsync(request));
-                _inFlight.Remove(answer);
+                response.TrySetResult(await DispatchAsync(request));
+                _inFlight.Remove(response);
             }
         }
 
-        private async Task<IResponse> AskDriverAsync(IRequest request) =>
+        private async Task<IResponse> DispatchAsync(IRequest request) =>
             request switch
             {
                 VoteRequest vote => await Driver.VoteAsync(vote, "CONTROLLER"),

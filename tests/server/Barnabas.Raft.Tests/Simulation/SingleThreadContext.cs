@@ -1,7 +1,7 @@
 namespace Barnabas.Raft.Tests.Simulation;
 
 /// <summary>Runs every continuation of a simulation in one thread, in the order they became ready.</summary>
-internal sealed class OneThread : SynchronizationContext
+internal sealed class SingleThreadContext : SynchronizationContext
 {
     private readonly Queue<(SendOrPostCallback Callback, object? State)> _ready = new();
 
