@@ -1,0 +1,113 @@
+using System.Reflection;
+using System.Xml.Linq;
+using Barnabas.Connect.Config;
+using Barnabas.Connect.Plugins;
+using Barnabas.Connect.Worker;
+using static Barnabas.Cli.Tests.Reference.ReferencePage;
+
+namespace Barnabas.Cli.Tests.Reference;
+
+public sealed class ConnectReferenceTests
+{
+    private readonly PluginCatalog _plugins = new();
+
+    [Fact]
+    public void Worker_page_matches_the_key_definitions()
+    {
+        var common = ReadWorkerKeys("Common");
+        var page = new ReferencePage("worker-configuration");
+        page.AddBlock("## All workers");
+        AddKeys(page, common);
+        page.AddBlock("## Standalone mode");
+        AddKeys(page, ReadWorkerKeys("StandaloneKeys").ExceptBy(common.Select(key => key.Name), key => key.Name));
+        page.AddBlock("## Distributed mode");
+        AddKeys(page, ReadWorkerKeys("DistributedKeys").ExceptBy(common.Select(key => key.Name), key => key.Name));
+        page.Verify();
+    }
+
+    [Fact]
+    public void Transforms_page_matches_the_plugin_catalog()
+    {
+        var page = new ReferencePage("transforms");
+        page.AddBlock("## Transforms");
+        foreach (var variants in _plugins.TransformationNames.GroupBy(name => name.Split('$')[0]))
+        {
+            var transform = _plugins.CreateTransformation("type", variants.First());
+            AddPlugin(page, [.. variants], transform.GetType(), transform.Config);
+        }
+        page.AddBlock("## Predicates");
+        foreach (var name in _plugins.PredicateNames)
+        {
+            var predicate = _plugins.CreatePredicate("type", name);
+            AddPlugin(page, [name], predicate.GetType(), predicate.Config);
+        }
+        page.Verify();
+    }
+
+    [Fact]
+    public void Converters_page_matches_the_plugin_catalog()
+    {
+        var page = new ReferencePage("converters");
+        var byUse = _plugins
+            .ConverterNames.Union(_plugins.HeaderConverterNames)
+            .GroupBy(name => (Records: _plugins.ConverterNames.Contains(name), Headers: _plugins.HeaderConverterNames.Contains(name)));
+        foreach (var group in byUse)
+        {
+            page.AddBlock(
+                group.Key switch
+                {
+                    (true, true) => "## For keys, values and headers",
+                    (true, false) => "## For keys and values only",
+                    _ => "## For headers only",
+                }
+            );
+            foreach (var name in group)
+            {
+                var type = group.Key.Records ? _plugins.CreateConverter("class", name).GetType() : _plugins.CreateHeaderConverter("class", name).GetType();
+                AddPlugin(page, [name], type, (ConfigDef?)type.GetProperty("Definition")?.GetValue(null));
+            }
+        }
+        page.Verify();
+    }
+
+    private static IReadOnlyList<ConnectKey> ReadWorkerKeys(string fieldName) =>
+        Assert.IsType<ConfigDef>(typeof(WorkerConfig).GetField(fieldName, BindingFlags.NonPublic | BindingFlags.Static)?.GetValue(null)).Keys;
+
+    private static void AddPlugin(ReferencePage page, string[] classNames, Type type, ConfigDef? definition)
+    {
+        page.AddBlock($"### {classNames[0].Split('$')[0].Split('.')[^1]}\n{ReadSummary(type)}");
+        page.AddBlock($"Class: {string.Join(" or ", classNames.Select(Code))}");
+        if (definition is { Keys.Count: > 0 })
+            AddKeys(page, definition.Keys);
+    }
+
+    private static void AddKeys(ReferencePage page, IEnumerable<ConnectKey> keys) =>
+        page.AddTable(
+            ["key", "description", "type", "default", "valid values"],
+            keys.Select(key =>
+                new[]
+                {
+                    Code(key.Name),
+                    Escape(key.Documentation),
+                    key.Type.ToString().ToLowerInvariant(),
+                    key.IsRequired ? "(required)" : Code(key.Default),
+                    Code(key.Validator?.Describe()),
+                }
+            )
+        );
+
+    /// <summary>Converts the summary in a type's XML documentation to Markdown.</summary>
+    private static string ReadSummary(Type type)
+    {
+        var nodes = XDocument
+            .Load(Path.ChangeExtension(type.Assembly.Location, ".xml"))
+            .Descendants("member")
+            .Single(member => member.Attribute("name")?.Value == $"T:{type.Namespace}.{type.Name}")
+            .Elements("summary")
+            .Nodes();
+        var text = string.Concat(
+            nodes.Select(node => node is XElement element ? Code(element.Attribute("cref")?.Value.Split('.')[^1] ?? element.Value) : Escape(((XText)node).Value))
+        );
+        return string.Join(' ', text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
+    }
+}

@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
+using Barnabas.Cli.Tests.Support;
+using Barnabas.Client.Telemetry;
+using Barnabas.Streams;
+using Barnabas.Testing;
+using static Barnabas.Cli.Tests.Reference.ReferencePage;
+
+namespace Barnabas.Cli.Tests.Reference;
+
+public sealed class MetricsReferenceTests
+{
+    [Fact]
+    public async Task Metrics_page_matches_the_metrics_of_a_node_and_the_libraries()
+    {
+        // A node reports request and partition metrics only after it has handled a request and hosts a partition.
+        await using var broker = await TestBroker.StartAsync();
+        var produce = await VerbRun.RunWithAsync("record\n", "console-producer", "--bootstrap-server", broker.BootstrapServers, "--topic", "orders");
+        Assert.Equal(0, produce.Status);
+
+        var page = new ReferencePage("metrics");
+        page.AddBlock("## Brokers and controllers");
+        page.AddTable(
+            ["metric", "type", "labels", "description"],
+            broker
+                .ReadMetrics()
+                .GroupBy(sample => sample.Name)
+                .OrderBy(family => family.Key, StringComparer.Ordinal)
+                .Select(family =>
+                    new[]
+                    {
+                        Code(family.Key),
+                        family.First().Kind.ToString().ToLowerInvariant(),
+                        string.Join(", ", family.SelectMany(sample => sample.Labels).Select(label => Code(label.Name)).Distinct()),
+                        Escape(family.First().Help),
+                    }
+                )
+        );
+        AddMeter(page, ClientTelemetry.Name, typeof(ClientTelemetry));
+        var storeMetrics = typeof(StreamsTelemetry).Assembly.GetType("Barnabas.Streams.State.StoreMetrics", throwOnError: true)!;
+        AddMeter(page, StreamsTelemetry.Name, typeof(StreamsTelemetry), storeMetrics);
+        page.Verify();
+    }
+
+    private static void AddMeter(ReferencePage page, string meter, params Type[] declaringTypes)
+    {
+        // Static initializers create the instruments. Run them here, so that the result does not depend on earlier tests.
+        foreach (var type in declaringTypes)
+            RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+        var instruments = new ConcurrentQueue<Instrument>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) => instruments.Enqueue(instrument);
+        listener.Start();
+        page.AddBlock($"## Meter {meter}");
+        page.AddTable(
+            ["instrument", "type", "unit", "description"],
+            instruments
+                .Where(instrument => instrument.Meter.Name == meter)
+                .OrderBy(instrument => instrument.Name, StringComparer.Ordinal)
+                .Select(instrument =>
+                    new[] { Code(instrument.Name), instrument.GetType().Name.Split('`')[0], Code(instrument.Unit), Escape(instrument.Description ?? "") }
+                )
+        );
+    }
+}
