@@ -65,10 +65,7 @@ public sealed partial class Consumer<TKey, TValue>
         if (_membership!.Committer.Background.Last is { IsCompleted: false } earlier)
             remaining = await AwaitEarlierCommitAsync(earlier, remaining, cancellationToken);
         // A topic's deletion causes a rebalance, so a listener's topic IDs are checked even if that takes a metadata request.
-        if (_inListener.Value)
-            await _membership.Committer.CommitAsync(commit.Offsets, commit.TopicIds, remaining, cancellationToken);
-        else
-            await _membership.Committer.CommitAsync(commit, remaining, cancellationToken);
+        await _membership.Committer.CommitAsync(commit, _inListener.Value ? CommitKind.Verified : CommitKind.Manual, remaining, cancellationToken);
     }
 
     /// <summary>Commits only the offsets whose topics still have the given IDs, and returns the partitions that were left out. A zero ID is unknown.</summary>
@@ -82,7 +79,10 @@ public sealed partial class Consumer<TKey, TValue>
         OneThread.LeaveCallersContext();
         ThrowIfDisposed();
         RequireGroup();
-        return await _membership!.Committer.CommitAsync(offsets, topicIds, timeout ?? _options.ApiTimeout, cancellationToken);
+        var commit = new CommitOffsets();
+        foreach (var (partition, offset) in offsets)
+            commit.Set(partition, offset, topicIds.GetValueOrDefault(partition));
+        return await _membership!.Committer.CommitAsync(commit, CommitKind.Verified, timeout ?? _options.ApiTimeout, cancellationToken);
     }
 
     /// <summary>Starts a commit and returns. Later commits and disposal wait for it. <paramref name="completed"/> is called on another thread.</summary>
@@ -95,7 +95,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ThrowIfDisposed();
         RequireGroup();
-        _ = CommitAndTellAsync(offsets is null ? PositionsToCommit() : CommitOffsets.ByName(offsets), completed);
+        _ = CommitWithCallbackAsync(offsets is null ? PositionsToCommit() : CommitOffsets.ByName(offsets), completed);
     }
 
     /// <summary>Gets the group's committed offsets. A partition without one maps to null.</summary>
@@ -146,7 +146,7 @@ public sealed partial class Consumer<TKey, TValue>
             : throw new KafkaTimeoutException($"An earlier background commit did not complete within {timeout.TotalMilliseconds:0} ms.");
     }
 
-    private async Task CommitAndTellAsync(CommitOffsets commit, Action<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>, Exception?>? completed)
+    private async Task CommitWithCallbackAsync(CommitOffsets commit, Action<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>, Exception?>? completed)
     {
         var callback = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var previous = completed is null ? Task.CompletedTask : Interlocked.Exchange(ref _lastCommitCallback, callback.Task);

@@ -177,7 +177,7 @@ public sealed partial class ClusterMetadata
     private async Task<Action> QueryNodeAsync(Node node)
     {
         var connection = await _cluster.ConnectAsync(node, ConnectionRole.Regular, CancellationToken.None);
-        return (_metadataOptions.UseControllers ? await AskControllerAsync(connection) : await AskBrokerAsync(connection))
+        return (_metadataOptions.UseControllers ? await QueryControllerAsync(connection) : await QueryBrokerAsync(connection))
             ?? throw ErrorCode.LeaderNotAvailable.ToException($"Node {node} returned an empty broker list.");
     }
 
@@ -207,7 +207,7 @@ public sealed partial class ClusterMetadata
         return [.. ordered.Skip(_rotation), .. ordered.Take(_rotation)];
     }
 
-    private async Task<Action?> AskBrokerAsync(NodeConnection connection)
+    private async Task<Action?> QueryBrokerAsync(NodeConnection connection)
     {
         var version = connection.Versions.Choose(ApiKey.Metadata);
         var all = _tracked.All;
@@ -230,7 +230,7 @@ public sealed partial class ClusterMetadata
         return response.Brokers.Count == 0 ? null : () => Apply(response);
     }
 
-    private async Task<Action?> AskControllerAsync(NodeConnection connection)
+    private async Task<Action?> QueryControllerAsync(NodeConnection connection)
     {
         var version = connection.Versions.Choose(ApiKey.DescribeCluster, lowest: 1);
         var response = await connection.SendAsync(new DescribeClusterRequest { EndpointType = 2 }, version, CancellationToken.None);

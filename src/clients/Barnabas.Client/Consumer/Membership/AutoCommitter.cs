@@ -109,8 +109,7 @@ internal sealed class AutoCommitter(ConsumerContext context, OffsetCommitter com
             var left = timeout - context.Time.GetElapsedTime(start);
             try
             {
-                var consumed = Consumed();
-                await committer.CommitAsync(consumed.Offsets, consumed.TopicIds, left, cancellationToken);
+                await committer.CommitAsync(Consumed(), CommitKind.Verified, left, cancellationToken);
                 return;
             }
             catch (CommitFailedException error) when (error.ErrorCode == ErrorCode.StaleMemberEpoch && left > TimeSpan.Zero)

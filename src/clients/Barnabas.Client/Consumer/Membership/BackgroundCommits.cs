@@ -51,6 +51,6 @@ internal sealed class BackgroundCommits(ConsumerContext context, OffsetCommitter
         CommitOffsets offsets;
         lock (_gate)
             (offsets, _next) = (_next!, null);
-        return await committer.CommitExistingAsync(offsets, context.Options.ApiTimeout, context.Stopping.Token);
+        return await committer.CommitAsync(offsets, CommitKind.Background, context.Options.ApiTimeout, context.Stopping.Token);
     }
 }

@@ -10,8 +10,8 @@ namespace Barnabas.Client.Consumer.Membership;
 /// <param name="context">The consumer's shared state.</param>
 /// <param name="generation">Returns the current member id and generation.</param>
 /// <param name="outOfGroup">Called if the coordinator reports that the member was removed or a rebalance is in progress.</param>
-/// <param name="tellsMember">Whether OffsetFetch identifies the member, as in KIP-848 groups.</param>
-internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> generation, Action<ErrorCode> outOfGroup, bool tellsMember = false)
+/// <param name="identifiesMember">Whether OffsetFetch identifies the member, as in KIP-848 groups.</param>
+internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> generation, Action<ErrorCode> outOfGroup, bool identifiesMember = false)
 {
     private readonly string _group = context.Options.GroupId!;
     private readonly Retrier _retrier = new(context.Cluster);
@@ -30,98 +30,61 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
             cancellationToken
         );
 
-    /// <summary>Commits offsets, retrying retriable errors until the timeout.</summary>
+    /// <summary>Commits offsets, retrying retriable errors until the timeout. Returns the partitions that were omitted because their topics were deleted.</summary>
     /// <exception cref="CommitFailedException">The group rebalanced and this consumer is no longer a member.</exception>
     /// <exception cref="KafkaException">The commit failed, for example with REBALANCE_IN_PROGRESS or an authorization error.</exception>
-    public Task CommitAsync(CommitOffsets commit, TimeSpan timeout, CancellationToken cancellationToken) =>
-        commit.Offsets.Count == 0
-            ? Task.CompletedTask
-            : _retrier.RunAsync(
-                "commit",
-                timeout,
-                token =>
-                    AtCoordinatorAsync(
-                        async connection =>
-                        {
-                            var deleted = await CommitOnceAsync(connection, commit.Offsets, UsableTopicIds(connection, commit), token);
-                            if (deleted.Count == 0)
-                                return deleted;
-                            // The coordinator may not know a new topic yet.
-                            var topics = (await context.Cluster.Metadata.RefreshAsync(token)).Topics;
-                            return
-                                deleted.FindAll(partition => topics.GetValueOrDefault(partition.Topic)?.TopicId == commit.TopicIds[partition])
-                                    is [var existing, ..]
-                                ? throw UnknownPartition(existing)
-                                : deleted;
-                        },
-                        token
-                    ),
-                cancellationToken
-            );
+    public async Task<List<TopicPartition>> CommitAsync(CommitOffsets commit, CommitKind kind, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        return commit.Offsets.Count == 0 ? [] : await _retrier.RunAsync("commit", timeout, AttemptAsync, cancellationToken);
 
-    // Manual commits can be frequent, so they do not look up the IDs for a coordinator that cannot check them.
-    private static Dictionary<TopicPartition, Uuid>? UsableTopicIds(NodeConnection connection, CommitOffsets commit) =>
-        OffsetRequests.CanCommitByTopicId(connection) && !commit.TopicIds.ContainsValue(Uuid.Zero) ? commit.TopicIds : null;
-
-    /// <summary>Does not retry the partitions that the coordinator does not know, such as those of a deleted topic, but returns them.</summary>
-    public async Task<List<TopicPartition>> CommitExistingAsync(CommitOffsets commit, TimeSpan timeout, CancellationToken cancellationToken) =>
-        commit.Offsets.Count == 0
-            ? []
-            : await _retrier.RunAsync(
-                "commit",
-                timeout,
-                token =>
-                    AtCoordinatorAsync(
-                        connection => CommitOnceAsync(connection, commit.Offsets, UsableTopicIds(connection, commit), token, skipsUnknown: true),
-                        token
-                    ),
-                cancellationToken
-            );
+        async Task<List<TopicPartition>> AttemptAsync(CancellationToken token)
+        {
+            var omitted = await AtCoordinatorAsync(connection => CommitExistingAsync(connection, commit, kind, token), token);
+            if (omitted.Count > 0 && kind != CommitKind.Background)
+                await ConfirmDeletionAsync(omitted, commit, token);
+            return omitted;
+        }
+    }
 
     public static KafkaException UnknownPartition(TopicPartition partition) =>
         ErrorCode.UnknownTopicOrPartition.ToException(
             $"The offset of partition {partition} cannot be committed: {ErrorCodes.Message(ErrorCode.UnknownTopicOrPartition)}"
         );
 
-    /// <summary>Commits only the offsets whose topics still have the given IDs, and returns the partitions that were left out. A zero ID is unknown.</summary>
-    public async Task<List<TopicPartition>> CommitAsync(
-        IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets,
-        IReadOnlyDictionary<TopicPartition, Uuid> topicIds,
-        TimeSpan timeout,
-        CancellationToken cancellationToken
-    )
+    private async Task<List<TopicPartition>> CommitExistingAsync(NodeConnection connection, CommitOffsets commit, CommitKind kind, CancellationToken cancellationToken)
     {
-        if (offsets.Count == 0)
-            return [];
-        return await _retrier.RunAsync(
-            "commit",
-            timeout,
-            token =>
-                AtCoordinatorAsync(
-                    async connection =>
-                    {
-                        if (topicIds.Values.All(id => id == Uuid.Zero))
-                            return await CommitOnceAsync(connection, offsets, topicIds: null, token);
-                        if (OffsetRequests.CanCommitByTopicId(connection) && topicIds.Values.All(id => id != Uuid.Zero))
-                            return await CommitOnceAsync(connection, offsets, topicIds, token);
+        var (offsets, topicIds) = (commit.Offsets, commit.TopicIds);
+        var supportsIds = OffsetRequests.CanCommitByTopicId(connection);
+        if (supportsIds && !topicIds.ContainsValue(Uuid.Zero))
+            return await CommitOnceAsync(connection, offsets, topicIds, kind, cancellationToken);
+        if ((!supportsIds && kind != CommitKind.Verified) || topicIds.Values.All(id => id == Uuid.Zero))
+            return await CommitOnceAsync(connection, offsets, topicIds: null, kind, cancellationToken);
 
-                        // The coordinator cannot check the IDs. The cached metadata does not suffice, because paused partitions never update it
-                        // and it omits the topics of the previous subscription.
-                        var existing = await TopicIdsAsync(connection, offsets.Keys, token);
-                        var current = offsets
-                            .Where(offset =>
-                                existing.TryGetValue(offset.Key.Topic, out var id)
-                                && (id == Uuid.Zero || topicIds[offset.Key] == Uuid.Zero || topicIds[offset.Key] == id)
-                            )
-                            .ToDictionary();
-                        if (current.Count > 0)
-                            await CommitOnceAsync(connection, current, topicIds: null, token);
-                        return offsets.Keys.Except(current.Keys).ToList();
-                    },
-                    token
-                ),
-            cancellationToken
-        );
+        // The request cannot carry the IDs. The cached metadata does not suffice, because paused partitions never update it
+        // and it omits the topics of the previous subscription.
+        var existing = await TopicIdsAsync(connection, offsets.Keys, cancellationToken);
+        var current = offsets
+            .Where(offset => existing.TryGetValue(offset.Key.Topic, out var id) && (id == Uuid.Zero || topicIds[offset.Key] == Uuid.Zero || topicIds[offset.Key] == id))
+            .ToDictionary();
+        var omitted = offsets.Keys.Except(current.Keys).ToList();
+        if (current.Count > 0)
+            omitted.AddRange(await CommitOnceAsync(connection, current, topicIds: null, kind, cancellationToken));
+        return omitted;
+    }
+
+    // The coordinator's metadata may not include a new topic yet. Throws a retriable error if the partition leader still has the topic.
+    private async Task ConfirmDeletionAsync(List<TopicPartition> omitted, CommitOffsets commit, CancellationToken cancellationToken)
+    {
+        var metadata = context.Cluster.Metadata.Current;
+        foreach (var partition in omitted.DistinctBy(partition => (partition.Topic, commit.TopicIds[partition])))
+        {
+            var topicId = commit.TopicIds[partition];
+            if (metadata.Topics.GetValueOrDefault(partition.Topic)?.TopicId != topicId || metadata.LeaderOf(partition) is not { } leader)
+                continue;
+            var connection = await context.Cluster.ConnectAsync(leader, ConnectionRole.Regular, cancellationToken);
+            if ((await TopicIdsAsync(connection, [partition], cancellationToken)).TryGetValue(partition.Topic, out var id) && id == topicId)
+                throw UnknownPartition(partition);
+        }
     }
 
     // Omits deleted topics. A topic with any other error is included, so that the commit reports the error.
@@ -145,8 +108,8 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         NodeConnection connection,
         IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets,
         IReadOnlyDictionary<TopicPartition, Uuid>? topicIds,
-        CancellationToken cancellationToken,
-        bool skipsUnknown = false
+        CommitKind kind,
+        CancellationToken cancellationToken
     )
     {
         var now = generation();
@@ -176,7 +139,7 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
                 case ErrorCode.None:
                     break;
                 case ErrorCode.UnknownTopicId when topicIds is not null:
-                case ErrorCode.UnknownTopicOrPartition when skipsUnknown:
+                case ErrorCode.UnknownTopicOrPartition when kind == CommitKind.Background:
                     deleted.Add(partition);
                     break;
                 case ErrorCode.TopicAuthorizationFailed:
@@ -223,7 +186,7 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         for (var failures = 1; ; failures++)
         {
             var now = generation();
-            var isMember = tellsMember && now.IsMember;
+            var isMember = identifiesMember && now.IsMember;
             try
             {
                 return await OffsetRequests.FetchAsync(

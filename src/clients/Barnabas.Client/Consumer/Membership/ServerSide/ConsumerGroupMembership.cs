@@ -32,7 +32,7 @@ internal sealed partial class ConsumerGroupMembership : IGroupMembership
         _wake = new Signal(context.Time);
         Polls = new PollTimer(context.Time, _options.MaxPollInterval);
         // Only a heartbeat response ends the membership. A rejected commit just triggers an early heartbeat.
-        Committer = new OffsetCommitter(context, () => Current, _ => HeartbeatSoon(), tellsMember: true);
+        Committer = new OffsetCommitter(context, () => Current, _ => HeartbeatSoon(), identifiesMember: true);
         AutoCommitter = new AutoCommitter(context, Committer);
     }
 
