@@ -148,7 +148,8 @@ internal sealed partial class CompletionVerb : Verb
         return help.ToString();
     }
 
-    [GeneratedRegex(@"(?<![\w-])--[a-z][a-z0-9.-]*")]
+    // A dot can be part of a name (--consumer.config), but a trailing dot ends a sentence.
+    [GeneratedRegex(@"(?<![\w-])--[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*")]
     private static partial Regex OptionPattern();
 
     [GeneratedRegex(@"\{([a-z-]+(?:,[a-z-]+)*)\}")]

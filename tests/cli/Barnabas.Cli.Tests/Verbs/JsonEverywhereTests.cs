@@ -32,6 +32,13 @@ public sealed partial class JsonEverywhereTests
             Assert.Equal(Options(await HelpAsync(script, command)).Distinct().Order(StringComparer.Ordinal), await CandidatesAsync(script, command, ""));
     }
 
+    [Theory]
+    [InlineData("jmx", "--u", "--url")]
+    [InlineData("console-consumer", "--command-c", "--command-config")]
+    [InlineData("console-consumer", "--consumer.", "--consumer.config")]
+    public async Task Completion_keeps_dots_inside_an_option_name_and_drops_a_trailing_full_stop(string command, string prefix, string expected) =>
+        Assert.Equal([expected], await CandidatesAsync(command, prefix));
+
     [Fact]
     public async Task Completion_offers_every_command() => Assert.Equal(VerbCatalog.Entries.Select(entry => entry.Name), await CandidatesAsync(""));
 
@@ -46,7 +53,7 @@ public sealed partial class JsonEverywhereTests
 
     private static IEnumerable<string> Commands(string help) => CommandList().Match(help) is { Success: true } found ? found.Groups[1].Value.Split(',') : [];
 
-    private static IEnumerable<string> Options(string help) => Option().Matches(help).Select(match => match.Value);
+    private static IEnumerable<string> Options(string help) => Option().Matches(help).Select(match => match.Value.TrimEnd('.'));
 
     [GeneratedRegex(@"^\s*--(list|describe)\b(?!-)", RegexOptions.Multiline)]
     private static partial Regex Listing();

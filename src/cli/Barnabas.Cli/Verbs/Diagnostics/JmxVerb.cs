@@ -12,6 +12,12 @@ namespace Barnabas.Cli.Verbs.Diagnostics;
 /// </summary>
 internal sealed class JmxVerb : Verb
 {
+    // The timeout and backoff of Kafka's JmxTool.
+    private const int WaitTimeoutMs = 10_000;
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(100);
+
+    private bool _hasPrintedHeader;
+
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         var parser = new OptionParser("Dump metrics of a node to the standard output, read from its /metrics (barnabas.metrics.listener).");
@@ -26,12 +32,14 @@ internal sealed class JmxVerb : Verb
         var once = parser.OptionalValue("one-time", "Boolean: one-time", "Print one line.", "false");
         var dates = parser.Value("date-format", "String: format", "The timestamp format. Defaults to Unix epoch milliseconds.");
         var format = parser.Value("report-format", "String: report-format", "original, properties, csv or tsv.", "original");
-        parser.Flag("wait", "Wait for the metrics to become available.");
+        var wait = parser.Flag("wait", "Wait for the metrics to become available.");
         if (parser.ParseOrPrint(context, arguments) is not { } options)
             return 0;
         var patterns = options.ValuesOf(name).Select(PatternOf).ToList();
         var isOnce = options.IntOf(interval) < 0 || (options.Has(once) && (options.ValueOf(once) ?? "true").Equals("true", StringComparison.OrdinalIgnoreCase));
         using var http = new HttpClient(CertificateValidator.WithDefaultTrust(new()));
+        if (options.Has(wait))
+            await WaitForMetricsAsync(context, http, options.Required(url), options.ValuesOf(name));
         List<string>? header = null;
         while (true)
         {
@@ -53,7 +61,27 @@ internal sealed class JmxVerb : Verb
         }
     }
 
-    private bool _hasPrintedHeader;
+    /// <summary>Polls the endpoint until it responds with a metric for every name.</summary>
+    /// <exception cref="VerbException">The endpoint is still unavailable, or a name still has no metric, after the timeout.</exception>
+    private static async Task WaitForMetricsAsync(VerbContext context, HttpClient http, string url, IReadOnlyList<string> names)
+    {
+        var startedAt = context.Time.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                var available = (await ReadAsync(http, url, context.Stop)).ConvertAll(metric => metric.Name);
+                var missing = names.Where(name => !available.Exists(PatternOf(name).IsMatch)).ToList();
+                if (missing.Count == 0)
+                    return;
+                throw new VerbException($"Could not find all requested object names after {WaitTimeoutMs} ms. Missing {string.Join(',', missing)}");
+            }
+            catch (VerbException) when (context.Time.GetElapsedTime(startedAt).TotalMilliseconds < WaitTimeoutMs)
+            {
+                await Task.Delay(RetryBackoff, context.Time, context.Stop);
+            }
+        }
+    }
 
     private void Print(VerbContext context, string format, string time, List<string> header, Dictionary<string, string> values, bool isFirst)
     {

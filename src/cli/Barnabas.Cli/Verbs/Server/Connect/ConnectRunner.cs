@@ -16,7 +16,6 @@ using Barnabas.Connect.Worker;
 using Barnabas.Metadata.Image;
 using Barnabas.Server;
 using Barnabas.Server.Container;
-using Barnabas.Server.Jvm;
 using Barnabas.Server.Logging;
 using Barnabas.Server.Memory;
 
