@@ -148,8 +148,8 @@ internal sealed partial class CompletionVerb : Verb
         return help.ToString();
     }
 
-    // A dot can be part of a name (--consumer.config), but a trailing dot ends a sentence.
-    [GeneratedRegex(@"(?<![\w-])--[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*")]
+    // A dot can be part of a name (--consumer.config), but a trailing dot ends a sentence. A trailing hyphen marks a name split across lines.
+    [GeneratedRegex(@"(?<![\w-])--[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*(?![\w-]|\.\w)")]
     private static partial Regex OptionPattern();
 
     [GeneratedRegex(@"\{([a-z-]+(?:,[a-z-]+)*)\}")]

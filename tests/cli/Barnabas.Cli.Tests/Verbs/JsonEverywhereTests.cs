@@ -53,7 +53,8 @@ public sealed partial class JsonEverywhereTests
 
     private static IEnumerable<string> Commands(string help) => CommandList().Match(help) is { Success: true } found ? found.Groups[1].Value.Split(',') : [];
 
-    private static IEnumerable<string> Options(string help) => Option().Matches(help).Select(match => match.Value.TrimEnd('.'));
+    private static IEnumerable<string> Options(string help) =>
+        Option().Matches(help).Select(match => match.Value.TrimEnd('.')).Where(option => !option.EndsWith('-'));
 
     [GeneratedRegex(@"^\s*--(list|describe)\b(?!-)", RegexOptions.Multiline)]
     private static partial Regex Listing();
