@@ -173,7 +173,6 @@ public sealed class PackageTests
             })
             .ToList();
         Assert.Contains("lib/net10.0/Barnabas.Protocol.dll", assemblies);
-        Assert.Contains("lib/net10.0/Barnabas.Connect.Api.dll", assemblies);
         Assert.Distinct(assemblies);
     }
 

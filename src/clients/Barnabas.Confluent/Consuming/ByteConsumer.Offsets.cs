@@ -234,7 +234,7 @@ internal sealed partial class ByteConsumer
     private void CommitInBackground()
     {
         if (!Events.IsJoining && Events.FatalError is null && _commit.IsCompleted && _progress.Uncommitted() is { Count: > 0 } offsets)
-            _commit = CommitAndTellAsync(offsets);
+            _commit = CommitWithCallbackAsync(offsets);
     }
 
     // Commits before a revocation. A failure is reported, and the next owner rereads the uncommitted messages.
@@ -242,10 +242,10 @@ internal sealed partial class ByteConsumer
     {
         _commit.Wait(MaxCloseWait);
         if (Settings.Is("enable.auto.commit") && _progress.Uncommitted(partitions) is { Count: > 0 } offsets)
-            Blocking.Run(() => CommitAndTellAsync(offsets));
+            Blocking.Run(() => CommitWithCallbackAsync(offsets));
     }
 
-    private async Task CommitAndTellAsync(Dictionary<BarnabasPartition, PendingCommit> offsets)
+    private async Task CommitWithCallbackAsync(Dictionary<BarnabasPartition, PendingCommit> offsets)
     {
         Error error = ErrorCode.NoError;
         HashSet<BarnabasPartition> deleted = [];

@@ -31,7 +31,6 @@ internal sealed class PluginContext(string assembly) : AssemblyLoadContext(Path.
     private static bool IsShared(string name) =>
         name
             is "Barnabas.Connect"
-                or "Barnabas.Connect.Api"
                 or "Barnabas.Configuration"
                 or "Barnabas.Protocol"
                 or "Barnabas.Client"

@@ -19,8 +19,7 @@ namespace Barnabas.Connect.Plugins;
 [UnconditionalSuppressMessage("Trimming", "IL2077", Justification = "Plugins are loaded at run time and are not trimmed.")]
 internal static class PluginFolder
 {
-    // Older plugins reference only Barnabas.Connect, which forwards the API types.
-    private static readonly string[] SdkAssemblies = ["Barnabas.Connect.Api", "Barnabas.Connect", PluginContext.JdbcAssembly];
+    private static readonly string[] SdkAssemblies = ["Barnabas.Connect", PluginContext.JdbcAssembly];
 
     /// <summary>Loads the plugins in a directory. An assembly that fails to load is logged and skipped.</summary>
     public static PluginSet Load(string folder, ILogger logger)

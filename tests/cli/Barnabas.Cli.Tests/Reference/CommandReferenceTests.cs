@@ -58,6 +58,6 @@ public sealed partial class CommandReferenceTests
     }
 
     // Help in argparse4j's format indents subcommands by four spaces.
-    [GeneratedRegex("^ {4}([a-z][a-z-]+)(?:  |$)", RegexOptions.Multiline)]
+    [GeneratedRegex("^ {4}([a-z][a-zA-Z-]+)(?:  |$)", RegexOptions.Multiline)]
     private static partial Regex Subcommand();
 }
