@@ -114,7 +114,8 @@ internal sealed class EntryBuffer : IEqualityComparer<int>, IAlternateEqualityCo
 
     public int GetHashCode(ReadOnlySpan<byte> alternate) => ByteOrder.Instance.GetHashCode(alternate);
 
-    int IAlternateEqualityComparer<ReadOnlySpan<byte>, int>.Create(ReadOnlySpan<byte> alternate) => throw new NotSupportedException("Add a slot first.");
+    int IAlternateEqualityComparer<ReadOnlySpan<byte>, int>.Create(ReadOnlySpan<byte> alternate) =>
+        throw new NotSupportedException("Entries cannot be inserted through the key lookup. Add a slot first, then insert its index.");
 
     private void MarkChanged(int index)
     {

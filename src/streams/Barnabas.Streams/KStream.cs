@@ -246,7 +246,7 @@ public sealed partial class KStream<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(branches);
         if (branches.Count(branch => branch.Condition is null) > 1)
-            throw new ArgumentException("Only one branch may be without a condition.", nameof(branches));
+            throw new ArgumentException("Only one branch may omit its condition (the default branch).", nameof(branches));
         var own = _builder.NameOr(name, "KSTREAM-BRANCH-");
         var conditions = branches.Select(branch => branch.Condition).ToList();
         _builder.Add(NodeKind.Processor, own, Name, _ => new BranchNode<TKey, TValue>(own, conditions, _builder.Topology.HiddenTombstones));

@@ -18,7 +18,7 @@ public sealed class TimeWindowedKStream<TKey, TValue>
     {
         var isAtClose = strategy == Streams.EmitStrategy.OnWindowClose;
         return isAtClose && _windowing is UnlimitedWindowing<TKey>
-            ? throw new ArgumentException("Unlimited windows never close.", nameof(strategy))
+            ? throw new ArgumentException("Unlimited windows never close, so they cannot use EmitStrategy.OnWindowClose.", nameof(strategy))
             : new(_stream, _windowing, isAtClose);
     }
 

@@ -38,7 +38,11 @@ internal static partial class StreamsLogMessages
     )]
     public static partial void WaitsForOthers(ILogger logger, string applicationId, TimeSpan timeout, string reason);
 
-    [LoggerMessage(9, LogLevel.Warning, "Store {Store} of task {Task} is at offset {Offset}, which {Changelog} does not have; restoring it from the start.")]
+    [LoggerMessage(
+        9,
+        LogLevel.Warning,
+        "Store {Store} of task {Task} is at offset {Offset}, outside the offset range of changelog {Changelog}. Restoring the store from the start."
+    )]
     public static partial void StoreStartsOver(ILogger logger, string store, string task, long offset, TopicPartition changelog);
 
     [LoggerMessage(10, LogLevel.Warning, "Failed to purge processed records from the repartition topics of {ApplicationId} ({Reason}). Retrying later.")]
@@ -65,7 +69,8 @@ internal static partial class StreamsLogMessages
     [LoggerMessage(
         17,
         LogLevel.Error,
-        "A thread of {ApplicationId} was fenced {Count} times without a commit. If one record can take {Timeout}, raise max.poll.interval.ms and, with "
+        "A thread of {ApplicationId} was fenced {Count} times without a commit. "
+            + "If processing a record can take {Timeout}, raise max.poll.interval.ms and, with "
             + "exactly-once, transaction.timeout.ms."
     )]
     public static partial void FencedRepeatedly(ILogger logger, string applicationId, int count, TimeSpan timeout);

@@ -222,7 +222,9 @@ public sealed record StreamsOptions
             throw new ConfigException("state.cleanup.delay.ms", StateCleanupDelay, "Value must be at least 0");
         // A Streams setting such as processing.guarantee would be ignored in Properties. state.cleanup.delay.ms has always been accepted there, with a warning.
         if (Properties.Keys.Where(name => name != "state.cleanup.delay.ms").FirstOrDefault(ConfigDefinitions.Streams.Contains) is { } own)
-            throw new ConfigException($"{own} is not a client property. Set its option, or pass all properties to StreamsOptions.Parse.");
+            throw new ConfigException(
+                $"{own} is not a client property. Set the matching StreamsOptions property, or pass all properties to StreamsOptions.Parse."
+            );
         _ = Endpoint;
     }
 }

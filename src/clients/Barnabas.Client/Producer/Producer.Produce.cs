@@ -295,7 +295,9 @@ public sealed partial class Producer<TKey, TValue>
             var chosen = partitioner.Partition(topic, record.HasKey, record.Key, record.Value);
             return chosen >= 0 && chosen < topic.Partitions.Count
                 ? chosen
-                : throw new ArgumentException($"The partitioner chose partition {chosen} of topic {topic.Name}, which has {topic.Partitions.Count}.");
+                : throw new ArgumentException(
+                    $"The partitioner chose partition {chosen} of topic {topic.Name}, which has {topic.Partitions.Count} partitions."
+                );
         }
         if (record.HasKey && !_options.IgnoreKeys)
             return Murmur2.PartitionForKey(record.Key, topic.Partitions.Count);

@@ -67,7 +67,7 @@ internal sealed class Producer<TKey, TValue>(SharedProducer shared, bool ownsSha
     {
         ArgumentNullException.ThrowIfNull(message);
         if (deliveryHandler is not null && !shared.DeliveryReportsEnabled)
-            throw new InvalidOperationException("There is a delivery handler, but dotnet.producer.enable.delivery.reports is false.");
+            throw new InvalidOperationException("A delivery handler was passed, but dotnet.producer.enable.delivery.reports is false.");
         if (keys.Async is not null || values.Async is not null)
         {
             var error = new InvalidOperationException("Produce cannot use an IAsyncSerializer. Call ProduceAsync, or configure an ISerializer.");

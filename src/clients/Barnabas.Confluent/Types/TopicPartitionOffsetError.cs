@@ -45,7 +45,9 @@ public class TopicPartitionOffsetError
     /// <summary>Converts a successful result to its topic, partition and offset.</summary>
     /// <exception cref="InvalidCastException">The result has an error.</exception>
     public static explicit operator TopicPartitionOffset(TopicPartitionOffsetError tpoe) =>
-        tpoe.Error.IsError ? throw new InvalidCastException($"The error would be lost: {tpoe.Error}") : tpoe.TopicPartitionOffset;
+        tpoe.Error.IsError
+            ? throw new InvalidCastException($"Cannot convert a result that has an error to TopicPartitionOffset: {tpoe.Error}")
+            : tpoe.TopicPartitionOffset;
 
     /// <summary>Tests for value equality.</summary>
     public static bool operator ==(TopicPartitionOffsetError a, TopicPartitionOffsetError b) => a is null ? b is null : a.Equals(b);

@@ -136,6 +136,8 @@ internal sealed class PrefixedBytesReader(Schema writer) : IDeserializer<byte[]?
     {
         var bytes = _reader.Deserialize(data, isNull, context);
         var prefixLength = data.IndexOfAnyInRange((byte)0, (byte)0x7F) + 1;
-        return prefixLength + bytes.Length == data.Length ? bytes : throw new AvroException("it has no length prefix; read it with SchemaDeserializers.Avro");
+        return prefixLength + bytes.Length == data.Length
+            ? bytes
+            : throw new AvroException("the Avro bytes value has no length prefix; read it with SchemaDeserializers.Avro");
     }
 }

@@ -33,7 +33,7 @@ internal static class AvroSchemas
             if (!known.Add((reference.Subject, reference.Version)))
                 continue;
             if (known.Count > MaxReferences)
-                throw new AvroException($"the schema refers to more than {MaxReferences} others");
+                throw new AvroException($"the schema refers to more than {MaxReferences} other schemas");
             var referred = await registry.GetReferencedAsync(reference);
             await AddReferencesAsync(referred, names, known, registry);
             Schema.Parse(referred.Text, names);

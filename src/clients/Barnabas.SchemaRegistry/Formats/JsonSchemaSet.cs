@@ -72,7 +72,7 @@ internal sealed class JsonSchemaSet
             if (!known.Add((reference.Subject, reference.Version)))
                 continue;
             if (known.Count > MaxReferences)
-                throw new InvalidDataException($"the schema refers to more than {MaxReferences} others");
+                throw new InvalidDataException($"the schema refers to more than {MaxReferences} other schemas");
             var referred = await registry.GetReferencedAsync(reference);
             var schema = Parse(referred.Text);
             var address = new Uri(Root.Base, reference.Name);

@@ -41,7 +41,7 @@ internal sealed class JaasTokens
 
     public ConfigException Malformed(string why) => new($"JAAS config in {_name} is malformed: {why}");
 
-    private (string Text, bool IsMark) Peek() => IsAtEnd ? throw Malformed("it ends in the middle of an entry") : _tokens[_at];
+    private (string Text, bool IsMark) Peek() => IsAtEnd ? throw Malformed("the configuration ends in the middle of an entry") : _tokens[_at];
 
     private int Read(string text, int i)
     {
@@ -50,7 +50,7 @@ internal sealed class JaasTokens
         if (text[i] == '#' || text.AsSpan(i).StartsWith("//"))
             return text.AsSpan(i).IndexOfAny('\n', '\r') is >= 0 and var length ? i + length : text.Length;
         if (text.AsSpan(i).StartsWith("/*"))
-            return text.IndexOf("*/", i + 2, StringComparison.Ordinal) is >= 0 and var close ? close + 2 : throw Malformed("a comment does not end");
+            return text.IndexOf("*/", i + 2, StringComparison.Ordinal) is >= 0 and var close ? close + 2 : throw Malformed("a comment is not closed");
         if (Marks.Contains(text[i], StringComparison.Ordinal))
         {
             _tokens.Add((text[i].ToString(), true));
@@ -81,7 +81,7 @@ internal sealed class JaasTokens
             value.Append(c == '\\' && i < text.Length ? ReadEscape(text, ref i) : c);
         }
         if (i == text.Length || text[i] != quote)
-            throw Malformed("a quoted value does not end on its line");
+            throw Malformed("a quoted value has no closing quote on its line");
         _tokens.Add((value.ToString(), false));
         return i + 1;
     }

@@ -125,7 +125,7 @@ public sealed class RecordBatchBuilder : IDisposable
         if (_isBuilt)
             return _buffer.WrittenMemory;
         if (RecordCount == 0)
-            throw new InvalidOperationException("A batch needs a record.");
+            throw new InvalidOperationException("A batch needs at least one record.");
         if (!_options.IsRewrite)
             RequireProducerState();
         Seal();
@@ -240,7 +240,7 @@ public sealed class RecordBatchBuilder : IDisposable
             written += WriteField(output[written..], header.Value is null, header.Value.GetValueOrDefault().Span);
         }
         if (written != total)
-            throw new InvalidOperationException($"A record of {total} bytes took {written}: its headers changed while it was appended.");
+            throw new InvalidOperationException($"A record of {total} bytes was written as {written} bytes: its headers changed while it was appended.");
         _buffer.Advance(total);
         UncompressedSizeInBytes = _buffer.WrittenBytes;
         if (RecordCount == 0 && _options.DeleteHorizonMs < 0)

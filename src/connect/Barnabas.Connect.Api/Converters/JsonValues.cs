@@ -57,7 +57,7 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull)
         }
         catch (Exception error) when (error is InvalidOperationException or FormatException or OverflowException)
         {
-            throw new DataException($"{json.ValueKind} is not a value of {schema}: {error.Message}", error);
+            throw new DataException($"A JSON value of kind {json.ValueKind} does not match the schema {schema}: {error.Message}", error);
         }
     }
 

@@ -38,7 +38,7 @@ internal sealed class HarnessLog
     {
         public ILogger CreateLogger(string categoryName) => this;
 
-        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("The log of the harness has no providers.");
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("The harness logger does not support additional providers.");
 
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;

@@ -29,7 +29,7 @@ internal static partial class SinkLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Task {Task} took {Duration} for {Count} records, more than half of max.poll.interval.ms. Limiting its polls to {Limit} records."
+        Message = "Task {Task} took {Duration} to process {Count} records, more than half of max.poll.interval.ms. Limiting its polls to {Limit} records."
     )]
     public static partial void PollsLimited(ILogger logger, ConnectorTaskId task, int count, TimeSpan duration, int limit);
 }

@@ -21,7 +21,8 @@ internal static partial class SourceTaskLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Failed to copy offsets from the connector's offsets topic {Topic} to the worker's: {Reason}. The connector's topic remains in use."
+        Message = "Failed to copy offsets from the connector's offsets topic {Topic} to the worker's offsets topic: {Reason}. "
+            + "The connector's topic remains in use."
     )]
     public static partial void MirrorFailed(ILogger logger, string topic, string reason);
 

@@ -13,10 +13,10 @@ internal static partial class TaskLogMessages
     [LoggerMessage(Level = LogLevel.Error, Message = "Task {Task} did not stop within {Limit}; it was abandoned and its Kafka clients are being closed.")]
     public static partial void DidNotStop(ILogger logger, ConnectorTaskId task, TimeSpan limit);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task}: a record failed in {Stage} by {Plugin} and was skipped: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task}: a record failed in {Stage} (plugin {Plugin}) and was skipped: {Reason}")]
     public static partial void RecordSkipped(ILogger logger, ConnectorTaskId task, string stage, string plugin, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task}: the record {Record} failed in {Stage} by {Plugin} and was skipped: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task}: the record {Record} failed in {Stage} (plugin {Plugin}) and was skipped: {Reason}")]
     public static partial void NamedRecordSkipped(ILogger logger, ConnectorTaskId task, string record, string stage, string plugin, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task}: offsets could not be committed: {Reason}. Retrying with the next commit.")]

@@ -25,7 +25,7 @@ internal static partial class JdbcLogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Reading failed after {Rows} rows of {Table}: {Reason}. Resuming after those rows.")]
     public static partial void ReadingBroke(ILogger logger, int rows, string table, string reason);
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "Abandoned the rest of the result for {Table}: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Abandoned the rest of the query result for {Table}: {Reason}")]
     public static partial void ReadingEnded(ILogger logger, string table, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The columns {Columns} of {Table} are skipped: the connection's user has no permission to read them.")]

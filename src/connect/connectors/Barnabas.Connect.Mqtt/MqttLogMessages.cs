@@ -39,7 +39,10 @@ internal static partial class MqttLogMessages
     )]
     public static partial void TooLargeSkipped(ILogger logger, string topic, long bytes, int most);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Publishing a different message also failed: {Reason}. No record is skipped.")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Failed to publish another message as a probe: {Reason}. The failure may not be specific to one record, so no record is skipped."
+    )]
     public static partial void ProbeFailed(ILogger logger, string reason);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Unsubscribed the MQTT session {ClientId} from {Filter}.")]

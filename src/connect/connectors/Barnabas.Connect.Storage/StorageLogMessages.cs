@@ -8,7 +8,7 @@ internal static partial class StorageLogMessages
     [LoggerMessage(Level = LogLevel.Debug, Message = "Committed {Records} records of {Partition} in {Files} files. The next offset is {Offset}.")]
     public static partial void Committed(ILogger logger, int records, TopicPartition partition, int files, long offset);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Skipping the stored records of {Partition} from offset {From} until {To}.")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Skipping the already stored records of {Partition} from offset {From} until {To}.")]
     public static partial void SkippingStored(ILogger logger, TopicPartition partition, long from, long to);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Resuming {Partition} after another connector's files, at offset {Offset}.")]
@@ -19,7 +19,8 @@ internal static partial class StorageLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Partition} was stored before a re-creation or truncation, or from another cluster. New file names get the suffix -{Generation}."
+        Message = "The stored files of {Partition} predate a topic re-creation or log truncation, or come from another cluster. "
+            + "New file names get the suffix -{Generation}."
     )]
     public static partial void OtherHistoryFound(ILogger logger, TopicPartition partition, int generation);
 
@@ -29,7 +30,10 @@ internal static partial class StorageLogMessages
     )]
     public static partial void RangeDropped(ILogger logger, TopicPartition partition, long from, long to);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Existing} is taken by another file. Writing {Path} instead; the files may share records.")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "A different file already exists at {Existing}. Writing {Path} instead; some records may appear in both files."
+    )]
     public static partial void NameTaken(ILogger logger, string existing, string path);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Another task claimed {Partition}. Discarding the open files and rewinding to offset {Offset}.")]
@@ -37,7 +41,8 @@ internal static partial class StorageLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "{Partition} has new records at offset {Offset}, so it was re-created or truncated. New file names get the suffix -{Generation}."
+        Message = "{Partition} has new records at the previously used offset {Offset}, so the partition was re-created or truncated. "
+            + "New file names get the suffix -{Generation}."
     )]
     public static partial void OffsetsRestarted(ILogger logger, TopicPartition partition, long offset, int generation);
 

@@ -180,7 +180,10 @@ internal sealed class LeaderEpochFileCache
     private void AssignUnderLock(int epoch, long startOffset)
     {
         if (epoch < 0 || startOffset < 0)
-            throw new ArgumentOutOfRangeException(nameof(epoch), $"epoch {epoch} at offset {startOffset}");
+            throw new ArgumentOutOfRangeException(
+                nameof(epoch),
+                $"Cannot assign leader epoch {epoch} at start offset {startOffset}: neither value may be negative."
+            );
         if (_entries.Count > 0 && _entries[^1] is var last && last.Epoch == epoch && startOffset >= last.StartOffset)
             return;
         _entries.RemoveAll(e => e.Epoch >= epoch || e.StartOffset >= startOffset);

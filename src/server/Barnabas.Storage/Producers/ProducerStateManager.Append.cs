@@ -141,7 +141,8 @@ internal sealed partial class ProducerStateManager
             // A broker that sheds load must not fail transactions, and librdkafka aborts one after OUT_OF_ORDER_SEQUENCE_NUMBER.
             throw new KafkaException(
                 error == ErrorCode.RequestTimedOut ? error : ErrorCode.OutOfOrderSequenceNumber,
-                $"Out of order sequence number for producer {batch.ProducerId} in partition {_partition}: a batch before {batch.BaseSequence} was rejected"
+                $"Out of order sequence number for producer {batch.ProducerId} in partition {_partition}: "
+                    + $"a batch before sequence {batch.BaseSequence} was rejected"
             );
         }
 

@@ -79,7 +79,9 @@ internal static class InternalTopics
             foreach (var topic in part.RepartitionSinkTopics)
                 counts.TryAdd(topic, CountTasks(part, counts));
             if (counts.Count == known)
-                throw new TopologyException($"No input topic leads to {open.Name}: create one that matches its source's pattern.");
+                throw new TopologyException(
+                    $"Cannot determine the partition count of {open.Name}: no input topic feeds it. Create a topic that matches the upstream source pattern."
+                );
         }
     }
 

@@ -92,5 +92,5 @@ internal sealed class TaskLayout
     private (int Part, NodeDefinition Source) Match(string topic) =>
         _patterns.FindIndex(one => one.Source.Pattern!.Matches(topic)) is >= 0 and var index
             ? _readers[topic] = _patterns[index]
-            : throw new TopologyException($"Another member of the group reads {topic}, and this one does not: all instances need the same topology.");
+            : throw new TopologyException($"Another member of the group reads {topic}, and this instance does not: all instances need the same topology.");
 }

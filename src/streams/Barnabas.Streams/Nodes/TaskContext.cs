@@ -20,7 +20,7 @@ internal class TaskContext(StreamTask task, string node, IReadOnlyCollection<str
     public TStore Store<TStore>(string name)
         where TStore : class =>
         !stores.Contains(name) && !task.IsGlobal(name)
-            ? throw new TopologyException($"Processor {node} has no access to store {name}: connect them.")
+            ? throw new TopologyException($"Processor {node} has no access to store {name}: connect the store to the processor in the topology.")
             : task.View<TStore>(name) ?? throw new TopologyException($"Store {name} is not of type {typeof(TStore).Name}.");
 
     public IDisposable Schedule(TimeSpan interval, PunctuationType type, Action<long> punctuate, DateTimeOffset? start = null)

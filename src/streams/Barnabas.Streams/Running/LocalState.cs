@@ -26,7 +26,7 @@ internal sealed class LocalState : IDisposable
     {
         (_options, _logger, ProcessId) = (options, logger, newProcessId);
         if (options.StoreEngine?.ConfiguredStores.FirstOrDefault(name => !topology.Stores.ContainsKey(name)) is { } unknown)
-            throw new ConfigException($"There are options for store {unknown}, but the topology has [{string.Join(", ", topology.Stores.Keys)}].");
+            throw new ConfigException($"Options are set for unknown store {unknown}; the topology's stores are [{string.Join(", ", topology.Stores.Keys)}].");
         if (options.StoreEngine is null or MemoryStores || topology.Stores.Values.All(store => store.IsInMemory))
             return;
         _engine = options.StoreEngine;

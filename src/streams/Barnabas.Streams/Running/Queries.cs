@@ -119,7 +119,8 @@ internal sealed class SharedWindowStore<TKey, TValue>(StoreTasks tasks) : IReadO
             .RunQuery(
                 (KeyValueStore<Windowed<TKey>, TValue> store) =>
                     question(
-                        store.View as IReadOnlyWindowStore<TKey, TValue> ?? throw new TopologyException("This is a key-value store. Query it with Store().")
+                        store.View as IReadOnlyWindowStore<TKey, TValue>
+                            ?? throw new TopologyException("This is a key-value store, not a window store. Query it with Store().")
                     )
             )
             .SelectMany(rows => rows);

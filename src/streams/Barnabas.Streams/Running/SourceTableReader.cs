@@ -48,5 +48,6 @@ internal sealed class SourceTableReader : IDisposable
             _ => error.InnerException is { } cause && IsOutage(cause),
         };
 
-    private static void RefuseOutput(in OutputRecord record) => throw new InvalidOperationException($"A source node wrote to {record.Topic}.");
+    private static void RefuseOutput(in OutputRecord record) =>
+        throw new InvalidOperationException($"A source node wrote to {record.Topic} while a source table was being read. No output is allowed at that stage.");
 }

@@ -97,7 +97,7 @@ internal sealed class ThreadSupervisor(StreamsInstance instance, int number, Act
                 ? new(
                     error.ErrorCode,
                     $"The transaction was open for longer than transaction.timeout.ms ({instance.Clients.TransactionTimeout.TotalMilliseconds:0} ms) and was "
-                        + "aborted. Raise it above the time that one input record takes with all its results, such as the windows that it closes.",
+                        + "aborted. Set that timeout above the time needed to process one input record and emit all its results, including closed windows.",
                     error
                 )
                 : null

@@ -237,7 +237,9 @@ internal sealed class SegmentedEntries : IEntries
     private void CopyTo(IEngineEntries target, Entry? header)
     {
         if (header is not null && header.Value is not [Format, ..])
-            throw new StateStoreException("The local state has a format of a later version. Delete it with KafkaStreams.CleanUp, or use that version.");
+            throw new StateStoreException(
+                "The local state was written by a newer version of this library. Delete it with KafkaStreams.CleanUp, or use that version."
+            );
         var copy = new SegmentedEntries(target, _retention);
         foreach (var entry in _entries.Snapshot(null, null))
         {

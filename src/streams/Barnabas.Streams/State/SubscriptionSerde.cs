@@ -46,7 +46,7 @@ internal sealed class SubscriptionSerde<TKey>(Serde<TKey> keys, Func<string, str
         var hash = HashBytes.Read(version, ref reader);
         var number = version & ~HashBytes.IsMissing;
         if (number > WithPartition)
-            throw new SerializationException($"A subscription of version {number} is newer than this library.");
+            throw new SerializationException($"A foreign-key join subscription has format version {number}, which is newer than this library supports.");
         var key = number == 0 ? reader.Rest : reader.Rest[..^sizeof(int)];
         return new Subscription<TKey>(
             hash,

@@ -47,7 +47,7 @@ internal sealed class WindowedSerde<TKey>(Serde<TKey> keys, WindowFormat format,
     {
         var length = data.Length - WindowBytes.Length(format);
         if (length < 0)
-            throw new SerializationException($"A windowed key of {data.Length} bytes is too short.");
+            throw new SerializationException($"A windowed key of {data.Length} bytes is too short to contain the window's timestamps.");
         var time = BinaryPrimitives.ReadInt64BigEndian(data[length..]);
         var window =
             format == WindowFormat.Session

@@ -24,7 +24,7 @@ internal sealed class StatusRanges
                 : dash == part.Length - 1 ? 599
                 : Code(part[(dash + 1)..]);
             if (to < from)
-                throw new FormatException($"{part} ends before it begins");
+                throw new FormatException($"the status code range {part} must start with the lower code");
             ranges._ranges.Add((from, to));
         }
 

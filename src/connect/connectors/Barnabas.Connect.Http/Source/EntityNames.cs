@@ -22,7 +22,7 @@ internal static class EntityNames
             if (dots < 0)
             {
                 if (part.Length == 0)
-                    throw new FormatException("a name is empty");
+                    throw new FormatException("an entity name is empty");
                 names.Add(part);
                 continue;
             }
@@ -37,7 +37,7 @@ internal static class EntityNames
 
         if (names.Count > MaxCount)
             throw TooMany();
-        return names.Distinct().Count() == names.Count ? names : throw new FormatException("a name appears twice");
+        return names.Distinct().Count() == names.Count ? names : throw new FormatException("an entity name appears twice");
     }
 
     private static bool Number(string text, out long number) =>

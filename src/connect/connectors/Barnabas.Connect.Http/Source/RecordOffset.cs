@@ -44,7 +44,7 @@ internal sealed record RecordOffset(object? Value, string? Tag)
             _ when Fraction(x) is { } a && Fraction(y) is { } b => a.CompareTo(b),
             (string a, string b) when Instant(a) is { } first && Instant(b) is { } second && first != second => first.CompareTo(second),
             (string a, string b) => string.CompareOrdinal(a, b),
-            (string, _) or (_, string) => throw new DataException($"The offsets {x} and {y} cannot be compared: one is text."),
+            (string, _) or (_, string) => throw new DataException($"The offsets {x} and {y} cannot be compared: one is text and the other is a number."),
             _ => Convert.ToDouble(x, CultureInfo.InvariantCulture).CompareTo(Convert.ToDouble(y, CultureInfo.InvariantCulture)),
         };
 

@@ -180,7 +180,7 @@ internal sealed class MySqlOptions
         if (zone is null || zone.Equals("SERVER", StringComparison.OrdinalIgnoreCase))
             return null;
         if (isForced && zone.Equals("LOCAL", StringComparison.OrdinalIgnoreCase))
-            throw new FormatException("name a time zone instead of LOCAL");
+            throw new FormatException("forceConnectionTimeZoneToSession requires a named time zone instead of LOCAL");
         if (isForced)
             return zone is "UTC" or "GMT" ? "+00:00" : zone;
         Remarks.Add("The time zone in connection.url has no effect: DATETIME values are in db.timezone, and TIMESTAMP values are instants.");

@@ -63,7 +63,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         // Another task may have been faster.
         if (await FindAsync(connection, id, cancellationToken) is not { } table)
             throw error is null
-                ? new ConnectException($"Table {id} was created and cannot be found")
+                ? new ConnectException($"Table {id} was created without an error, but a subsequent lookup did not find it")
                 : new ConnectException($"Table {id} cannot be created: {WriteFailures.Describe(error)}{Hint(id)}", error);
         if (error is null)
             JdbcLogMessages.TableCreated(logger, id.ToString(), statement);

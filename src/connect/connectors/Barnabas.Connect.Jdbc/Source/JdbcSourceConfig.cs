@@ -243,7 +243,7 @@ internal sealed class JdbcSourceConfig
             && Values.GetList("timestamp.column.name").Count == 0
             && (Query.Length > 0 || Values.GetList("timestamp.columns.mapping").Count == 0)
         )
-            throw new ConfigException("timestamp.column.name", "", $"it must be given with mode={Values.GetString("mode")}");
+            throw new ConfigException("timestamp.column.name", "", $"a timestamp column must be given with mode={Values.GetString("mode")}");
     }
 
     public ConfigValues Values { get; }

@@ -98,7 +98,7 @@ internal static partial class BsonParser
             text = RegexOperator.Replace(text, match => match.Groups["operator"].Success ? $"{{\"{HiddenRegexName}\":" : match.Value);
         using var reader = new LimitedJsonReader(text);
         var value = BsonValueSerializer.Instance.Deserialize(BsonDeserializationContext.CreateRoot(reader));
-        return reader.IsAtEndOfFile() ? value : throw new FormatException("More text follows the value.");
+        return reader.IsAtEndOfFile() ? value : throw new FormatException("Unexpected text follows the JSON value.");
     }
 
     private static BsonValue? TryParseWithDriver(string text)

@@ -43,7 +43,11 @@ internal sealed class WriteModelStrategy
         if ((name == DeleteByKeyFields || (deletes && deleteName == DeleteByKeyFields)) && ids.Name != "PartialKeyStrategy")
             throw new ConfigException("document.id.strategy", ids.Name, $"{DeleteByKeyFields} requires PartialKeyStrategy");
         if (deletes && !ids.UsesOnlyKey)
-            throw new ConfigException("delete.on.null.values", true, "Requires FullKeyStrategy, PartialKeyStrategy or ProvidedInKeyStrategy");
+            throw new ConfigException(
+                "delete.on.null.values",
+                true,
+                "This setting requires document.id.strategy to be FullKeyStrategy, PartialKeyStrategy or ProvidedInKeyStrategy"
+            );
 
         if (deletes)
             _delete = deleteName == DeleteById ? document => WriteModels.Delete(WriteModels.IdEquality(ids.Generate(document))) : DeleteByKey;

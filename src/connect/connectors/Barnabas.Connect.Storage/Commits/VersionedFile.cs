@@ -28,7 +28,7 @@ internal sealed class VersionedFile(IFileStore store, string directory)
             var content = await store.ReadAsync(PathOf(version), cancellationToken);
             var highest = Highest(await store.ListAsync(directory, cancellationToken));
             if (highest == version)
-                return (version, content ?? throw new IOException($"{PathOf(version)} is listed but cannot be read"));
+                return (version, content ?? throw new IOException($"{PathOf(version)} appears in the directory listing but cannot be read"));
             version = highest;
         }
 

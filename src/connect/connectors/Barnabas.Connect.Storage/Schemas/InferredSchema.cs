@@ -42,7 +42,9 @@ internal sealed class InferredSchema(IFileStore store, string directory, string 
             if (text is not null)
                 Adopt(IsPublished(text) ? text[..^PublishedMark.Length] : text);
             var extended = SchemaInference.Extend(Known, value)
-                ?? throw new DataException("Cannot infer a schema: the value has no field with a type, and no earlier record had one. Set value.schema.");
+                ?? throw new DataException(
+                    "Cannot infer a schema: no field of this record or of an earlier record has a value that reveals its type. Set value.schema."
+                );
             if (ReferenceEquals(extended, Known))
                 return;
             check(extended);

@@ -48,7 +48,9 @@ internal sealed record FileLayout(string TopicsDirectory, string Delimiter, int 
         var directory = $"{TopicDirectory(topic)}/{partitionDirectory}";
         return Encoding.UTF8.GetByteCount(directory) <= MaxDirectoryBytes
             ? directory
-            : throw new DataException($"The record's directory has more than {MaxDirectoryBytes} bytes.");
+            : throw new DataException(
+                $"The record's output directory path exceeds the limit of {MaxDirectoryBytes} bytes. Shorten topics.dir or the partition values."
+            );
     }
 
     /// <summary>
@@ -60,7 +62,7 @@ internal sealed record FileLayout(string TopicsDirectory, string Delimiter, int 
         var name = $"{partition.Topic}{Delimiter}{partition.Partition}{Delimiter}{offsets}{(generation == 0 ? "" : $"-{generation}")}";
         return Encoding.UTF8.GetByteCount(name + extension) <= MaxFileNameBytes
             ? $"{file.Directory}/{name}"
-            : throw new ConnectException($"The file name {name}{extension} has more than {MaxFileNameBytes} bytes.");
+            : throw new ConnectException($"The file name {name}{extension} exceeds the limit of {MaxFileNameBytes} bytes.");
     }
 
     /// <summary>Whether a path is below a topic's directory.</summary>

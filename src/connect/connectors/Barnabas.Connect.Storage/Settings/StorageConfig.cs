@@ -91,7 +91,9 @@ internal sealed class StorageConfig
             : throw Invalid(key, "The path must not contain '.' or '..' segments, backslashes, control characters, ${...} placeholders or, in HDFS, colons");
 
     private string NamePart(string key) =>
-        IsSafe(Text(key) + "x") && !Text(key).Contains('/') ? Text(key) : throw Invalid(key, "The value must be valid in a file name");
+        IsSafe(Text(key) + "x") && !Text(key).Contains('/')
+            ? Text(key)
+            : throw Invalid(key, "The value must contain only characters that are valid in a file name");
 
     private Partitioner ParsePartitioner(TimeZoneInfo zone)
     {

@@ -13,7 +13,7 @@ public sealed class UnsecuredJwtValidator(JwtRules rules, TimeProvider time) : I
     {
         var jwt = BearerToken.Parse(token);
         if (!jwt.IsUnsecured)
-            throw new SaslException("The JWT is not an unsecured one");
+            throw new SaslException("The unsecured validator accepts only unsigned JWTs");
         return new(_rules.Check(jwt, time.GetUtcNow()));
     }
 }
