@@ -65,7 +65,10 @@ internal sealed class StoreFolder : IDisposable
     /// <summary>Whether the database was written in state format 1, which did not persist all changes of a store without a changelog.</summary>
     public bool HasFormat1Database => HasDatabase(Root) && !File.Exists(FormatMarker);
 
-    /// <summary>The state of the rows that are in no changelog. Its marker file is empty until they are being copied.</summary>
+    /// <summary>
+    /// Whether the store has rows that were written without a changelog, and whether copying them to the changelog has begun. A marker file records this state;
+    /// the file is empty until the copy begins.
+    /// </summary>
     public UnloggedRows UnloggedRows =>
         new FileInfo(UnloggedMarkerOf(Root)) switch
         {
@@ -109,7 +112,10 @@ internal sealed class StoreFolder : IDisposable
                 : [];
     }
 
-    /// <summary>Reads the checkpoint. One of format 1 is converted, so that an earlier version restores the store and does not misread it.</summary>
+    /// <summary>
+    /// Reads the checkpoint. A checkpoint in state format 1 is rewritten in the current format, so that an earlier version of the library restores the store
+    /// instead of misreading it.
+    /// </summary>
     public Checkpoint? LoadCheckpoint()
     {
         var checkpoint = ReadCheckpoint(Root, _time);
@@ -121,7 +127,10 @@ internal sealed class StoreFolder : IDisposable
         return checkpoint;
     }
 
-    /// <summary>Writes the checkpoint, or erases it if null. It is flushed in place, so that no older one returns after a power failure.</summary>
+    /// <summary>
+    /// Writes the checkpoint, or erases it if null. The file is overwritten in place and flushed, so that an older checkpoint cannot reappear after a power
+    /// failure.
+    /// </summary>
     public void WriteCheckpoint(Checkpoint? checkpoint)
     {
         if (checkpoint is null && new FileInfo(CheckpointOf(Root)) is not { Exists: true, Length: > 0 })

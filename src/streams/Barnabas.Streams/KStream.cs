@@ -428,7 +428,9 @@ public sealed partial class KStream<TKey, TValue>
         return new KStream<TKey, TNewValue>(_builder, own, _keys, null, _needsRepartition);
     }
 
-    /// <summary>Changes the type of the values, with a node that uses no generated name, so that later stores and topics keep theirs.</summary>
+    /// <summary>
+    /// Changes the type of the values. The added node does not consume a generated name, so the names of later stores and topics do not change.
+    /// </summary>
     internal KStream<TKey, TNewValue> ConvertValues<TNewValue>(Func<TValue, TNewValue> convert, Func<Serde<TValue>, Serde<TNewValue>> convertSerde)
     {
         var own = Name + "-nullable";

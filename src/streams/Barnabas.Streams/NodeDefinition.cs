@@ -77,7 +77,7 @@ internal sealed record Subtopology(int Id, IReadOnlyList<NodeDefinition> Nodes)
     /// <summary>Whether the sub-topology populates a global table. If so, it has no assigned tasks and runs on every instance.</summary>
     public bool IsGlobal { get; init; }
 
-    /// <summary>Whether a node downstream of this one, such as a merge or a join, also receives records that have not passed it.</summary>
+    /// <summary>Whether records can reach a node downstream of the given node without passing through the given node, as with a merge or a join.</summary>
     public bool CanBypass(string node)
     {
         HashSet<string> reached = [node];

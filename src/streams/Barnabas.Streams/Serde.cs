@@ -61,14 +61,20 @@ public static class Serdes
         return serde;
     }
 
-    /// <summary>The serde of <see cref="For{T}"/>, for a store that may never be materialized and is checked only then.</summary>
+    /// <summary>
+    /// Returns the same serde as <see cref="For{T}"/> without checking the type. Used for a store that may never be materialized; the check runs only if the
+    /// store is materialized.
+    /// </summary>
     internal static Serde<T> Unchecked<T>()
     {
         var serde = Create<T>(DefaultJson.ForState);
         return serde.Serializer is JsonSerializer<T> ? serde with { Serializer = new VerifyingSerializer<T>(serde) } : serde;
     }
 
-    /// <summary>The bytes of <see cref="For{T}"/> without its checks, for a source or sink topic: its records are only read, or only written.</summary>
+    /// <summary>
+    /// Returns a serde with the same format as <see cref="For{T}"/>, but without its round-trip checks. Used for source and sink topics, whose records the
+    /// application only reads or only writes.
+    /// </summary>
     internal static Serde<T> ForTopic<T>() => Create<T>(DefaultJson.ForTopics);
 
     /// <summary>
@@ -106,7 +112,9 @@ public static class Serdes
     /// <summary>A JSON serde that uses source-generated type information. Null passes through.</summary>
     public static Serde<T> Json<T>(JsonTypeInfo<T> type) => new(Serializers.Json(type), Deserializers.Json(type)!);
 
-    /// <summary>JSON whose string values ignore a configured encoder, as in earlier versions. Use it for keys that are already stored.</summary>
+    /// <summary>
+    /// A JSON serde that ignores a configured encoder when it writes string values, as earlier versions did. Use it for keys that are already stored.
+    /// </summary>
     public static Serde<T> LegacyJson<T>(JsonTypeInfo<T> type) => new(Serializers.LegacyJson(type), Deserializers.Json(type)!);
 
     private static Serde<T> Create<T>(JsonSerializerOptions json) => new(SerializersByType.SerializerOf<T>(json), SerializersByType.DeserializerOf<T>(json));

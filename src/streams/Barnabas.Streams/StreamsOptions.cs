@@ -127,7 +127,9 @@ public sealed record StreamsOptions
     /// <summary>The minimum time between two scans for the unmatched records of an outer join. The test driver uses zero.</summary>
     internal TimeSpan EmitInterval { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether operators emit other records than Java's library where its results are wrong. Off only for comparisons with Java.</summary>
+    /// <summary>
+    /// Whether operators deviate from Kafka Streams for Java in the cases in which Java's results are wrong. Disabled only for comparisons with Java.
+    /// </summary>
     internal bool CorrectsJavaFaults { get; init; } = true;
 
     /// <summary>Creates options from Kafka properties, as used by a Java application. Properties that are not Streams settings go to the clients.</summary>

@@ -41,8 +41,8 @@ public sealed class SinkTaskContext
     internal TimeSpan PutTimeSlice { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>
-    /// Set by a put that returns or throws before it has written its whole batch: the number of leading records that are durable. The worker can commit
-    /// them. Unless the task ends, it puts the whole batch again after <see cref="RetryDelay"/>.
+    /// The number of records at the start of the batch that are durable, so that the worker can commit their offsets. A put sets this if it returns or throws
+    /// before it has written its whole batch. Unless the task ends, the worker puts the whole batch again after <see cref="RetryDelay"/>.
     /// </summary>
     internal int? DurableRecords { get; set; }
 

@@ -12,8 +12,8 @@ namespace Barnabas.Connect.Sdk;
 public abstract class SourceTask : ConnectTask
 {
     /// <summary>
-    /// Offset-only records for the positions that <see cref="StartAsync"/> chose and a restart could not choose again, such as the current time.
-    /// The worker commits them before the first poll.
+    /// Offset-only records for the starting positions that <see cref="StartAsync"/> chose, if a restart would not choose the same ones (the current time, for
+    /// example). The worker commits these offsets before the first poll.
     /// </summary>
     internal virtual IReadOnlyList<SourceRecord> StartOffsets => [];
 

@@ -84,10 +84,16 @@ internal sealed partial class ConnectorSecrets
             LogUnknownProviders(logger, connector, string.Join(", ", providers));
     }
 
-    /// <summary>Masks a message about one setting, in which even the shortest value is recognizable.</summary>
+    /// <summary>
+    /// Masks the secrets in a message about one setting. The values of that setting's variables are masked however short they are, because they are
+    /// recognizable in such a message.
+    /// </summary>
     public string MaskFor(string setting, string message) => MaskOf(_uses.Where(use => use.Setting == setting), isStrict: true).With(Mask).Apply(message);
 
-    /// <summary>Whether a text contains the value of a variable, and probably not by coincidence.</summary>
+    /// <summary>
+    /// Whether a text contains the resolved value of a config provider variable. Only values that are distinctive enough to make an accidental match unlikely
+    /// count.
+    /// </summary>
     public bool IsDerivedFromVariable(string text) => RestoreDerived(text, isPassword: false) != text;
 
     /// <summary>Creates the encoding of this configuration's secrets in source offsets.</summary>

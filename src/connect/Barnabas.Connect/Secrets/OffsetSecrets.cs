@@ -6,13 +6,19 @@ namespace Barnabas.Connect.Secrets;
 /// <summary>Where a value is replaced by its reference. References of every scope are resolved.</summary>
 internal enum ReferenceScope
 {
-    /// <summary>Nowhere: a literal credential, which may have been a variable when the offset was stored.</summary>
+    /// <summary>
+    /// The value is never replaced; existing references to it are only resolved. Used for a literal credential, which may have been a variable when the offset
+    /// was stored.
+    /// </summary>
     Decoding,
 
-    /// <summary>In REST responses: a variable that is not a credential. The stored offset must not change with it.</summary>
+    /// <summary>
+    /// The value is replaced only in REST responses. Used for a variable that is not a credential, because the stored offset must not change when that variable
+    /// changes.
+    /// </summary>
     Display,
 
-    /// <summary>In REST responses and in the offset store: a credential from a variable.</summary>
+    /// <summary>The value is replaced in REST responses and in the offset store. Used for a credential that comes from a variable.</summary>
     Storage,
 }
 

@@ -119,7 +119,9 @@ internal sealed class ProtectedOffsetStore(IOffsetStore inner, string connector,
         return [KeyValuePair.Create(current, MapValue(value, _values.Encode)), .. TakeOutdatedKeys(current).Select(Tombstone)];
     }
 
-    /// <summary>A partition as the REST API shows it: the digest of a setting's value is replaced by the setting with its variables.</summary>
+    /// <summary>
+    /// Returns a source partition as the REST API shows it. Each digest of a setting's value is replaced by that setting's text, with variables unresolved.
+    /// </summary>
     public IReadOnlyDictionary<string, object?> Display(IReadOnlyDictionary<string, object?> partition) =>
         MapTexts(partition, text => FindSetting(text)?.Raw ?? text);
 

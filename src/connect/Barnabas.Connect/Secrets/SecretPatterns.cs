@@ -9,7 +9,10 @@ namespace Barnabas.Connect.Secrets;
 /// <summary>Recognizes secrets in a configuration, and the forms in which error messages quote them.</summary>
 internal static partial class SecretPatterns
 {
-    /// <summary>Shorter values, such as <c>1</c> or <c>all</c>, are masked only in password settings: they occur in most messages.</summary>
+    /// <summary>
+    /// The minimum length of a value that is masked. Shorter values, such as <c>1</c> or <c>all</c>, are masked only in password settings: they occur in most
+    /// messages.
+    /// </summary>
     public const int MinLength = 4;
 
     private const int MinPartLength = 6;

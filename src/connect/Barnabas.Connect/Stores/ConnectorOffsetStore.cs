@@ -69,7 +69,10 @@ internal sealed class ConnectorOffsetStore(Func<ConnectorOffsetTopics.Lease> acq
             cancellationToken
         );
 
-    /// <summary>Removes offsets from the worker's topic. Must precede their tombstones in the connector's topic, or the copies would take effect.</summary>
+    /// <summary>
+    /// Removes offsets from the worker's offsets topic. Call it before writing their tombstones to the connector's topic; otherwise reads would fall back to
+    /// the copies in the worker's topic.
+    /// </summary>
     public Task ClearFallbackAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken) =>
         _isWorkerTopic || keys.Count == 0 ? Task.CompletedTask : mirror.RemoveAsync(keys, cancellationToken).Joined().WaitAsync(cancellationToken);
 

@@ -168,7 +168,10 @@ public sealed class KafkaLog
         }
     }
 
-    /// <summary>Fails instead of waiting for a deleted topic. Offsets and statuses are useful in a re-created topic; configurations are not.</summary>
+    /// <summary>
+    /// Throws if the topic was deleted, so that a write does not wait for it. If the topic was re-created, throws only for the config topic: offsets and
+    /// statuses are still useful in a re-created topic, but configurations are not.
+    /// </summary>
     /// <exception cref="ConnectException">The topic cannot be written.</exception>
     internal void RequireWritable()
     {

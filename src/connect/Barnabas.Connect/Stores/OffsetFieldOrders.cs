@@ -31,7 +31,10 @@ internal sealed class OffsetFieldOrders(string connector, Func<byte[], ByteKey> 
         }
     }
 
-    /// <summary>The key in its stored order. Unchanged if its own order is stored, or none is.</summary>
+    /// <summary>
+    /// Returns the key with its fields in the order that is stored for its source partition. Returns the key unchanged if it already has a stored order, or if
+    /// no order is stored.
+    /// </summary>
     public byte[] Apply(byte[] key)
     {
         if (_orders.Count == 0 || FieldsOf(key) is not { } fields || !_orders.TryGetValue(IdentityOf(fields), out var orders))

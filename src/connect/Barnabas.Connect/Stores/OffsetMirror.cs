@@ -39,7 +39,7 @@ internal sealed class OffsetMirror(IOffsetStore target, Action<string> failed)
         }
     }
 
-    /// <summary>Writes tombstones, after every copy of those offsets that was added before.</summary>
+    /// <summary>Writes tombstones for the keys to the secondary store. No copy that was added earlier for those keys is written after the tombstones.</summary>
     public Task RemoveAsync(IReadOnlyList<byte[]> keys, CancellationToken cancellationToken)
     {
         lock (_gate)

@@ -16,7 +16,7 @@ internal sealed class SinkBatch
     /// <summary>The offset after the last polled record of each partition, before any transform.</summary>
     public IReadOnlyDictionary<TopicPartition, long> Next => _next;
 
-    /// <summary>Like <see cref="Next"/>, for the leading records.</summary>
+    /// <summary>Like <see cref="Next"/>, but covers only the given number of records at the start of the batch.</summary>
     public Dictionary<TopicPartition, long> NextAfter(int count)
     {
         var next = new Dictionary<TopicPartition, long>();

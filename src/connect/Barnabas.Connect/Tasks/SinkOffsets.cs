@@ -144,7 +144,7 @@ internal sealed class SinkOffsets
 
         public Uuid TopicId { get; set; }
 
-        /// <summary>The offsets that a sink that tracks its own may still return after the topic was re-created.</summary>
+        /// <summary>The offsets from before the topic was deleted and re-created. A sink that tracks its own offsets may still return them.</summary>
         public long?[] OffsetsOfDeletedTopic { get; set; } = [];
 
         /// <summary>The offset after the last accepted record; null until the starting position is known.</summary>

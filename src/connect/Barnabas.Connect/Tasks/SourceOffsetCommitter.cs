@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>
-/// Commits the offsets of an at-least-once source task in the background, so that neither a waiting poll nor an offline offsets partition delays the
-/// other. One write is in flight at a time, which keeps offsets in order and their memory bounded. Never calls the plugin.
+/// Commits the offsets of an at-least-once source task in the background, so that a waiting poll does not delay commits, and an offline offsets partition does
+/// not delay polls. One write is in flight at a time, which keeps offsets in order and their memory bounded. Never calls the plugin.
 /// </summary>
 internal sealed class SourceOffsetCommitter(
     ConnectorTaskId id,

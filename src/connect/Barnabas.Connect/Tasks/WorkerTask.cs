@@ -179,7 +179,10 @@ public abstract class WorkerTask
     /// <summary>Reports that the task has started or resumed.</summary>
     protected void Started() => TryEnter(_isPaused ? Phase.Paused : Phase.Running);
 
-    /// <summary>Reports that the task is running. Unlike <see cref="Started"/>, it never reports a pause that the loop has not seen yet.</summary>
+    /// <summary>
+    /// Reports that the task is running, even if a pause has been requested. <see cref="Started"/> would report the task as paused before its loop has seen the
+    /// request.
+    /// </summary>
     private protected void Running() => TryEnter(Phase.Running);
 
     /// <summary>Reports that the task has paused.</summary>

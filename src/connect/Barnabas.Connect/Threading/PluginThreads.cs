@@ -45,8 +45,8 @@ internal sealed class PluginThreads : SynchronizationContext
         });
 
     /// <summary>
-    /// Sets the handler for exceptions of <c>async void</c> methods, such as an async lambda passed to <c>List.ForEach</c>, that the rest of the calling
-    /// async method starts. Without a handler, such an exception is unhandled.
+    /// Sets the handler for exceptions of <c>async void</c> methods, such as an async lambda passed to <c>List.ForEach</c>. The handler covers the methods that
+    /// are started during the rest of the calling async method. Without a handler, such an exception is unhandled.
     /// </summary>
     public static void OnAsyncVoidFailure(Action<Exception> handler) => FailureHandler.Value = handler;
 

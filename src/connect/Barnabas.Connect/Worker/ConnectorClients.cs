@@ -39,8 +39,8 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
     public bool WritesToOtherCluster => ServersOf(Producer) != Normalize(settings.WorkerServers);
 
     /// <summary>
-    /// Checks that the brokers accept the clients created so far that lack the worker's certificate. A listener that requires one may
-    /// just close the connection, and a client would retry indefinitely while its task is reported as running.
+    /// Checks that the brokers accept each client that has been created so far without the worker's client certificate. A listener that requires a certificate
+    /// may just close the connection. The client would then retry indefinitely while its task is reported as running.
     /// </summary>
     public async Task VerifyAccessAsync(CancellationToken cancellationToken)
     {
@@ -99,7 +99,9 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
 
     public AdminClient CreateAdmin(string clientId) => new(AdminOptionsOf(clientId), environment);
 
-    /// <summary>A connector without <c>topic.creation.*</c> settings needs no credentials for an admin client.</summary>
+    /// <summary>
+    /// Creates the helper that creates missing topics. Admin client credentials are required only if the connector has <c>topic.creation.*</c> settings.
+    /// </summary>
     public TopicCreation CreateTopicCreation(string clientId, bool isEnabled)
     {
         var admin = AdminSettings(clientId);
@@ -121,13 +123,16 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
         return new AdminClient(AdminClientOptions.Parse(values), environment);
     }
 
-    /// <summary>An admin client for the cluster of a sink's consumer group. It follows the consumer if only that is redirected.</summary>
+    /// <summary>
+    /// Creates an admin client for the cluster of a sink's consumer group. It uses the consumer's connection settings if the connector points the consumer at
+    /// other bootstrap servers and has no such override for the admin client.
+    /// </summary>
     public AdminClient CreateGroupAdmin(string clientId) =>
         connector.ContainsKey(Consumer + ServersOverride) && !connector.ContainsKey(Admin + ServersOverride) && ServersOf(Consumer) != ServersOf(Admin)
             ? new AdminClient(AdminClientOptions.Parse(ConnectionOf(Consumer)), environment)
             : CreateAdmin(clientId);
 
-    /// <summary>Replaces the worker's clients for the connector's own offsets topic by the connector's (KIP-618).</summary>
+    /// <summary>Returns the options for the connector's own offsets topic, with the connector's client settings in place of the worker's (KIP-618).</summary>
     /// <param name="ofWorker">The topic with the worker's clients.</param>
     /// <param name="isTransactional">Whether the tasks write their offsets with their own producers.</param>
     /// <returns>The options, and an identity string that is equal for connectors that can share the clients. The string contains secrets.</returns>

@@ -317,7 +317,7 @@ public sealed class WorkerConfig
     /// <summary>Masks the worker's passwords, in logs and statuses.</summary>
     internal SecretMask PasswordMask { get; }
 
-    /// <summary>Masks the values of variables too, in errors that quote an invalid setting.</summary>
+    /// <summary>Masks the resolved values of variables in addition to the worker's passwords. Used for errors that quote an invalid setting.</summary>
     internal SecretMask StartupMask { get; }
 
     /// <summary>A standalone worker's configuration.</summary>

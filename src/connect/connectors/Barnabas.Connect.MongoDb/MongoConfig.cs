@@ -39,7 +39,10 @@ internal static class MongoConfig
 
     public static string GetChoice(this ConfigValues values, string name) => values.GetString(name).ToLowerInvariant();
 
-    /// <summary>Returns a class name without <paramref name="package"/>, which is relative to the original connector's package.</summary>
+    /// <summary>
+    /// Returns the name of a configured class without its Java package. <paramref name="package"/> is relative to the root package of MongoDB's Kafka
+    /// connector.
+    /// </summary>
     /// <exception cref="ConfigException">The class is not one of <paramref name="supported"/>.</exception>
     public static string ClassName(string key, string value, string package, params string[] supported)
     {
@@ -59,7 +62,10 @@ internal static class MongoConfig
 
     public static bool LogsErrors(this ConfigValues values) => values.GetErrorSetting("errors.log.enable").Equals("true", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Runs <paramref name="parse"/> and returns its error by key, unless the definition already reports errors of single keys.</summary>
+    /// <summary>
+    /// Runs <paramref name="parse"/> and returns its error under the configuration key that caused it. Skips this step and returns no errors if the
+    /// definition's per-key validation already fails.
+    /// </summary>
     public static Dictionary<string, string> Validate(ConfigDef definition, IReadOnlyDictionary<string, string> configs, Action parse)
     {
         if (definition.Validate(configs).Any(value => value.Errors.Count > 0))

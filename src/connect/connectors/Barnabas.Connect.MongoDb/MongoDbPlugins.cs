@@ -10,7 +10,7 @@ public static class MongoDbPlugins
     internal const string Version = "0.1.0";
     internal const string Package = "com.mongodb.kafka.connect.";
 
-    /// <summary>The connectors, under the class names of the originals.</summary>
+    /// <summary>The connectors, registered under the class names of MongoDB's Kafka connectors.</summary>
     public static IReadOnlyList<ConnectorPlugin> All { get; } =
     [
         new(Package + "MongoSinkConnector", Version, IsSource: false, () => new MongoSinkConnector(), []) { TaskClassName = Package + "sink.MongoSinkTask" },

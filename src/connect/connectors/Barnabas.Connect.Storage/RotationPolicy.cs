@@ -9,7 +9,10 @@ internal readonly record struct BatchStart(long FirstTimestamp, long Period, lon
 /// <summary>Decides when open files are committed. An interval that is not positive is disabled.</summary>
 internal sealed record RotationPolicy(int FlushSize, long IntervalMs, long ScheduleMs, TimeZoneInfo Zone)
 {
-    /// <summary>The schedule is computed for a batch's first record, so that a record that ends an idle period is not committed alone.</summary>
+    /// <summary>
+    /// Starts a batch and computes its rotation deadline. The deadline is computed when the batch's first record arrives, so that the first record after an
+    /// idle period is not committed alone.
+    /// </summary>
     public BatchStart Start(long timestamp, long period, long now)
     {
         // No record with a correct time would end a batch that starts far in the future.

@@ -8,7 +8,7 @@ public static class StoragePlugins
 {
     internal const string Version = "0.1.0";
 
-    /// <summary>The connectors, under the class names of the originals.</summary>
+    /// <summary>The connectors, registered under the class names of Confluent's connectors.</summary>
     public static IReadOnlyList<ConnectorPlugin> All { get; } =
     [
         Sink("io.confluent.connect.s3.S3SinkConnector", SinkFlavor.S3),

@@ -44,7 +44,7 @@ internal sealed partial class ConnectorSecrets
         ];
     }
 
-    /// <summary>For a connector that does not exist.</summary>
+    /// <summary>An instance without secrets, for a connector that does not exist.</summary>
     public static ConnectorSecrets None { get; } = new(new Dictionary<string, string>(), null);
 
     public IReadOnlyDictionary<string, string> Config { get; }

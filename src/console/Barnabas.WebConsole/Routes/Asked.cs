@@ -20,7 +20,7 @@ internal sealed record Asked(HttpRequest Request, Route Route, string[] Segments
     /// <summary>The clients of the user's session.</summary>
     public SessionClients Clients => Session?.Cluster ?? throw new InvalidOperationException($"{Route.Pattern} is public and must not access the cluster.");
 
-    /// <summary>The cluster that confirmed the route's cluster ACL, or null if the route requires none.</summary>
+    /// <summary>The ID of the cluster that authorized this request, or null if the route requires no cluster ACL.</summary>
     public string? ClusterId { get; init; }
 
     public bool IsKorean => (CookieOf(Request, "language") ?? Request.Header("Accept-Language") ?? "").StartsWith("ko", StringComparison.OrdinalIgnoreCase);

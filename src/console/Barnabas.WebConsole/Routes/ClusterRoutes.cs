@@ -12,7 +12,9 @@ internal sealed class ClusterRoutes(ConnectWorker? worker)
     // The topic that bin/barnabas fms produces to.
     public const string SensorTopic = "sensor-data";
 
-    /// <summary>Connector data does not come from the brokers, so it needs the same ACL here as on the Connect page.</summary>
+    /// <summary>
+    /// Whether the user may see connectors. Connector data does not come from the brokers, so the console checks the same ACL here as on the Connect page.
+    /// </summary>
     public static bool MaySeeConnectors(Asked asked, ClusterView picture) => asked.Clients.IsAllowed(picture.Sample.Cluster, AclOperation.DescribeConfigs);
 
     public async Task<HttpAnswer?> ClusterAsync(Asked asked)

@@ -58,7 +58,9 @@ internal sealed class SessionClients : IAsyncDisposable
 
     public RecordWriter Writer { get; }
 
-    /// <summary>Whether the user may perform an operation on the cluster. If the brokers do not report that, a signed-in user may not.</summary>
+    /// <summary>
+    /// Whether the user may perform an operation on the cluster. If the brokers do not report the authorized operations, a signed-in user is denied.
+    /// </summary>
     /// <param name="cluster">A description that this user requested with the authorized operations.</param>
     /// <param name="operation">The operation.</param>
     public bool IsAllowed(ClusterDescription cluster, AclOperation operation) =>

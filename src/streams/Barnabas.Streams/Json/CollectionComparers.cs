@@ -16,7 +16,10 @@ internal static class CollectionComparers
     private static readonly Type[] Views = [typeof(IEnumerable<>), typeof(IReadOnlyCollection<>), typeof(IReadOnlyList<>)];
     private static readonly ConcurrentDictionary<Type, ComparerProperty?> s_properties = new();
 
-    /// <summary>The comparer of a collection, if the collection that JSON creates for the declared type would behave differently without it.</summary>
+    /// <summary>
+    /// Returns a collection's comparer if deserializing the collection as its declared type, without that comparer, would change its behavior. Otherwise
+    /// returns null.
+    /// </summary>
     public static object? Find(object collection, Type declared)
     {
         if (s_properties.GetOrAdd(collection.GetType(), PropertyOf) is not { } property)

@@ -33,7 +33,10 @@ internal sealed record Aggregator<TKey, TValue, TAggregate>(Func<Maybe<TAggregat
         aggregates.Change(record.WithKey(row).WithValue(aggregate).At(time), record.Timestamp, OldValue(aggregates, row, before));
     }
 
-    /// <summary>The old value to forward for a row that has not been written yet. It is read again if user code may have changed it in place.</summary>
+    /// <summary>
+    /// Returns the old aggregate to forward. Call it before the updated row is written: the old aggregate is read from the store again if user code may have
+    /// changed it in place.
+    /// </summary>
     public Maybe<TAggregate> OldValue<TRow>(IRowStore<TRow, TAggregate> aggregates, TRow row, Maybe<TAggregate> before)
     {
         // A cache reads old values itself.

@@ -160,7 +160,7 @@ internal sealed class AsyncNode<TKeyIn, TValueIn, TKeyOut, TValueOut>(
 
         public Record<TKeyIn, TValueIn> Input => input;
 
-        /// <summary>Null if the call is not ordered with any other.</summary>
+        /// <summary>The hash of the record's key. Calls with the same hash run in order. Null if the call is not ordered with any other call.</summary>
         public int? KeyHash => keyHash;
 
         public List<Record<TKeyOut, TValueOut>> Results { get; } = [];

@@ -189,7 +189,9 @@ internal sealed class ForeignTableJoinNode<TKey, TValue, TForeignKey, TForeign>(
 /// <summary>The node of a foreign-key join that receives its responses.</summary>
 internal interface IResubscribingNode
 {
-    /// <summary>Requests new responses for discarded ones. Call it before a commit, when the caches are empty and every left row has subscribed.</summary>
+    /// <summary>
+    /// Subscribes again for the left rows whose responses were discarded. Call it before a commit, when the caches are empty and every left row has subscribed.
+    /// </summary>
     /// <returns>Whether there were any.</returns>
     bool Resubscribe();
 }

@@ -11,7 +11,10 @@ internal delegate Maybe<ValueAndTimestamp<TValue>> RowLookup<in TKey, TValue>(TK
 
 internal static class RowLookups
 {
-    /// <summary>Ignores a change in the table's cache. It reaches a join later or never, so a result based on it might never be retracted.</summary>
+    /// <summary>
+    /// Looks up the row that the table last forwarded, ignoring any change that is still in the table's cache. A cached change reaches the join later or never,
+    /// so a join result based on it might never be retracted.
+    /// </summary>
     public static Maybe<ValueAndTimestamp<TValue>> FindForwarded<TKey, TValue>(this RowLookup<TKey, TValue> lookup, TKey key, StreamTask task)
     {
         // Windowed tables are exempt, because Suppress would take an intermediate result for the final one.

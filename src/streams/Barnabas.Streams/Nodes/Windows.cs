@@ -58,7 +58,10 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
     /// <summary>Windows that end before this time are closed.</summary>
     protected abstract long ClosedUntil { get; }
 
-    /// <summary>Whether another input of a cogroup is so far ahead that the shared store has expired a window. An update would replace its result.</summary>
+    /// <summary>
+    /// Whether a cogroup's shared store has already expired a window, because another input is far ahead in time. Updating the expired window would replace its
+    /// earlier result.
+    /// </summary>
     protected bool HasExpired(Windowed<TKey> row) => rows.CogroupNodes.Count > 1 && Task.CorrectsJavaFaults && Results.HasExpired(row);
 
     protected abstract bool Takes(in Record<TKey, TValue> record);

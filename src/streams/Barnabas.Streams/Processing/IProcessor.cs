@@ -93,7 +93,10 @@ public interface ITaskContext
 /// <param name="Offset">The offset.</param>
 public readonly record struct RecordOrigin(string Topic, int Partition, long Offset)
 {
-    /// <summary>The record itself, for the dead letter of a failure after a cache or an asynchronous call. Null if failures are not handled.</summary>
+    /// <summary>
+    /// A copy of the source record, used for the dead letter if processing fails downstream of a cache or an asynchronous call. Null if failures are not
+    /// handled.
+    /// </summary>
     internal SourceRecord? Source { get; init; }
 
     /// <inheritdoc/>

@@ -57,8 +57,8 @@ public readonly struct Record<TKey, TValue>
     internal bool IsHiddenTombstone => _isValueNull && default(TValue) is not null;
 
     /// <summary>
-    /// The same record with a function's result. It remains a tombstone if neither value type has a null. Later functions still receive the result,
-    /// because the default of a struct may have null fields.
+    /// Returns a copy of the record whose value is the result of a mapping function. A tombstone remains a tombstone if neither the old nor the new value type
+    /// is nullable. Downstream functions still receive the mapped value, because the default of a struct may have null fields.
     /// </summary>
     internal Record<TKey, TNew> WithMapped<TNew>(TNew value) => new(Key, value, Timestamp, Headers, _isKeyNull, IsHiddenTombstone && default(TNew) is not null);
 

@@ -24,7 +24,10 @@ internal sealed class AsyncCalls(List<IAsyncNode> nodes, List<IAsyncNode> bypass
     /// <summary>Whether the task has to wait before its next input record.</summary>
     public bool IsFull => nodes.Exists(static node => node.IsFull) || bypassed.Exists(static node => node.IsBusy);
 
-    /// <summary>Whether wall-clock punctuators have to wait too. A backlog of input keeps an operator full, but not overloaded.</summary>
+    /// <summary>
+    /// Whether an asynchronous operator has so many pending calls that wall-clock punctuators must wait, as well as input records. A backlog of input alone
+    /// keeps an operator full, but does not overload it.
+    /// </summary>
     public bool IsOverloaded => nodes.Exists(static node => node.IsOverloaded);
 
     /// <summary>Queues work for the stream thread.</summary>

@@ -10,8 +10,9 @@ using Barnabas.Streams.State;
 namespace Barnabas.Streams.Running;
 
 /// <summary>
-/// Writes the rows of a store to a changelog that the previous version of the application did not use, before the store is restored from it. They come from
-/// the local files if the store had no changelog, and from the input topic if it was restored from there (topology.optimization). For one stream thread.
+/// Writes a store's rows to its changelog if the previous version of the application did not use that changelog. This happens before the store is restored. If
+/// the store had no changelog, the rows come from its local files. If it was restored from its input topic (<c>topology.optimization</c>), they come from that
+/// topic. Used by one stream thread.
 /// </summary>
 internal sealed class ChangelogBackfill(StreamsInstance instance, int thread, RecordCollector collector, Committer committer)
 {

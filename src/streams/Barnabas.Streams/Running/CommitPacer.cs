@@ -2,7 +2,7 @@ namespace Barnabas.Streams.Running;
 
 /// <summary>
 /// Limits the number of records between two commits when a <see cref="TimeSlice"/> is not enough: a slow processor downstream of a cache runs during the
-/// commit, where it cannot be interrupted. It outlives a failed stream thread, so that the replacement tries a smaller batch. Not thread-safe.
+/// commit, where it cannot be interrupted. The pacer outlives a failed stream thread, so that the replacement thread tries a smaller batch. Not thread-safe.
 /// </summary>
 /// <param name="timeout">The time without a commit or poll after which the thread is fenced.</param>
 internal sealed class CommitPacer(TimeSpan timeout)

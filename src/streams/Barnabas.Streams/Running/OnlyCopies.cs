@@ -5,10 +5,10 @@ internal enum UnloggedRows
 {
     None,
 
-    /// <summary>The changelog has none of them.</summary>
+    /// <summary>The store has unlogged rows, and none of them has been copied to the changelog.</summary>
     NotCopied,
 
-    /// <summary>The changelog may have some of them.</summary>
+    /// <summary>The store has unlogged rows, and some of them may have been copied to the changelog.</summary>
     PartlyCopied,
 }
 
@@ -23,7 +23,7 @@ internal interface IPersistentEntries
     /// <summary>Whether an unfinished copy began at these input offsets.</summary>
     bool HasCopyBegunAt(string inputOffsets);
 
-    /// <summary>Moves the files to a directory that is never cleaned up, and continues empty.</summary>
+    /// <summary>Moves the store's files to a directory that is never cleaned up. The store is then empty and remains usable.</summary>
     /// <returns>That directory.</returns>
     string SetAside();
 }
@@ -34,6 +34,6 @@ internal interface IStoreDirectories
     /// <summary>The stores that a task has on disk, and whether each has rows that are in no changelog.</summary>
     IReadOnlyList<(string Name, bool IsOnlyCopy)> ListStores(string applicationId, string task);
 
-    /// <summary>Moves a store to another task, unless it is open or that task has it too.</summary>
+    /// <summary>Moves a store to another task, unless the store is open or the target task already has a store of that name.</summary>
     bool TryMove(string applicationId, string store, string fromTask, string toTask);
 }

@@ -35,7 +35,7 @@ internal sealed class RecordCollector(StreamsInstance instance, int thread, Dedi
     /// <summary>Whether <see cref="SendAsync"/> must be called before more records are processed.</summary>
     public bool HasBacklog => _backlog.Count > 0 || _failure is not null;
 
-    /// <summary>Whether it was closed with a transaction that had been open for longer than transaction.timeout.ms.</summary>
+    /// <summary>Whether the collector was closed with a transaction that had been open for longer than transaction.timeout.ms.</summary>
     public bool HasTransactionTimedOut { get; private set; }
 
     /// <summary>Initializes transactions, which aborts any that a previous incarnation of this thread left open.</summary>

@@ -5,8 +5,8 @@ using Barnabas.Protocol;
 namespace Barnabas.Streams.Running;
 
 /// <summary>
-/// Reads the input topic of a table again as its source node did, so that a restored table has the same rows and timestamps: it runs that node alone,
-/// without children. Not thread-safe.
+/// Re-reads a table's input topic through the table's source node, so that the restored table has the same rows and timestamps as before. The source node runs
+/// alone, without its children. Not thread-safe.
 /// </summary>
 internal sealed class SourceTableReader : IDisposable
 {

@@ -150,7 +150,7 @@ internal sealed class StreamTask : IDisposable
 
     public IReadOnlyCollection<TaskStore> Stores => _stores.Values;
 
-    /// <summary>Whether its stores may only be written under <see cref="Gate"/>. A test driver fills them without it.</summary>
+    /// <summary>Whether the task's stores may be written only while <see cref="Gate"/> is held. The test driver populates stores without that lock.</summary>
     public bool GuardsStores { get; init; }
 
     /// <summary>The lock that guards the task and its stores against concurrent interactive queries.</summary>
@@ -184,7 +184,10 @@ internal sealed class StreamTask : IDisposable
 
     public bool HasAsyncCalls => AsyncCalls is { IsBusy: true };
 
-    /// <summary>Whether it can process another record now. A stream-time punctuator waits for the results of the records before it.</summary>
+    /// <summary>
+    /// Whether the task can process another record now. If a stream-time punctuator is due, input waits until the asynchronous results of earlier records have
+    /// been forwarded.
+    /// </summary>
     public bool AcceptsInput => AsyncCalls is not { IsBusy: true } calls || !calls.IsFull && !Punctuations.IsDue(PunctuationType.StreamTime, StreamTime);
 
     /// <summary>The timestamp of the current record, in Unix epoch milliseconds, which store writes use. It is 0 outside a processor call.</summary>

@@ -60,7 +60,9 @@ internal sealed class StreamsInstance : IAsyncDisposable
     /// <summary>The global stores, or null if there are none or the instance has not started.</summary>
     public GlobalTables? Globals { get; set; }
 
-    /// <summary>Whether it uses patterns or static membership, which streams groups do not support.</summary>
+    /// <summary>
+    /// Whether the application needs the classic group protocol, because it uses topic patterns or static membership. Streams groups support neither.
+    /// </summary>
     public bool RequiresClassic => Topology.HasPatterns || Clients.IsStaticMember;
 
     public bool IsPaused

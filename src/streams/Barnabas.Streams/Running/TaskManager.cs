@@ -12,7 +12,7 @@ internal sealed record ThreadTasks(IReadOnlyList<StreamTask> Running, IReadOnlyL
 {
     public static ThreadTasks None { get; } = new([], [], false);
 
-    /// <summary>Whether it gets no tasks, because the group runs another topology.</summary>
+    /// <summary>Whether the thread gets no tasks, because the group runs another topology.</summary>
     public bool HasOtherTopology { get; init; }
 
     public static ThreadTasks Of(StreamTask task) => new([task], [], true);

@@ -41,10 +41,10 @@ internal readonly record struct OutputRecord(string Topic, BorrowedBytes Key, Bo
     /// <summary>Selects the partition, given the partition count. Null partitions by key.</summary>
     public Func<int, int>? Partitioner { get; init; }
 
-    /// <summary>The changelog that it belongs to, which also decides its partition; null for the records of sinks.</summary>
+    /// <summary>The changelog that the record is written to, which also determines the record's partition; null for the records of sink nodes.</summary>
     public Changelog? Changelog { get; init; }
 
-    /// <summary>Whether it reports a failed record. Such a record is never skipped.</summary>
+    /// <summary>Whether this is a dead letter, which reports a failed record. A dead letter is never skipped.</summary>
     public bool IsDeadLetter { get; init; }
 
     /// <summary>Returns a copy of the record that owns its bytes.</summary>

@@ -57,7 +57,7 @@ internal sealed class TaskStore : IDisposable
     /// <summary>The typed store that nodes use.</summary>
     public object Typed { get; private set; }
 
-    /// <summary>The partition that it is restored from; null if there is none, and for a global store.</summary>
+    /// <summary>The changelog partition that the store is restored from; null if there is none, and for a global store.</summary>
     public Changelog? Changelog { get; }
 
     /// <summary>The input topic, if the store backs a source table; otherwise null.</summary>
@@ -65,7 +65,10 @@ internal sealed class TaskStore : IDisposable
 
     public UnloggedRows UnloggedRows => _persistent?.UnloggedRows ?? UnloggedRows.None;
 
-    /// <summary>The checkpoint that it was opened with, if <see cref="VerifyAsync"/> has not checked it yet. In state format 1 its topic ID is zero.</summary>
+    /// <summary>
+    /// The checkpoint that the store was opened with, if <see cref="VerifyAsync"/> has not checked it yet. In state format 1, the checkpoint's topic ID is
+    /// zero.
+    /// </summary>
     public Checkpoint? UnverifiedCheckpoint => _isVerified || _checkpointedOffset < 0 ? null : new(_checkpointedOffset, _topicId);
 
     public bool IsOnDisk => _bytes.Entries.IsOnDisk;
@@ -73,10 +76,10 @@ internal sealed class TaskStore : IDisposable
     public StoreSize Size =>
         _bytes.Entries.Size is var size ? size with { MemoryBytes = size.MemoryBytes + ((Typed as ICachedStore)?.HeldBytes ?? 0) } : default;
 
-    /// <summary>The number of changelog offsets that a checkpoint now would save from being restored after a crash.</summary>
+    /// <summary>The number of changelog offsets since the last checkpoint. Writing a checkpoint now would avoid restoring them after a crash.</summary>
     public long OffsetsSinceCheckpoint => IsValidAfterCrash && Changelog is not null ? Changelog.Offset - _checkpointedOffset : 0;
 
-    /// <summary>For a global store, the offset of each partition that its files have reached; null if it is empty.</summary>
+    /// <summary>For a global store, the checkpointed offset of each partition of its topic; null if the store is empty.</summary>
     public IReadOnlyList<long>? GlobalOffsets => _bytes.Entries.Checkpoint is { } checkpoint ? [checkpoint.Offset, .. checkpoint.FurtherOffsets ?? []] : null;
 
     /// <summary>The entries of a window or session store that has a cache; null for any other store.</summary>

@@ -3,8 +3,8 @@ using Barnabas.Protocol;
 namespace Barnabas.Streams.Running;
 
 /// <summary>
-/// The output that a stream thread has failed to write. A broker's rejection aborts a transaction, and the wait for a missing topic can outlast one, so this
-/// outlives the thread: its replacement passes the same output to the failure handler without sending it.
+/// Tracks the output that a stream thread has failed to write. A broker's rejection aborts the transaction, and the wait for a missing topic can outlast the
+/// transaction. This object therefore outlives the thread, so that the replacement thread can pass the same output to the failure handler without sending it.
 /// </summary>
 internal sealed class UnwritableRecords
 {
@@ -53,7 +53,9 @@ internal sealed class UnwritableRecords
         return null;
     }
 
-    /// <summary>The error that describes a rejection since the last call; null if there was none. Call it after the producer is closed.</summary>
+    /// <summary>
+    /// Returns an error for the latest record that a broker has rejected since the last call, or null if there is none. Call it after the producer is closed.
+    /// </summary>
     public KafkaException? TakeLatest() =>
         Interlocked.Exchange(ref _latest, null) is { } latest
             ? new(

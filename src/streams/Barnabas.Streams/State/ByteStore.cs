@@ -112,7 +112,7 @@ internal sealed class ByteStore : IDisposable
             Entries.Remove(key);
     }
 
-    /// <summary>The windows of one key between two of them, both inclusive, in time order.</summary>
+    /// <summary>Returns the windows of one record key in an inclusive range of windowed keys, in time order.</summary>
     public IReadOnlyList<Entry> Windows(byte[] from, byte[] to) =>
         _segments!.Windows(from, to) is var found && HidesExpired && found.Count > 0 ? [.. found.Where(entry => !IsOver(entry.Key))] : found;
 

@@ -16,7 +16,10 @@ internal interface IRestoredStore
 /// <summary>A store that writes its changelog at commit time, after all other stores have been flushed.</summary>
 internal interface IDeferredChangelogStore
 {
-    /// <summary>Whether enough changes are pending that the task should commit. A removal must not be logged before its result has left the task.</summary>
+    /// <summary>
+    /// Whether enough changes are pending that the task should commit. The removal of an entry must not be written to the changelog before the result emitted
+    /// for that entry has left the task.
+    /// </summary>
     bool NeedsCommit { get; }
 
     void WriteChanges();

@@ -73,7 +73,7 @@ internal sealed class ChangeCache(ChangePool pool)
         return _lastFound;
     }
 
-    /// <summary>Sets the value of a key; the caller fills in the rest.</summary>
+    /// <summary>Sets the value of a key and returns its cached change. The caller sets the change's other properties.</summary>
     public CachedChange Put(ReadOnlySpan<byte> key, BorrowedBytes value)
     {
         if (Find(key) is { } change)

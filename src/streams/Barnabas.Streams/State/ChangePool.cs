@@ -1,8 +1,8 @@
 namespace Barnabas.Streams.State;
 
 /// <summary>
-/// The objects that record caches reuse. Objects that live for about one commit interval cost the garbage collector most. A pool per store would hold the
-/// peak of every store at once, so all stores share one. Thread-safe.
+/// A pool of the objects that record caches reuse. Without pooling they would live for about one commit interval, the most expensive lifetime for the garbage
+/// collector. All stores share one pool, because separate pools would each retain their store's peak usage. Thread-safe.
 /// </summary>
 internal sealed class ChangePool
 {
@@ -41,8 +41,9 @@ internal sealed class ChangePool
     }
 
     /// <summary>
-    /// Takes back a table and its changes. A commit returns the tables of all caches at once. One that is dropped has to grow again, and its arrays stay on
-    /// the large object heap until a full collection, so the limit is on their total capacity and not on their number.
+    /// Returns a hash table and its changes to the pool. The pool limits the total capacity of its tables, not their number, because a commit returns the
+    /// tables of all caches at once. Dropping a table is costly: its replacement has to grow again, and its arrays stay on the large object heap until a full
+    /// collection.
     /// </summary>
     public void Return(HashSet<CachedChange> table)
     {

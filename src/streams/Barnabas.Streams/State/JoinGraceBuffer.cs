@@ -26,7 +26,9 @@ internal sealed class JoinGraceBuffer<TKey, TValue>(ByteStore bytes, Serde<TKey>
     private long _takenUntil;
     private int _number;
 
-    /// <summary>Notes the newest time in the store. Up to that time, an earlier run may have used any sequence number.</summary>
+    /// <summary>
+    /// Records the newest timestamp in the restored store. For timestamps up to that one, an earlier run may already have used any sequence number.
+    /// </summary>
     public void OnRestored()
     {
         // The newest record stays in the store until a newer one arrives.

@@ -161,7 +161,7 @@ internal sealed class KeyValueStore<TKey, TValue>(ByteStore bytes, Serde<TKey> k
         }
     }
 
-    /// <summary>The windows of one key between two of them, both inclusive.</summary>
+    /// <summary>Returns the windows of one record key in an inclusive range of windowed keys.</summary>
     public IReadOnlyList<(TKey Key, ValueAndTimestamp<TValue> Value)> Windows(TKey from, TKey to)
     {
         var (first, last) = (SerializeKey(from).ToArray()!, SerializeKey(to).ToArray()!);

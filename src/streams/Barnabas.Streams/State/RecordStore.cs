@@ -14,7 +14,9 @@ internal sealed class RecordStore<TKey, TValue>(ByteStore bytes, Serde<TKey> key
     /// <summary>The time tracker that both sides of the join share.</summary>
     public JoinTimes Times { get; } = new();
 
-    /// <summary>Notes the newest time in the store. Up to that time, an earlier run may have used any sequence number.</summary>
+    /// <summary>
+    /// Records the newest timestamp in the restored store. For timestamps up to that one, an earlier run may already have used any sequence number.
+    /// </summary>
     public void OnRestored() => _restoredUntil = ((SegmentedEntries)bytes.Entries).Newest;
 
     public void Put(TKey key, Processing.Maybe<TValue> value, long time)
@@ -114,7 +116,9 @@ internal sealed class UnmatchedRecordStore(ByteStore bytes, string changelog)
     /// <summary>Makes the next scan start at the first record, because the store may have been restored since the last one.</summary>
     public void Rewind() => (_leftFrom, _rightFrom) = (0, 0);
 
-    /// <summary>The records that are older than their side's time, oldest first. The caller must remove each of them.</summary>
+    /// <summary>
+    /// Returns the records that are older than the cutoff time given for their side of the join, oldest first. The caller must remove each of them.
+    /// </summary>
     public IEnumerable<(JoinKey Place, IReadOnlyList<byte[]> Values)> OlderThan(long left, long right)
     {
         var (both, either) = (Math.Min(left, right), Math.Max(left, right));

@@ -61,7 +61,9 @@ internal sealed class SegmentedEntries : IEntries
 
     private long OldestKept => _deferredFrom ?? _oldestSegment;
 
-    /// <summary>Keeps the segments that expire until <see cref="ResumeExpiry"/> accessible by key. Range queries still skip them.</summary>
+    /// <summary>
+    /// Defers the removal of expired segments until <see cref="ResumeExpiry"/> is called. Key lookups still find their entries, but range queries skip them.
+    /// </summary>
     public void DeferExpiry() => _deferredFrom ??= _oldestSegment;
 
     /// <summary>Removes the segments that have expired since <see cref="DeferExpiry"/>.</summary>
@@ -118,7 +120,7 @@ internal sealed class SegmentedEntries : IEntries
                 .Take(limit),
         ];
 
-    /// <summary>The windows of one key between two of them, both inclusive, in time order.</summary>
+    /// <summary>Returns the windows of one record key in an inclusive range of windowed keys, in time order.</summary>
     public IReadOnlyList<Entry> Windows(byte[] from, byte[] to)
     {
         var found = new List<Entry>();

@@ -55,19 +55,19 @@ internal abstract class StoreDefinition(string name)
     public bool IsInMemory { get; set; }
 
     /// <summary>
-    /// Whether its files can be used after a crash, when they may be ahead of the checkpoint and the same input is processed again. A table that is restored
-    /// from its input topic would have wrong old values, a versioned store would reject the older records, and a buffer may have removed records whose results
-    /// were never delivered.
+    /// Whether the store's files can be reused after a crash, when they may be ahead of the checkpoint and the same input is processed again. This is unsafe
+    /// for a table that is restored from its input topic (it would have wrong old values), a versioned store (it would reject the older records), and a buffer
+    /// (it may have removed records whose results were never delivered).
     /// </summary>
     public virtual bool ToleratesReplay => (IsLogged || IsGlobalTable) && HistoryRetention is null;
 
     /// <summary>Throws if a default serde would lose data. It is called when the store is added to a topology; null if the serdes were checked.</summary>
     public Action? CheckSerdes { get; init; }
 
-    /// <summary>Whether an engine may keep its entries.</summary>
+    /// <summary>Whether the given engine may hold this store's entries.</summary>
     public bool MayBeIn(StoreEngine engine) => !IsInMemory || engine is MemoryStores;
 
-    /// <summary>The topic that it is restored from.</summary>
+    /// <summary>The topic that the store is restored from.</summary>
     public string ChangelogOf(string applicationId) => SourceTopic ?? $"{applicationId}-{name}-changelog";
 
     /// <summary>The cleanup.policy of the changelog topic.</summary>

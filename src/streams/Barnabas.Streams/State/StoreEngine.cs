@@ -78,7 +78,7 @@ internal interface IEntries : IDisposable
 
     void Remove(ReadOnlySpan<byte> key);
 
-    /// <summary>Applies one of many changes with no reads between them. A null value removes the key.</summary>
+    /// <summary>Applies one change of a bulk load, during which the store is not read. A null value removes the key.</summary>
     void Load(ReadOnlySpan<byte> key, BorrowedBytes value, long timestamp)
     {
         if (value.HasValue)
@@ -90,7 +90,7 @@ internal interface IEntries : IDisposable
     /// <summary>The entries between two inclusive bounds; null for no bound. The caller may change the store while it reads them.</summary>
     IReadOnlyList<Entry> Range(byte[]? from, byte[]? to, int limit = int.MaxValue);
 
-    /// <summary>The same entries as of the start of the enumeration. A store on disk does not load them all into memory.</summary>
+    /// <summary>The entries between two inclusive bounds, as of the start of the enumeration. A store on disk does not load them all into memory.</summary>
     IEnumerable<Entry> Snapshot(byte[]? from, byte[]? to) => Range(from, to);
 
     void Clear();
@@ -114,7 +114,9 @@ internal interface IEngineEntries : IEntries
     /// <summary>Removes the keys from <paramref name="from"/>, inclusive, to <paramref name="end"/>, exclusive.</summary>
     void RemoveRange(byte[] from, byte[] end);
 
-    /// <summary>Atomically replaces the contents with the entries that <paramref name="fill"/> writes to an empty store. It may read this one.</summary>
+    /// <summary>
+    /// Atomically replaces the contents with the entries that <paramref name="fill"/> writes to an empty store. The callback may read this store meanwhile.
+    /// </summary>
     void Rewrite(Action<IEngineEntries> fill);
 }
 

@@ -118,7 +118,7 @@ internal sealed class SimulatedCluster
         World.Run(() => Nodes.All(node => FindReadinessProblem(node) is null), StartLimit);
     }
 
-    /// <summary>Whether a node is serving requests and all its replicas are in the ISR.</summary>
+    /// <summary>Checks that a node is serving requests and all its replicas are in the ISR.</summary>
     /// <returns>Null if it does; otherwise a description of the problem.</returns>
     internal static string? FindReadinessProblem(SimulatedNode node)
     {

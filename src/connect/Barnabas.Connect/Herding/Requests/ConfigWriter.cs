@@ -83,7 +83,10 @@ internal sealed class ConfigWriter(IConfigStore configs, IWorkerGroup group, ILo
         );
     }
 
-    /// <summary>Writes task configurations, unless the connector's configuration is no longer <paramref name="source"/> (null if unknown).</summary>
+    /// <summary>
+    /// Writes task configurations. <paramref name="source"/> is the connector configuration that they were generated from, or null if unknown. The write is
+    /// rejected if the connector's current configuration differs from it.
+    /// </summary>
     public Task PutTasksAsync(
         string name,
         IReadOnlyDictionary<string, string>? source,
@@ -107,7 +110,9 @@ internal sealed class ConfigWriter(IConfigStore configs, IWorkerGroup group, ILo
             cancellationToken
         );
 
-    /// <summary>Runs a check on the latest configuration, and keeps the connector from getting tasks until the result is disposed.</summary>
+    /// <summary>
+    /// Runs a check on the latest configuration, and then prevents new tasks from being written for the connector until the returned object is disposed.
+    /// </summary>
     public Task<IDisposable> HoldTasksAsync(string name, Action check, CancellationToken cancellationToken) =>
         _writes.RunAsync<IDisposable>(async () =>
         {

@@ -23,7 +23,10 @@ internal sealed class ConnectorQueries(
 
     public ConnectorInfo InfoOf(string name) => InfoOf(name, configs.State.Find(name).Configs);
 
-    /// <summary>The response to writing <paramref name="values"/>, which a later request may already have replaced.</summary>
+    /// <summary>
+    /// Builds the response to a request that wrote <paramref name="values"/>. The response shows those values even if a later request has already replaced
+    /// them.
+    /// </summary>
     public ConnectorInfo InfoOf(string name, IReadOnlyDictionary<string, string> values) =>
         new(name, values, configs.State.Connectors.GetValueOrDefault(name)?.Tasks.Count ?? 0, plugins.ConnectorOf(values)?.IsSource);
 

@@ -47,7 +47,7 @@ internal sealed class LeaderClient(
             cancellationToken
         );
 
-    /// <summary>Has the leader fence a connector's previous tasks; <paramref name="local"/> does it if this worker is the leader.</summary>
+    /// <summary>Requests that the leader fence a connector's previous tasks. If this worker is the leader, calls <paramref name="local"/> instead.</summary>
     public async Task FenceAsync(string name, Func<CancellationToken, Task> local, CancellationToken cancellationToken)
     {
         var begin = options.Time.GetTimestamp();

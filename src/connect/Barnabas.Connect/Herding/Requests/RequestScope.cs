@@ -42,7 +42,10 @@ internal sealed class RequestScope(TimeProvider time, CancellationToken stopping
             cancellationToken
         );
 
-    /// <summary>Runs a call on a plugin thread. It counts toward its connector plugin's limit until it returns, even after its request has ended.</summary>
+    /// <summary>
+    /// Runs a call on a plugin thread. Each connector plugin has a limit on concurrent calls. A call counts toward that limit until it returns, even if the
+    /// request that made it has ended.
+    /// </summary>
     /// <exception cref="RestException">Too many calls to that plugin are in progress (503).</exception>
     public async Task<T> CallPluginAsync<T>(ConnectorPlugin? plugin, Func<T> call)
     {

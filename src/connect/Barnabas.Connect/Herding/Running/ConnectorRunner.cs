@@ -196,7 +196,9 @@ internal sealed class ConnectorRunner(HerderLoop loop, ConnectWorker worker, Sec
 
         public CancellationTokenSource Stopping { get; } = new();
 
-        /// <summary>The resolved configuration of this run or, until it is resolved, of the previous one.</summary>
+        /// <summary>
+        /// The resolved configuration of this run of the connector. Until that is available, holds the resolved configuration of the previous run.
+        /// </summary>
         public required ConnectorSecrets? Secrets { get; set; }
 
         public required SecretMask Mask { get; set; }

@@ -39,7 +39,8 @@ internal sealed class RebalanceListener(
     }
 
     /// <summary>
-    /// Flushes statuses so that UNASSIGNED precedes the next owner's status in the status topic. If it arrives later, that owner rewrites its status.
+    /// Flushes statuses so that UNASSIGNED precedes the next owner's status in the status topic. If UNASSIGNED arrives later, the new owner writes its own
+    /// status again.
     /// </summary>
     public async Task FlushStatusesAsync()
     {

@@ -45,7 +45,9 @@ internal sealed class StatusLedger(string workerId, Func<IReadOnlyDictionary<str
         actions.Add(new WriteStatus(key, IsConfigured(view, key) ? Create(view, key, RunState.Unassigned) : Destroyed, OnlyIfOwn: true));
     }
 
-    /// <summary>Restores this worker's statuses. The leader also corrects the statuses that have no owner.</summary>
+    /// <summary>
+    /// Writes this worker's statuses again if they are missing or were overwritten. The leader also corrects the statuses that have no owner.
+    /// </summary>
     public void Audit(ClusterView view, IReadOnlyDictionary<StatusKey, Status> stored)
     {
         var generation = view.Assignment.Generation;

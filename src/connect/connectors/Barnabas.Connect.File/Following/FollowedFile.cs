@@ -34,7 +34,7 @@ internal sealed class FollowedFile : IDisposable
     /// <summary>The position of the next byte to read.</summary>
     public long Position { get; private set; }
 
-    /// <summary>Its first bytes, up to <see cref="FileFingerprint.MaxHeadBytes"/>, as far as they were read.</summary>
+    /// <summary>The first bytes of the file that have been read so far, up to <see cref="FileFingerprint.MaxHeadBytes"/>.</summary>
     public ReadOnlySpan<byte> Head => _head;
 
     /// <summary>The file's fingerprint.</summary>

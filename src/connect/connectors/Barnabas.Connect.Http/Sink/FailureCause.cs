@@ -9,6 +9,6 @@ internal enum FailureCause
     /// <summary>A record in the request.</summary>
     Record,
 
-    /// <summary>Either, as with status 500. Only the responses to other records can show which.</summary>
+    /// <summary>Either the endpoint or a record, as with status 500. Only the responses to other records can show which is the cause.</summary>
     Unknown,
 }

@@ -7,8 +7,8 @@ namespace Barnabas.Connect.Jdbc.Dialects;
 public interface ISinkDialect
 {
     /// <summary>
-    /// Whether an upsert matches on any unique index. A row that a later one replaces must then still be written, because it can release a unique value
-    /// that would otherwise match the upsert of another key.
+    /// Whether every upsert must be written, even if a later row has the same key. True if the database's upsert matches on any unique index: the earlier row
+    /// can release a unique value that the upsert of another key would otherwise match.
     /// </summary>
     internal bool NeedsEveryUpsert => false;
 

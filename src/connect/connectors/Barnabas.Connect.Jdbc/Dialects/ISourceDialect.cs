@@ -38,7 +38,9 @@ public interface ISourceDialect
     /// <summary>Formats an instant as a column value.</summary>
     string TimeOf(DateTime instant);
 
-    /// <summary>The lowest value of a column type that rows written after <paramref name="now"/> can have, even if clocks are set back.</summary>
+    /// <summary>
+    /// Returns the lowest value that a time column of the given type can have in rows written after <paramref name="now"/>, even if clocks are set back.
+    /// </summary>
     string EndOf(DateTime now, string typeName);
 
     /// <summary>Parses a column's time. Returns null if a <see cref="DateTime"/> cannot represent it, as with infinity.</summary>

@@ -14,6 +14,6 @@ internal interface ITypedOperands
     /// <param name="typeName">The column's type; empty for timestamp columns of different types.</param>
     string AddOperand(DbCommand command, string value, string typeName);
 
-    /// <summary>Returns the offset's time from which all rows written at <paramref name="now"/> or later are read.</summary>
+    /// <summary>Returns the time to store in an offset so that all rows written at <paramref name="now"/> or later are read.</summary>
     string StartOf(DateTime now, string typeName);
 }

@@ -60,7 +60,9 @@ internal sealed record MySqlSession(DateTime UtcNow, TimeSpan Offset, long MaxPa
     public static Task<MySqlSession> RefreshForWriteAsync(DbConnection connection, string sqlMode, CancellationToken cancellationToken) =>
         RefreshAsync(connection, $"SET sql_mode = '{sqlMode}', time_zone = @barnabas_time_zone; {FixOffset}", cancellationToken);
 
-    /// <summary>Fixes the session's UTC offset until the next refresh, and returns the state for a query of rows older than a delay.</summary>
+    /// <summary>
+    /// Pins the session's UTC offset until the next refresh. Returns the session state for a query that reads only rows older than the given delay.
+    /// </summary>
     public static Task<MySqlSession> RefreshForReadAsync(DbConnection connection, TimeSpan delay, CancellationToken cancellationToken)
     {
         // Clocks may have advanced during the delay, so that the delayed instant had a smaller offset.

@@ -3,8 +3,8 @@ using Barnabas.Connect.Data;
 namespace Barnabas.Connect.Jdbc.Dialects;
 
 /// <summary>
-/// A schema parameter that names the source's column type if the values of one column can have different Connect types. With it, the sink creates a column
-/// that holds all of them, whichever value arrives first.
+/// A schema parameter that names the MySQL type of a source column whose values can have different Connect types. The sink uses this hint to create a column
+/// that can hold all such values, whichever value arrives first.
 /// </summary>
 internal static class MySqlTypeHints
 {

@@ -28,7 +28,9 @@ public sealed record TableWrite(TargetTable Table, WriteMode Mode, IReadOnlyList
     /// <summary>All columns in row order: keys, then values.</summary>
     public IReadOnlyList<WriteColumn> Columns { get; } = [.. Keys, .. Values];
 
-    /// <summary>Whether a newer definition of the table would be written in the same way.</summary>
+    /// <summary>
+    /// Whether this write is still valid for a newer definition of the table: the name, the bulk insert support and the written columns are unchanged.
+    /// </summary>
     internal bool IsValidFor(TargetTable current) =>
         current.Name == Table.Name && current.TakesBulk == Table.TakesBulk && Columns.All(column => current.Columns.Contains(column.Target));
 }

@@ -17,8 +17,8 @@ internal static class WallClock
     }
 
     /// <summary>
-    /// Returns an instant as a local time that no row written afterwards can precede. During the first occurrence of a repeated hour, it has the offset of
-    /// the second occurrence.
+    /// Converts an instant to a local time that is a lower bound for all rows written afterwards. If clocks are set back, an instant in the first occurrence of
+    /// the repeated hour is converted with the UTC offset of the second occurrence.
     /// </summary>
     public static DateTimeOffset LowerBound(DateTime instant, TimeZoneInfo zone)
     {

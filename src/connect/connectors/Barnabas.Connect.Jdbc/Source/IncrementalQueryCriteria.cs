@@ -175,7 +175,7 @@ internal sealed partial class IncrementalQueryCriteria
         return $"{condition} ORDER BY {string.Join(", ", new[] { time, number, keys }.Where(part => part.Length > 0))} ASC";
     }
 
-    /// <summary>The offset's time for <c>timestamp.initial=-1</c>.</summary>
+    /// <summary>Returns the time to store in the initial offset if <c>timestamp.initial=-1</c> (start at the current time).</summary>
     public string StartOf(DateTime now) =>
         Dialect is ITypedOperands typed
             ? typed.StartOf(now, _timeType)

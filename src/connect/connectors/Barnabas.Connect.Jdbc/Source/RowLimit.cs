@@ -68,7 +68,9 @@ internal sealed partial class RowLimit
     /// <summary>Lifts the limit for the next result.</summary>
     public void Lift() => _requested = Unlimited;
 
-    /// <summary>Returns whether the limit ended a result. If that result had no complete group, the next query requests twice as many rows.</summary>
+    /// <summary>
+    /// Returns whether the row limit truncated the result. If a truncated result had no complete group of rows, the next query requests twice as many rows.
+    /// </summary>
     public bool EndResult(long rows, bool hasCompleteGroup)
     {
         var isTruncated = rows >= _requested;

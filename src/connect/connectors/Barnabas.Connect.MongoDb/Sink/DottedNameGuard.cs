@@ -3,8 +3,8 @@ using MongoDB.Bson;
 namespace Barnabas.Connect.MongoDb.Sink;
 
 /// <summary>
-/// Rejects an ambiguous delta. Without <c>disambiguatedPaths</c>, <c>a.b</c> is either a nested field or a field with that name, and an update always assumes
-/// the former. Only the target can show that the latter exists.
+/// Rejects an update event whose field paths are ambiguous. Without <c>disambiguatedPaths</c>, <c>a.b</c> is either a nested field or a field whose name
+/// contains a dot, and an update always assumes a nested field. Only the target document can show whether a field with the dotted name exists.
 /// </summary>
 internal static class DottedNameGuard
 {
@@ -16,7 +16,9 @@ internal static class DottedNameGuard
     private const int MaxPaths = 100;
     private const int MaxComponents = 8;
 
-    /// <summary>Returns a filter that fails with <see cref="Reason"/> if the matched document has a field whose name is several components of a path.</summary>
+    /// <summary>
+    /// Returns a filter that fails with <see cref="Reason"/> if the matched document has a field whose dotted name spans several components of an updated path.
+    /// </summary>
     public static BsonDocument AddTo(BsonDocument filter, IEnumerable<string> paths)
     {
         var candidates = paths.Where(path => path.Contains('.', StringComparison.Ordinal)).Take(MaxPaths).SelectMany(Candidates).Distinct();

@@ -4,8 +4,8 @@ using MongoDB.Bson;
 namespace Barnabas.Connect.MongoDb.Sink;
 
 /// <summary>
-/// Keeps or removes the fields of a comma-separated list of dotted paths. <c>*</c> matches one level, <c>**</c> all levels, and <c>name*</c> a prefix.
-/// As in the original, allowing <c>a</c> keeps none of the fields nested in it; <c>a.**</c> does.
+/// Keeps or removes the fields of a comma-separated list of dotted paths. <c>*</c> matches one level, <c>**</c> all levels, and <c>name*</c> a prefix. As in
+/// MongoDB's Kafka connector, allowing <c>a</c> keeps none of the fields nested in it; <c>a.**</c> does.
 /// </summary>
 internal sealed class FieldProjection(string list, bool isAllowList)
 {

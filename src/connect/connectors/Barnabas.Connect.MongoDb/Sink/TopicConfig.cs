@@ -55,7 +55,7 @@ internal sealed class TopicConfig
 
     public (int Batches, TimeSpan Delay) RateLimit { get; }
 
-    /// <summary>Whether every insert replaces an upsert of a generated ID, so that the upsert can be sent instead.</summary>
+    /// <summary>Whether every insert is a substitute for an upsert by a generated <c>_id</c>. If so, the writer can fall back to sending that upsert.</summary>
     public bool InsertsAreUpserts => _cdc is null && TimeSeries is null && _strategy.ReplacesById;
 
     /// <summary>Whether the records are MongoDB's change events.</summary>

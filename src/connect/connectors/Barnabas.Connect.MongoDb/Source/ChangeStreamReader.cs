@@ -44,7 +44,7 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
     /// <summary>The position after the events that were returned; null until the first response.</summary>
     public BsonDocument? Token { get; private set; } = token;
 
-    /// <summary>Returns a token of the current time.</summary>
+    /// <summary>Returns a resume token for the current time.</summary>
     public async Task<BsonDocument> MarkAsync(CancellationToken cancellationToken)
     {
         while (Token is null)

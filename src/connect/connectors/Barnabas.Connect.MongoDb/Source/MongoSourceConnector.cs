@@ -28,7 +28,10 @@ internal sealed class MongoSourceConnector : SourceConnector
     public override IReadOnlyDictionary<string, string> ValidateTogether(IReadOnlyDictionary<string, string> configs) =>
         MongoConfig.Validate(Config, configs, () => _ = new SourceConfig(configs));
 
-    /// <summary>The change stream resumes exactly at its offset. A copy does not: a document that changes during it is published twice.</summary>
+    /// <summary>
+    /// Exactly-once is supported unless existing documents are copied. The change stream resumes exactly at its offset, but a document that changes during the
+    /// copy is published twice.
+    /// </summary>
     public override bool? SupportsExactlyOnce(IReadOnlyDictionary<string, string> configs) =>
         configs.GetValueOrDefault("startup.mode", "").Trim() is { Length: > 0 } mode
             ? !mode.Equals("copy_existing", StringComparison.OrdinalIgnoreCase)

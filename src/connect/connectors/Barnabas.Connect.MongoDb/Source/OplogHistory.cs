@@ -56,8 +56,8 @@ internal sealed class OplogHistory(MongoConnection connection, SourceConfig conf
     }
 
     /// <summary>
-    /// Whether the oplog contains an event, which an earlier configuration may have read with another pipeline, scope or set of event types. Returns true if
-    /// the user may not search for it.
+    /// Whether the oplog contains the event at a position. An earlier configuration may have read that event with another pipeline, scope or set of event
+    /// types. Returns true if the database user is not authorized to search for the event.
     /// </summary>
     public async Task<bool> ContainsAsync(OplogPosition position, CancellationToken cancellationToken)
     {

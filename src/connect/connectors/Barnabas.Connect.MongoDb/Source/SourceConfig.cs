@@ -80,7 +80,10 @@ internal sealed class SourceConfig
 
     public TimeSpan AwaitTime { get; }
 
-    /// <summary>Opens a change stream on the configured deployment, database or collection, or on the deployment in any case.</summary>
+    /// <summary>
+    /// Opens a change stream on the configured deployment, database or collection. If <c>isDeploymentWide</c> is true, watches the whole deployment regardless
+    /// of the configuration.
+    /// </summary>
     public Task<IChangeStreamCursor<BsonDocument>> WatchAsync(
         MongoConnection connection,
         List<BsonDocument> stages,

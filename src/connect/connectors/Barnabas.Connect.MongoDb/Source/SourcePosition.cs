@@ -14,7 +14,10 @@ internal sealed record SourcePosition(BsonDocument Token, CopyPosition? Copy)
     // Keeps offsets small. A longer ID is not stored, and its collection is copied again after a restart.
     private const int MaxIdLength = 4096;
 
-    /// <summary>Parses an offset. Returns null for that of a copy which the original connector did not finish, because it has no resume token.</summary>
+    /// <summary>
+    /// Parses an offset. Returns null if MongoDB's Kafka connector wrote the offset during a copy that it did not finish, because such an offset has no resume
+    /// token.
+    /// </summary>
     /// <exception cref="ConnectException">The offset is invalid.</exception>
     public static SourcePosition? Parse(IReadOnlyDictionary<string, object?> offset)
     {

@@ -1,8 +1,8 @@
 namespace Barnabas.Connect.Mqtt.Sink;
 
 /// <summary>
-/// Decides whether a record causes failures that name no cause, such as lost connections. Repeated failures alone also fit an outage, so a record is
-/// skipped only if the server acknowledges probes (other messages) between them.
+/// Decides whether a record is the cause of unexplained publish failures, such as lost connections. An outage also causes repeated failures, so a record is
+/// skipped only if the server acknowledges probes (other messages) between the failures.
 /// </summary>
 /// <param name="canSkip">Whether a rejected record is skipped. Otherwise it fails the task, which needs no probes.</param>
 internal sealed class PublishFailures(bool canSkip)

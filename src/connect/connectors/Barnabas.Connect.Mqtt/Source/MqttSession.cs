@@ -15,7 +15,10 @@ internal sealed record MqttSession(string ClientId, IReadOnlyList<string> Filter
     private const string FiltersField = "filters";
     private const int LookupPageSize = 64;
 
-    /// <summary>The persistent sessions of a task: its own, and its share of those whose task no longer exists.</summary>
+    /// <summary>
+    /// Returns the persistent sessions that a task must open. Each task opens its own session. The stored sessions of tasks that no longer exist are divided
+    /// among the current tasks.
+    /// </summary>
     public static async Task<IReadOnlyList<MqttSession>> AssignAsync(
         IReadOnlyList<string> filters,
         int task,

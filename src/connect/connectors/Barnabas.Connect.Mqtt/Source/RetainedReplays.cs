@@ -18,8 +18,8 @@ internal sealed class RetainedReplays
     public void Expect(IEnumerable<string> newFilters) => _newFilters = [.. newFilters];
 
     /// <summary>
-    /// True at most once per topic, because SUBSCRIBE adds one copy: a topic whose first copy was still queued in the session keeps the other one.
-    /// Calls must not overlap.
+    /// Whether a message is a retained message that the repeated SUBSCRIBE made the server send again. Returns true at most once per topic, because SUBSCRIBE
+    /// adds only one copy. If another copy was still queued in the session, one of the two is therefore kept. Calls must not overlap.
     /// </summary>
     public bool IsReplay(MqttApplicationMessage message)
     {

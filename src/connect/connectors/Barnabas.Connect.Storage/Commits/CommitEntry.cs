@@ -44,7 +44,7 @@ internal sealed record CommitEntry(string Id, Progress Progress, IReadOnlyList<S
         }
     }
 
-    /// <summary>Returns the entry that follows this one if the targets of some files are taken.</summary>
+    /// <summary>Returns a follow-up entry for the files whose target paths are already taken. It gives each of those files its next name.</summary>
     public CommitEntry WithNextNames(IReadOnlyList<StagedFile> taken) =>
         new(
             StorePaths.UniqueName(),

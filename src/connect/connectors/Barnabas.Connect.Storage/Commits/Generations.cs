@@ -14,7 +14,7 @@ internal sealed class Generations(IFileStore store, string directory, string? to
 
     private readonly byte[] _owner = Encoding.UTF8.GetBytes($"{topicId}\n");
 
-    /// <summary>Returns the topic's latest generation, and starts one if it has none above <paramref name="after"/>.</summary>
+    /// <summary>Returns the topic's latest generation. Starts a new generation if the topic has none with a number above <paramref name="after"/>.</summary>
     public async Task<int> FindOrStartAsync(int after, CancellationToken cancellationToken)
     {
         while (true)

@@ -49,7 +49,9 @@ internal sealed class HdfsTakeover(IFileStore store, StorageConfig config, strin
         );
     }
 
-    /// <summary>Returns the progress of a connector that has continued this connector's dataset, or null if none is ahead.</summary>
+    /// <summary>
+    /// Returns the progress of another connector that has continued writing this connector's dataset, or null if no other connector is ahead.
+    /// </summary>
     public async Task<Progress?> FindSuccessorAsync(TopicPartition partition, Progress own, CancellationToken cancellationToken)
     {
         var (logs, _) = await CompleteOtherLogsAsync(partition, own.Generation, cancellationToken);

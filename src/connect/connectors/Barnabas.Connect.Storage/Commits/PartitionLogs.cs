@@ -35,7 +35,10 @@ internal static class PartitionLogs
         return logs;
     }
 
-    /// <summary>Whether a connector has stored offsets of any partition of a topic, or of another topic that it last routed to a data directory.</summary>
+    /// <summary>
+    /// Whether a connector has stored offsets for any partition of the given topic. A partition of another topic also counts if its last file was written to
+    /// the given data directory.
+    /// </summary>
     public static async Task<bool> HasStoredOffsetsAsync(
         IFileStore store,
         FileLayout layout,

@@ -48,7 +48,10 @@ internal sealed record Progress(
 
     public bool Covers(long offset) => offset < NextOffset && RangesContaining(offset).Any();
 
-    /// <summary>Whether a record replaces a truncated one. The only evidence is that a redelivered record cannot be newer than all stored records.</summary>
+    /// <summary>
+    /// Whether a record is a new one that reuses an offset after the Kafka log was truncated. The only evidence is its timestamp: a redelivered record cannot
+    /// be newer than all stored records.
+    /// </summary>
     public bool IsSupersededBy(long offset, long? timestamp) => offset < NextOffset && timestamp > MaxTimestampAt(offset);
 
     /// <summary>Whether all records of a file will be consumed again.</summary>
@@ -78,8 +81,9 @@ internal sealed record Progress(
         };
 
     /// <summary>
-    /// Starts a generation at the first offset that is known to have a new record. The truncation point can be lower, so the remaining ranges keep their
-    /// timestamp, by which a rewound task recognizes the new records in them.
+    /// Returns the progress after a log truncation, with a new generation that starts at the first offset known to hold a new record. The log may have been
+    /// truncated at a lower offset. The remaining ranges therefore keep their maximum timestamp, which lets a rewound task recognize new records in those
+    /// ranges.
     /// </summary>
     public Progress TruncatedAt(long offset, int generation)
     {

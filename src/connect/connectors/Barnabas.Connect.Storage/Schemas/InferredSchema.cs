@@ -63,7 +63,10 @@ internal sealed class InferredSchema(IFileStore store, string directory, string 
         }
     }
 
-    /// <summary>Discards an unused schema if its dataset had files and has none now. If another task changes the schema first, that change stays.</summary>
+    /// <summary>
+    /// Discards the stored schema if it is not in use and all the files that its dataset once had are deleted. If another task changes the schema first, that
+    /// change is kept.
+    /// </summary>
     public async Task DiscardIfDatasetDeletedAsync(DatasetUseCheck isInUse, CancellationToken cancellationToken)
     {
         var (version, text) = await ReadAsync(cancellationToken);

@@ -33,7 +33,10 @@ internal sealed record FileLayout(string TopicsDirectory, string Delimiter, int 
     /// <summary>The parent of all connectors' commit directories.</summary>
     public string CommitsDirectory => StorePaths.Join(StateRoot, "commits");
 
-    /// <summary>A transform can set the topic to any text. Its slashes separate directories only if every level is an ordinary name.</summary>
+    /// <summary>
+    /// Returns a topic's data directory. A transform can set the topic name to any text, so slashes in the name create subdirectories only if every segment is
+    /// an ordinary directory name.
+    /// </summary>
     public string TopicDirectory(string topic)
     {
         var levels = topic.Split('/');
@@ -54,7 +57,8 @@ internal sealed record FileLayout(string TopicsDirectory, string Delimiter, int 
     }
 
     /// <summary>
-    /// A file's path without its extension. The name has the consumed partition, because transforms can route records with equal offsets to one directory.
+    /// Returns a data file's path without its extension. The file name includes the topic and partition that the records were consumed from, because transforms
+    /// can route records with equal offsets to one directory.
     /// </summary>
     public string DataFileStem(TopicPartition partition, OutputFile file, int generation, string extension)
     {

@@ -54,7 +54,7 @@ internal sealed class StorageConfig
 
     public DatasetIds Dataset { get; }
 
-    /// <summary>The directory of the original HDFS sink's write-ahead logs; null for the S3 sink.</summary>
+    /// <summary>The directory in which Confluent's HDFS sink keeps its write-ahead logs; null for the S3 sink.</summary>
     public string? OriginalLogsDirectory { get; }
 
     public RotationPolicy Rotation { get; }

@@ -6,7 +6,7 @@ using static Barnabas.Configuration.Validation.ConfigValidators;
 
 namespace Barnabas.Connect.Storage.Settings;
 
-/// <summary>The original connector whose keys, defaults and file names apply.</summary>
+/// <summary>The Confluent connector (S3 or HDFS) whose keys, defaults and file names apply.</summary>
 internal enum SinkFlavor
 {
     S3,

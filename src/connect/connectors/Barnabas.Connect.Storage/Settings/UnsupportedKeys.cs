@@ -1,6 +1,9 @@
 namespace Barnabas.Connect.Storage.Settings;
 
-/// <summary>The keys of the original connectors that would change the result and are not implemented. Each may be empty or have its neutral value.</summary>
+/// <summary>
+/// The keys of Confluent's connectors that would change the output and are not implemented. Each is accepted only if it is empty or has the value that changes
+/// nothing.
+/// </summary>
 internal static class UnsupportedKeys
 {
     private const string ProviderKey = "s3.credentials.provider.class";
@@ -45,7 +48,10 @@ internal static class UnsupportedKeys
         "admin.override",
     ];
 
-    /// <summary>The keys with a value that neither the connector nor the worker reads, such as the original's tuning keys and misspelled keys.</summary>
+    /// <summary>
+    /// Returns the keys that are set but that neither the connector nor the worker reads, such as misspelled keys and the tuning keys of Confluent's
+    /// connectors.
+    /// </summary>
     public static IEnumerable<string> FindIgnored(SinkFlavor flavor, IReadOnlyDictionary<string, string> configs) =>
         configs
             .Where(pair => !string.IsNullOrEmpty(pair.Value))

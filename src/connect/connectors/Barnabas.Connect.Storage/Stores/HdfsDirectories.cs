@@ -6,7 +6,7 @@ namespace Barnabas.Connect.Storage.Stores;
 /// <summary>The users that can access a directory of the connector's state.</summary>
 internal enum DirectoryAccess
 {
-    /// <summary>The users that can write the parent can add entries, and the sticky bit protects those of other users.</summary>
+    /// <summary>Any user that can write to the parent directory can add entries. The sticky bit protects each user's entries from other users.</summary>
     Shared,
 
     /// <summary>Like a data directory.</summary>
@@ -32,7 +32,10 @@ internal sealed class HdfsDirectories(string user, HdfsOperation send)
 
     private readonly ConcurrentDictionary<string, bool> _prepared = new();
 
-    /// <summary>Creates nested directories, outermost first. The shared ones that the user owns get their parents' current permissions once.</summary>
+    /// <summary>
+    /// Creates nested directories, outermost first. Each shared directory that the HDFS user owns gets its parent's current permissions, the first time that it
+    /// is prepared.
+    /// </summary>
     public async Task PrepareAsync(IReadOnlyList<(string Path, DirectoryAccess Access)> directories, CancellationToken cancellationToken)
     {
         if (directories.Count == 0 || await IsPreparedAsync(directories[^1].Path, cancellationToken))
@@ -49,7 +52,7 @@ internal sealed class HdfsDirectories(string user, HdfsOperation send)
         }
     }
 
-    /// <summary>Gives the user's own directories among the children of a directory its current group, mode and access ACL. Creates nothing.</summary>
+    /// <summary>Copies a directory's current group, mode and access ACL to the given subdirectories, if the HDFS user owns them. Creates nothing.</summary>
     /// <exception cref="UnauthorizedAccessException">The user is not a member of that group.</exception>
     public async Task RefreshAsync(string parentPath, IEnumerable<string> children, CancellationToken cancellationToken)
     {
