@@ -30,7 +30,10 @@ internal sealed partial class ResolvedValues
         return None.With(properties, resolved);
     }
 
-    /// <summary>Adds the values by which <paramref name="resolved"/> differs from <paramref name="written"/>.</summary>
+    /// <summary>
+    /// Returns a copy that also holds the values that providers substituted for variables. They are found by comparing <paramref name="resolved"/> with
+    /// <paramref name="written"/>.
+    /// </summary>
     public ResolvedValues With(IReadOnlyDictionary<string, string> written, IReadOnlyDictionary<string, string> resolved)
     {
         var changed = written.Where(pair => resolved.TryGetValue(pair.Key, out var value) && value != pair.Value).ToList();
@@ -66,7 +69,10 @@ internal sealed partial class ResolvedValues
         return result.ToString();
     }
 
-    /// <summary>The same error without resolved values. If the rejected value came from a provider, it is hidden however short it is.</summary>
+    /// <summary>
+    /// Returns a copy of the error without resolved values. A rejected value that came from a provider is hidden even if it is below the minimum length for
+    /// redaction.
+    /// </summary>
     public ConfigException Redact(ConfigException error)
     {
         if (error.Key is not { } key || !_templates.TryGetValue(key, out var template))

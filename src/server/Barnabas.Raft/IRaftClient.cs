@@ -45,8 +45,8 @@ public interface IRaftClient
     long ScheduleVoters(int epoch, short? kraftVersion, VoterSet voters);
 
     /// <summary>
-    /// The voters to store when a static quorum becomes dynamic: this leader with its own directory and endpoints, and the others with the directory
-    /// that they have fetched with in this epoch. A voter that has not fetched has no directory id.
+    /// The voter set to store when a static quorum becomes dynamic. This leader is listed with its own directory id and endpoints. Each other voter is
+    /// listed with the directory id from its fetch requests in this epoch, or without a directory id if it has not fetched.
     /// </summary>
     VoterSet UpdatedVoters { get; }
 

@@ -11,7 +11,7 @@ namespace Barnabas.Server;
 /// </summary>
 internal static class NodeConfiguration
 {
-    /// <summary>The key that accepts a PLAINTEXT controller listener that Barnabas derived for a secured cluster.</summary>
+    /// <summary>The setting that allows a secured cluster to use a PLAINTEXT controller listener that Barnabas configured automatically.</summary>
     public const string AllowUnsecuredController = "barnabas.allow.unsecured.controller";
 
     private const string ProtocolMap = "listener.security.protocol.map";
@@ -39,7 +39,7 @@ internal static class NodeConfiguration
         return properties.Count == count ? config : BrokerConfig.Create(properties);
     }
 
-    /// <summary>Whether the node must not use a PLAINTEXT controller that Barnabas derived.</summary>
+    /// <summary>Whether the node's security settings forbid a PLAINTEXT controller listener that Barnabas configured automatically.</summary>
     public static bool RejectsUnsecuredController(BrokerConfig config, JvmOptions jvm) =>
         !config.GetBoolean(AllowUnsecuredController) && SecuritySettingOf(config, LoginFile.Read(jvm)) is not null;
 

@@ -54,7 +54,9 @@ internal sealed class LocalLog(LogServices services, LogDirectoryState logDirect
     /// <exception cref="KafkaStorageException">The directory has timed out, and the lock may never be released.</exception>
     public HeldLock EnterLock() => LogDirectory.TryEnter(appendLock) ? new(appendLock) : throw new KafkaStorageException(LogDirectory.Failure!.Message);
 
-    /// <summary>The version of the files, after waiting for a change in progress.</summary>
+    /// <summary>
+    /// Waits for any change of the segment files that is in progress, and returns a version number with which the reader can detect later changes.
+    /// </summary>
     public int BeginRead()
     {
         var version = Volatile.Read(ref _filesVersion);
@@ -64,7 +66,10 @@ internal sealed class LocalLog(LogServices services, LogDirectoryState logDirect
             return _filesVersion;
     }
 
-    /// <summary>Never blocks, because exception filters call it while the reader may still hold a file's lock.</summary>
+    /// <summary>
+    /// Whether the segment files have changed since the given version. Never blocks, because exception filters call it while the reader may still hold a
+    /// file's lock.
+    /// </summary>
     public bool FilesChangedSince(int version) => Volatile.Read(ref _filesVersion) != version;
 
     /// <summary>Removes, truncates or renames segments under the append lock. The caller holds the maintenance lock. Not re-entrant.</summary>

@@ -67,8 +67,8 @@ public sealed partial class LogManager
     }
 
     /// <summary>
-    /// Earlier versions and Apache Kafka can leave the cleaner offset of a deleted log behind. Trusting it would remove tombstones but not their
-    /// values, whereas ignoring a valid one only repeats a compaction.
+    /// Whether a checkpointed cleaner offset may belong to a deleted log. Earlier Barnabas versions and Apache Kafka can leave such an offset behind.
+    /// Trusting a stale offset would remove tombstones but not the records that they delete, whereas ignoring a valid offset only repeats a compaction.
     /// </summary>
     private static bool MayBeStale(long cleanerOffset, UnifiedLog log, bool hasStray, [NotNullWhen(true)] out string? reason)
     {

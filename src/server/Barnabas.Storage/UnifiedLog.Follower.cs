@@ -6,8 +6,8 @@ namespace Barnabas.Storage;
 public sealed partial class UnifiedLog
 {
     /// <summary>
-    /// DeleteRecords can leave the leader's log start offset inside a batch, which an empty follower then receives whole. The follower restarts
-    /// at the base offset of that batch (KAFKA-6975).
+    /// Restarts an empty follower log at the base offset of the first fetched batch, if that batch begins before the log start offset. DeleteRecords can
+    /// leave the leader's log start offset inside a batch, and the follower then receives the whole batch (KAFKA-6975).
     /// </summary>
     private LogAppendInfo? TryRestartAtFirstBatch(ReadOnlyMemory<byte> records, int leaderEpoch, long nowMs)
     {

@@ -29,8 +29,8 @@ public sealed partial class UnifiedLog
     }
 
     /// <summary>
-    /// Renames the files of a segment that has left the log, and deletes them after <c>file.delete.delay.ms</c>. The segment is closed first:
-    /// a later segment with the same base offset gets the same names, so these must never be opened again. The caller flushes the directory.
+    /// Renames the files of a segment that has left the log, and deletes them after <c>file.delete.delay.ms</c>. The segment is closed first: a later
+    /// segment with the same base offset gets the same file names, so the removed segment must never reopen its files. The caller flushes the directory.
     /// </summary>
     private void RemoveFiles(LogSegment segment)
     {

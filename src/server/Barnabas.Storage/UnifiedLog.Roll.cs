@@ -12,7 +12,10 @@ public sealed partial class UnifiedLog
         }
     }
 
-    /// <summary>The base offset of a new segment for the given offsets. A gap before them lies within that segment, where recovery can recognize it.</summary>
+    /// <summary>
+    /// Chooses the base offset of a new segment that will hold the given offset range. An offset gap before the range falls inside the new segment, where
+    /// recovery can recognize the gap.
+    /// </summary>
     private long BaseOffsetFor(long firstOffset, long lastOffset) =>
         lastOffset - LogEndOffset <= int.MaxValue ? LogEndOffset : Math.Max(firstOffset - 1, lastOffset - int.MaxValue);
 

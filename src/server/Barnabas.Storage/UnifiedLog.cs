@@ -133,7 +133,10 @@ public sealed partial class UnifiedLog : IDisposable
     /// <summary>The high watermark in the checkpoint file when the log was loaded; 0 for a new log.</summary>
     internal long CheckpointedHighWatermark { get; set; }
 
-    /// <summary>The last leader epoch in the checkpoint of a possible leader, read before loading drops an epoch without records.</summary>
+    /// <summary>
+    /// The last entry of the leader epoch checkpoint, if this replica may become the leader. The entry is read before the log is loaded, because loading
+    /// drops an epoch that has no records.
+    /// </summary>
     internal Epochs.EpochEntry? CheckpointedEpoch { get; set; }
 
     /// <summary>

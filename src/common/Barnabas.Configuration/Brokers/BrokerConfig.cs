@@ -159,7 +159,7 @@ public sealed partial class BrokerConfig
     /// </summary>
     public string? GetDisplayText(string key) => VariableOf(key) ?? HideUrlCredentials(key, GetText(key));
 
-    /// <summary>The effective setting as it was written, if a config provider supplies a part of it; otherwise null.</summary>
+    /// <summary>Returns the key's effective value with its variables unresolved, or null if no part of the value comes from a config provider.</summary>
     internal string? VariableOf(string key)
     {
         if (Resolved.IsEmpty && InvalidSettings.ContainsKey(key))

@@ -37,7 +37,7 @@ public static class UnknownBrokerKeys
         return string.Join(", ", config.StaticProperties.Keys.Order(StringComparer.Ordinal).Select(name => Describe(config, name)).OfType<string>().Distinct());
     }
 
-    /// <summary>Whether a dynamic key is unknown. Keys of the ZooKeeper era are translated only in the file.</summary>
+    /// <summary>Whether a dynamic key is unknown. ZooKeeper-era keys count as unknown, because they are translated only in the properties file.</summary>
     internal static bool IsUnknownDynamic(BrokerConfig config, string name) =>
         Known.Contains(name) || name.StartsWith("zookeeper.", StringComparison.Ordinal) || Describe(config, name) is not null;
 

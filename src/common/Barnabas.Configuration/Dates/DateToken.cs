@@ -10,7 +10,7 @@ internal readonly record struct DateToken(char Letter, int Count, string Literal
 {
     private const string Letters = "GyYMLwWDdFEuaHkKhmsSzZX";
 
-    /// <summary>Whether the field is numeric. If so, an adjacent preceding field reads at most as many digits as it has letters.</summary>
+    /// <summary>Whether the field is numeric. If so, a field directly before this one reads at most one digit for each of its own pattern letters.</summary>
     public bool IsNumber =>
         Letter switch
         {

@@ -5,7 +5,7 @@ namespace Barnabas.Configuration.Providers;
 /// <summary>The paths that a config provider may read (KIP-993). Without a list, all paths are allowed. Immutable.</summary>
 internal sealed class AllowedPaths
 {
-    /// <summary>The provider's parameter.</summary>
+    /// <summary>The name of the config provider parameter that lists the allowed paths.</summary>
     public const string Parameter = "allowed.paths";
 
     private readonly string _key;

@@ -6,7 +6,7 @@ namespace Barnabas.Configuration.Providers;
 /// <summary>Resolves <c>${env:NAME}</c> to an environment variable, if its name matches <c>allowlist.pattern</c> (KIP-887).</summary>
 internal sealed class EnvVarConfigProvider : IConfigProvider
 {
-    /// <summary>The provider's parameter.</summary>
+    /// <summary>The name of the config provider parameter that restricts which environment variables may be read.</summary>
     public const string Pattern = "allowlist.pattern";
 
     private readonly string _key;

@@ -11,7 +11,9 @@ internal sealed record OAuthAllowList(string? Urls, string? Files)
     /// <summary>The lists from the system properties of this process.</summary>
     public static OAuthAllowList OfProcess => new(AppContext.GetData(UrlsProperty) as string, AppContext.GetData(FilesProperty) as string);
 
-    /// <summary>Checks a URL as it was written. As in Kafka, the list of URLs also decides on <c>file:</c> URLs if it is set.</summary>
+    /// <summary>
+    /// Checks a URL, exactly as configured, against the allow lists. As in Kafka, the URL allow list, if set, also applies to <c>file:</c> URLs.
+    /// </summary>
     /// <exception cref="ConfigException">The URL is not allowed.</exception>
     public void Check(string key, string url, Uri address)
     {

@@ -7,7 +7,7 @@ namespace Barnabas.Configuration.Security;
 /// <summary>Finds <c>${...}</c> in secret settings that nothing will replace, so that the placeholder text does not become the password.</summary>
 internal static partial class PasswordPlaceholders
 {
-    /// <summary>The key that lists the keys that are exempt from the security checks at startup.</summary>
+    /// <summary>The name of the setting that exempts the listed keys from the security checks at startup.</summary>
     public const string UncheckedKeys = "barnabas.unchecked.security.keys";
 
     private static readonly string[] SecretSuffixes = [".password", ".jaas.config", ".secret", ".secret.key", ".passphrase"];

@@ -59,7 +59,10 @@ public sealed partial class SslPrincipalMapper
         }
     }
 
-    /// <summary>Kafka keeps a reference to a missing group as text. It does not adjust positions after an insertion, so neither does this.</summary>
+    /// <summary>
+    /// Escapes references to capture groups that the pattern lacks, so that they remain literal text, as in Kafka. Also as in Kafka, the positions of later
+    /// references are not adjusted after a backslash is inserted.
+    /// </summary>
     private static string EscapeMissingGroups(string replacement, int groupCount) =>
         groupCount == 0
             ? replacement

@@ -25,7 +25,7 @@ public sealed class TopicConfig
         }
     }
 
-    /// <summary>The replacements for invalid retention settings. The default in their place could delete records that were meant to be kept.</summary>
+    /// <summary>The values that replace invalid retention settings. Falling back to the defaults could delete records that were meant to be kept.</summary>
     internal static IReadOnlyDictionary<string, string> ValuesThatKeepRecords { get; } =
         new Dictionary<string, string>
         {

@@ -49,7 +49,10 @@ public sealed class BufferPool
     /// <summary>The number of bytes currently rented.</summary>
     public long RentedBytes => Interlocked.Read(ref _rented.Bytes);
 
-    /// <summary>A view of the pool for reads that must succeed regardless of peers' usage. Its rentals count toward the total but are never rejected.</summary>
+    /// <summary>
+    /// A view of the pool for reads that must succeed no matter how much memory requests from peers are using. Rentals through this view count toward the
+    /// total limit but are never rejected.
+    /// </summary>
     public BufferPool Unrefused { get; }
 
     internal byte[] Rent(int minimumBytes)

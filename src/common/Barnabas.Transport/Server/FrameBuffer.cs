@@ -33,12 +33,12 @@ internal sealed class FrameBuffer
 
     public Span<byte> Span => Memory.Span;
 
-    /// <summary>Whether only the reader holds it, so that it may be filled from the start again.</summary>
+    /// <summary>Whether the reader holds the only reference to the buffer, and may therefore refill the buffer from the start.</summary>
     public bool IsExclusive => Volatile.Read(ref _references) == 1;
 
     public void AddReference() => Interlocked.Increment(ref _references);
 
-    /// <summary>Takes over a reservation, which ends with the last <see cref="Release"/>.</summary>
+    /// <summary>Takes ownership of a request memory reservation. The last call to <see cref="Release"/> frees the reservation.</summary>
     public void Own(RequestMemory memory, int reservedBytes) => _reservation = (memory, reservedBytes);
 
     /// <summary>Grows the buffer in place. Returns false if that is not possible.</summary>

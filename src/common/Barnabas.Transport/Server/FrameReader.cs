@@ -34,8 +34,8 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     public bool HasPartialFrame => _end > _start;
 
     /// <summary>
-    /// The time since memory was last reserved for the current frame, which is current until the next read. Zero if there is no reservation, or while the
-    /// reader waits for one. Thread-safe.
+    /// The time since memory was last reserved for the current frame. A frame remains the current one until the next read. Zero if there is no reservation,
+    /// or while the reader waits for one. Thread-safe.
     /// </summary>
     public TimeSpan ReservationAge => Interlocked.Read(ref _reservedAt) is var at and not NotReserved ? time.GetElapsedTime(at) : TimeSpan.Zero;
 

@@ -125,16 +125,25 @@ public sealed class ServerConnection
             current = seen;
     }
 
-    /// <summary>Reads no further request until the task has ended. A pipelined handler calls it before it returns, if it must wait to keep its order.</summary>
+    /// <summary>
+    /// Stops reading requests until the task has completed. A pipelined handler that must wait to preserve the request order calls this method before
+    /// returning.
+    /// </summary>
     internal void PauseUntil(Task task) => _pause = task;
 
-    /// <summary>A waiting request keeps its connection open, but only while the read loop would notice that the peer has closed it.</summary>
+    /// <summary>
+    /// Whether the connection has been idle for the given time. A connection with a waiting request does not count as idle, but only as long as the read
+    /// loop is receiving and would therefore notice a disconnect.
+    /// </summary>
     internal bool IsIdleFor(TimeSpan maxIdle) =>
         _time.GetElapsedTime(Interlocked.Read(ref _lastActivity)) >= maxIdle
         && MutedFor() <= TimeSpan.Zero
         && (InFlight == 0 || _responses.HasUnsent || !_isReceiving);
 
-    /// <summary>Whether the peer has neither completed a large request nor read the responses before it. A throttled peer is not to blame.</summary>
+    /// <summary>
+    /// Whether the connection has held its request memory reservation for at least the given time. This happens if the peer does not finish sending a large
+    /// request or does not read earlier responses. Always false while the connection is throttled.
+    /// </summary>
     internal bool HasHeldRequestMemoryFor(TimeSpan limit) => _reader.ReservationAge >= limit && MutedFor() <= TimeSpan.Zero;
 
     /// <summary>Runs both loops to the end. Never throws.</summary>

@@ -14,7 +14,9 @@ public sealed record SocketOptions
     /// <summary>How many connections may wait to be accepted; the system may allow fewer.</summary>
     public int Backlog { get; init; } = 1024;
 
-    /// <summary>The first file descriptor that client connections must not use. A connection gets it only if all lower ones are in use.</summary>
+    /// <summary>
+    /// The lowest file descriptor number that client connections must not use. The OS assigns that number only if all lower numbers are in use.
+    /// </summary>
     internal int? DescriptorLimit { get; init; }
 
     /// <summary>The threads that serve accepted connections; null for the thread pool.</summary>

@@ -61,7 +61,9 @@ internal static class KeyStoreReader
         return trusted.Count > 0 ? trusted : throw new TlsException($"{where} holds no certificates");
     }
 
-    /// <summary>As in Java, a key entry makes its own certificate trusted, but not the CAs of its chain.</summary>
+    /// <summary>
+    /// Reads the trusted certificates of a PKCS#12 store. As in Java, a key entry's own certificate is trusted, but the CAs in its chain are not.
+    /// </summary>
     private static X509Certificate2Collection ReadPkcs12Trust(StoreSettings store, byte[] bytes, List<string> warnings)
     {
         var all = ReadPkcs12(store, bytes);

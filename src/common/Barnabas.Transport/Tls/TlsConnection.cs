@@ -209,7 +209,10 @@ public sealed class TlsConnection : ITransportConnection
         }
     }
 
-    /// <summary>Waits briefly for the client to close: closing first with unread data resets the connection, and the alert could be lost.</summary>
+    /// <summary>
+    /// Sends the TLS alert, then waits briefly for the client to disconnect. Closing first with unread data would reset the connection, and the alert could
+    /// be lost.
+    /// </summary>
     private async ValueTask SendAlertAsync(HandshakeStream handshake, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(AlertLinger, _context.Time);

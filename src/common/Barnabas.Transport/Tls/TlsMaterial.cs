@@ -19,7 +19,9 @@ internal sealed record TlsMaterial(
     // Java clients reject handshake messages over 32 KiB.
     private const int MaxCaListBytes = 16 * 1024;
 
-    /// <summary>As in Java, ssl.protocol=TLSv1.2 limits a client to that version unless it names its cipher suites.</summary>
+    /// <summary>
+    /// The TLS versions that a client offers. As in Java, ssl.protocol=TLSv1.2 limits a client to that version unless cipher suites are configured.
+    /// </summary>
     public SslProtocols ClientProtocols => Settings.PrefersTls12 && Ciphers is null && Protocols.HasFlag(SslProtocols.Tls12) ? SslProtocols.Tls12 : Protocols;
 
     /// <exception cref="TlsException">A store cannot be read, or a setting is not supported.</exception>

@@ -46,7 +46,10 @@ internal sealed class DescribeClusterApi(BrokerIdentity identity, MetadataCache 
             EndpointType = request.EndpointType,
         };
 
-    /// <summary>A node with empty directories needs the cluster id. It gets the id with the error if it may fetch the metadata log anyway.</summary>
+    /// <summary>
+    /// Returns an authorization error if the client lacks ALTER on the cluster; otherwise null. The error response includes the cluster id if the client
+    /// may fetch the metadata log anyway, because a node with empty log directories needs that id.
+    /// </summary>
     private DescribeClusterResponse? Deny(RequestContext context, DescribeClusterRequest request)
     {
         if (context.IsClusterAuthorized(AclOperation.Alter))

@@ -106,7 +106,10 @@ internal sealed class BrokerFailureDetector : IMetadataPublisher
 
     private NodeEndpoint? InterBrokerEndpoint(BrokerRegistration broker) => _interBrokerListener is null ? null : broker.Endpoint(_interBrokerListener);
 
-    /// <summary>A broker opens its listeners shortly after it is unfenced, so a refused connection is retried for a few seconds.</summary>
+    /// <summary>
+    /// Records a broker's listener as verified if it accepts a connection from this node. A broker opens its listeners shortly after it is unfenced, so a
+    /// refused connection is retried for a few seconds.
+    /// </summary>
     private async Task VerifyAsync(int brokerId, NodeEndpoint listener, VerifiedListeners verified)
     {
         for (var pause = FirstPause; pause < MaxVerificationPause && ReferenceEquals(_verified.GetValueOrDefault(brokerId), verified); pause *= 2)

@@ -146,8 +146,8 @@ internal sealed class NodeNetwork : IRaftNetwork, IAsyncDisposable
     }
 
     /// <summary>
-    /// A peer handles the requests of a connection one at a time, and many of them wait: for records, for replication or for the controller.
-    /// Each API therefore has its own connection. Only short requests with one purpose share one.
+    /// Selects the connection for a request. A peer handles a connection's requests one at a time, and many requests wait for records, replication or the
+    /// controller. Each API therefore has its own connection, except that short requests with a common purpose share a connection.
     /// </summary>
     private static int ChannelOf(IRequest request) =>
         (int)(

@@ -48,13 +48,16 @@ internal sealed class OutgoingLogin(BrokerConfig config, string listener, string
     /// <summary>Returns the login for connections to brokers, which use the inter-broker listener.</summary>
     public static OutgoingLogin ToBrokers(BrokerConfig config) => new(config, config.InterBrokerListenerName, "sasl.mechanism.inter.broker.protocol");
 
-    /// <summary>The same login in a changed configuration.</summary>
+    /// <summary>Returns the login for the same listener, based on the changed configuration.</summary>
     public OutgoingLogin With(BrokerConfig changed) => new(changed, listener, mechanismKey);
 
     /// <summary>The effective text of a key, or null if it has no value.</summary>
     public string? Text(string key) => (UsesSasl ? _own.MechanismText(Mechanism, key) : null) ?? _own.Text(key);
 
-    /// <summary>Whether a changed configuration has other SASL credentials for this login. The <c>user_*</c> options belong to the listener.</summary>
+    /// <summary>
+    /// Whether the changed configuration has different SASL credentials for this login. Ignores the <c>user_*</c> options, which apply to the listener's
+    /// incoming connections.
+    /// </summary>
     public bool HasOtherCredentialsIn(BrokerConfig changed) => UsesSasl && !Credentials().ToHashSet().SetEquals(With(changed).Credentials());
 
     /// <summary>The settings to check if a connection failed during authentication; null if it failed for another reason.</summary>

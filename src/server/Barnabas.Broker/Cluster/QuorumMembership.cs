@@ -48,8 +48,8 @@ internal sealed class QuorumMembership : IAsyncDisposable
     }
 
     /// <summary>
-    /// The reason why this controller is not a working voter yet, or null if it is a voter or an intentional observer. While this is set, losing another voter
-    /// can cost the quorum its majority. Thread-safe.
+    /// The reason why this controller is not a working voter yet, or null if it is a voter or an intentional observer. While the value is not null, losing
+    /// another voter can cost the quorum its majority. Thread-safe.
     /// </summary>
     public string? NotReady
     {

@@ -39,7 +39,9 @@ internal static class DynamicThreadPools
             throw InvalidChange($"Log cleaner threads cannot be increased to more than double the current value {now}");
     }
 
-    /// <summary>Kafka shows the inner exception as the value.</summary>
+    /// <summary>
+    /// Creates the error for a rejected thread count change. As in Kafka, the message shows the inner exception in place of the invalid value.
+    /// </summary>
     private static ConfigException InvalidChange(string reason) =>
         new("Invalid dynamic configuration", $"org.apache.kafka.common.config.ConfigException: {reason}", null);
 }

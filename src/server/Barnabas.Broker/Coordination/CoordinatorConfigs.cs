@@ -54,7 +54,10 @@ internal static class CoordinatorConfigs
             },
         };
 
-    /// <summary>The group's value within the broker's bounds, or else the broker's dynamic default, or null if the default is static.</summary>
+    /// <summary>
+    /// Returns the group's override, clamped to the broker's bounds. Without an override, returns the broker's current default if that default can change
+    /// dynamically, and null otherwise.
+    /// </summary>
     public static int? GroupSetting(BrokerConfig config, string key, string? groupValue) =>
         key switch
         {

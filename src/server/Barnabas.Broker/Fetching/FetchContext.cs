@@ -70,7 +70,9 @@ internal sealed class FetchContext
     /// <inheritdoc cref="FetchSession.TryMarkIdle"/>
     public IIdleFetch? TryMarkIdle(FetchTarget target) => _session is { IsFollower: true } ? _session.TryMarkIdle(target) : null;
 
-    /// <summary>The response will be empty. A client does not adopt a new session from such a response, so that session is removed.</summary>
+    /// <summary>
+    /// Prepares for an empty response by removing the session if this request created it. A client does not adopt a new session from an empty response.
+    /// </summary>
     /// <returns>The session id for the response.</returns>
     public int Abandon(FetchSessionCache sessions)
     {

@@ -104,7 +104,10 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
     /// <inheritdoc cref="FetchSession.BeginFollowerFetch"/>
     public void BeginFollowerFetch(FetchContext fetch, in FetchingClient follower) => fetch.BeginFollowerFetch(follower, replicas.Context);
 
-    /// <summary>Skips an unchanged partition in later fetches of an in-sync follower that has all records, if they are all committed.</summary>
+    /// <summary>
+    /// Marks a partition as idle, so that the follower's later fetches skip the partition until it changes. Applies only if the follower is in the ISR and
+    /// has all records, and all records are committed.
+    /// </summary>
     public void SkipIfIdle(FetchContext fetch, FetchTarget target, Partition partition, in PartitionRead read, in FetchingClient follower)
     {
         if (

@@ -111,7 +111,10 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
         }
     }
 
-    /// <summary>Completes a fetch when an idle partition changes, or if one has changed since <see cref="ActiveTargets"/>.</summary>
+    /// <summary>
+    /// Registers a delayed fetch to complete when an idle partition changes. The fetch completes immediately if an idle partition has changed since the
+    /// last call to <see cref="ActiveTargets"/>.
+    /// </summary>
     public void Watch(DelayedFetch fetch)
     {
         lock (_lock)

@@ -26,8 +26,8 @@ internal readonly struct PartitionRead
     public ReadOnlyMemory<byte> Records { get; init; }
 
     /// <summary>
-    /// The bytes that count towards the fetch's minimum: the size of the records, or the read's limit if it left records behind. A reader that lags
-    /// by more than the active segment never waits.
+    /// The bytes that count towards the fetch's minimum response size. This is the size of the records read, or the read's size limit if more records
+    /// remain in the log. A client that lags by more than the active segment therefore never waits.
     /// </summary>
     public int AvailableBytes { get; init; }
 

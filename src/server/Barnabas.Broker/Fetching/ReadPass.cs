@@ -10,7 +10,7 @@ internal sealed class ReadPass(int capacity, int minBytes) : IDisposable
 
     public List<Partition?> Partitions { get; } = new(capacity);
 
-    /// <summary>The minimum of the request, limited to what one response may hold.</summary>
+    /// <summary>The minimum number of bytes that the fetch requested, capped at the maximum response size.</summary>
     public int MinBytes => minBytes;
 
     public int Bytes { get; private set; }

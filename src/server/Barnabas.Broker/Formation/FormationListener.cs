@@ -33,7 +33,9 @@ internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
 
     private FormationListener(int nodeId, StandardAuthorizer? authorizer) => (_nodeId, _authorizer) = (nodeId, authorizer);
 
-    /// <summary>The latest request of a leader, or else of any node with metadata; null if there was none.</summary>
+    /// <summary>
+    /// The latest Raft request received from a leader or, if there was none, from any node that has metadata. Null if no such request has arrived.
+    /// </summary>
     public QuorumContact? Contact => _contact;
 
     /// <exception cref="Transport.TransportException">A port cannot be bound.</exception>

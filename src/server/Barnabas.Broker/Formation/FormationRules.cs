@@ -69,8 +69,9 @@ internal sealed record FormationRules(int NodeId, bool IsStaticVoter, Membership
     }
 
     /// <summary>
-    /// A static voter votes as soon as it is formatted, and has lost the records it acknowledged. Without a leader, voters therefore format in the order
-    /// of their ids and stop at a majority: a candidate then needs the vote of every voter that has data, and the longest log wins.
+    /// Decides the next step for a static voter. Such a voter can vote as soon as it is formatted, although it has lost any records that it acknowledged.
+    /// If there is no leader, empty voters therefore format in id order, and only until a majority is formatted. A candidate then needs the vote of every
+    /// voter that has data, so the longest log wins.
     /// </summary>
     private FormationStep DecideAsStaticVoter(IReadOnlyList<Peer> others, QuorumContact? contact)
     {

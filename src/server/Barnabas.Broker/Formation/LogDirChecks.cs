@@ -102,7 +102,11 @@ internal static class LogDirChecks
         return clusterId;
     }
 
-    /// <summary>Reordering log.dirs or setting metadata.log.dir would start an empty metadata log, in which every partition is a stray.</summary>
+    /// <summary>
+    /// Handles a metadata log found outside the configured metadata directory: throws if the configured directory has no metadata log, and otherwise logs
+    /// the unused one. Without this check, reordering log.dirs or setting metadata.log.dir would start an empty metadata log, and every partition would
+    /// become a stray.
+    /// </summary>
     private static void VerifyMetadataLocation(string found, string configured, IDisk disk, ILogger logger)
     {
         var log = Path.Combine(found, LogDirStatus.MetadataLogName);

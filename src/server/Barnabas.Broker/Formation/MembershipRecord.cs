@@ -15,7 +15,10 @@ namespace Barnabas.Broker.Formation;
 /// <param name="Controllers">The addresses of the other controllers; empty if the other nodes are all brokers.</param>
 internal sealed record MembershipRecord(string Path, string ClusterId, IReadOnlyList<(string Host, int Port)> Controllers)
 {
-    /// <summary>The file of a node; null if the node keeps none. Nodes that share the directory differ in their id or metadata directory.</summary>
+    /// <summary>
+    /// Returns the path of the node's membership file, or null if the node keeps none. The file name is derived from the node id and the metadata
+    /// directory, so that several nodes can keep their files in one directory.
+    /// </summary>
     public static string? PathOf(BrokerConfig config)
     {
         if (!config.IsController || !config.FormatsEmptyDirectories || config.GetOptionalString("barnabas.membership.dir") is not { Length: > 0 } directory)

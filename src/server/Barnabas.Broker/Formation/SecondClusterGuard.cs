@@ -9,9 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Formation;
 
 /// <summary>
-/// Stops a node that has just created a cluster if the leader of another cluster then addresses it as a voter: that cluster was unreachable when the
-/// node formatted its replaced disk. A peer cannot stop an established cluster: the guard acts only in the first hour of the process that started the
-/// metadata log, while the node is alone. Otherwise it logs a warning. Thread-safe.
+/// Stops a node that has just created a cluster if the leader of another cluster then addresses it as a voter. This means that the other cluster was
+/// unreachable when the node formatted its replaced disk. A peer cannot stop an established cluster: the guard acts only if this process started the
+/// metadata log, has run for at most an hour, and no other node has joined. Otherwise the guard logs a warning. Thread-safe.
 /// </summary>
 /// <param name="config">The node's configuration.</param>
 /// <param name="clusterId">The node's cluster.</param>
@@ -38,7 +38,10 @@ internal sealed class SecondClusterGuard(BrokerConfig config, string clusterId, 
             throw Failure(config, disk.ReadAllText(MarkerOf(config)).Trim());
     }
 
-    /// <summary>Examines an authorized request. A directory id shows that this node was once added to the voters; a mistyped static voter has none.</summary>
+    /// <summary>
+    /// Checks whether an authorized BeginQuorumEpoch request comes from another cluster in which this node is a voter. A voter directory id in the request
+    /// shows that this node was once added to that quorum. A request caused by a mistyped static voter has no directory id and is ignored.
+    /// </summary>
     public void Observe(BeginQuorumEpochRequest request)
     {
         if (

@@ -144,7 +144,10 @@ internal sealed partial class BrokerLifecycle(
         }
     }
 
-    /// <summary>Names a log directory that another broker has registered; null if there is none. The controller's response has no message.</summary>
+    /// <summary>
+    /// Returns an error message if another broker has registered the id of one of this broker's log directories; otherwise null. The message is built here
+    /// because the controller's response contains none.
+    /// </summary>
     private string? DescribeCopiedDirectory() =>
         (
             from other in loader.Image.Cluster.Brokers.Values

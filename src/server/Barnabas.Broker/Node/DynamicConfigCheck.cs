@@ -8,9 +8,9 @@ using Barnabas.Protocol.Threading;
 namespace Barnabas.Broker.Node;
 
 /// <summary>
-/// Stops the start of a node that cannot apply a stored security setting, or of a broker that cannot resolve a variable in any stored setting.
-/// The static value in its place could admit removed users and CAs, or delete records early.
-/// A dedicated controller starts before it has metadata, so it installs the check as a publisher.
+/// Fails startup if a node cannot apply a stored dynamic security setting, or if a broker cannot resolve a variable in any stored setting. Falling back to
+/// the static value could admit removed users and CAs, or delete records early. A dedicated controller starts before it has metadata, so it installs the
+/// check as a metadata publisher.
 /// </summary>
 internal sealed class DynamicConfigCheck(NodeCore core, ListenerSet listeners) : IMetadataPublisher
 {

@@ -31,7 +31,10 @@ internal sealed class LogDirFailureTracker(int directoryCount, long timeoutMs, T
                 + "(the controller is unreachable, or metadata.version is below 3.7-IV2)";
     }
 
-    /// <summary>After a directory has timed out, detects that the metadata publisher is blocked in it. The broker could not change leadership again.</summary>
+    /// <summary>
+    /// Detects that the metadata publisher is blocked on a log directory that has timed out. With a blocked publisher, the broker cannot apply any further
+    /// leadership changes.
+    /// </summary>
     /// <param name="offset">The offset of the image that is being applied, or null.</param>
     /// <returns>The reason why the broker must stop; null if it may continue.</returns>
     public string? FindBlockedPublisher(long? offset)

@@ -107,7 +107,10 @@ internal static class NodeDirectories
         );
     }
 
-    /// <summary>Apache Kafka 3.3 to 3.6 write no directory id, and a broker cannot register without one from metadata.version 3.7 on (KIP-858).</summary>
+    /// <summary>
+    /// Adds a missing directory id to meta.properties. Apache Kafka 3.3 to 3.6 write no directory id, and a broker cannot register without one from
+    /// metadata.version 3.7 on (KIP-858).
+    /// </summary>
     private static async Task AddDirectoryIdAsync(string path, bool isMetadata, NodeEnvironment environment, ILogger logger, CancellationToken cancellation)
     {
         var disk = environment.Disk;

@@ -66,7 +66,10 @@ internal static class NodeLogs
         return MetadataNode.Open(WithRecordedControllers(config, services.Disk), properties, services, state, network, new Random(random.Next()), loggers);
     }
 
-    /// <summary>A node that rejoins with an empty metadata log finds the leader through the controllers that it knew before.</summary>
+    /// <summary>
+    /// Adds the controllers in the node's membership record to its bootstrap servers, so that a node that rejoins with an empty metadata log can find the
+    /// leader.
+    /// </summary>
     private static BrokerConfig WithRecordedControllers(BrokerConfig config, IDisk disk)
     {
         if (

@@ -97,7 +97,10 @@ internal static class OutgoingLoginCheck
             throw new ConfigException($"The keytab {keytab} does not exist");
     }
 
-    /// <summary>The ACLs and SCRAM credentials are in the metadata log, which no controller can load before a quorum has formed.</summary>
+    /// <summary>
+    /// Warns if connections between controllers depend on SCRAM or ACLs. The ACLs and SCRAM credentials are in the metadata log, which no controller can
+    /// load before a quorum has formed.
+    /// </summary>
     private static void WarnIfQuorumCannotForm(BrokerConfig config, OutgoingLogin login, ILogger logger)
     {
         if (login.UsesSasl && ScramMechanism.Find(login.Mechanism) is not null)

@@ -76,8 +76,8 @@ internal static class QuorumClusterId
         || (config.ControllerListeners.Any(listener => listener.Port == server.Port) && HostAddresses.IsThisMachine(server.Host));
 
     /// <summary>
-    /// How long a controller listens for an existing cluster before it creates one. A leader contacts a silent voter at least twice per fetch timeout.
-    /// The single-node configurations do not wait: a controller on localhost or on no fixed port, and a broker in a static quorum.
+    /// How long a controller listens for an existing cluster before it creates one. A leader contacts a silent voter at least twice per fetch timeout. The
+    /// time is zero for single-node configurations: a controller that advertises localhost or has no fixed port, or a combined node in a static quorum.
     /// </summary>
     private static TimeSpan ListenTime(BrokerConfig config) =>
         config.AdvertisedControllerListeners is [{ Host: not "localhost", Port: > 0 }, ..]

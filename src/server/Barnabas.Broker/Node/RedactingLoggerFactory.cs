@@ -15,7 +15,7 @@ internal sealed class RedactingLoggerFactory(ILoggerFactory inner, ResolvedValue
     public static ILoggerFactory For(BrokerConfig config, ILoggerFactory loggers) =>
         config.GetList("config.providers").Count == 0 ? loggers : new RedactingLoggerFactory(loggers, config.Resolved);
 
-    /// <summary>The error to throw in place of one that stopped the start, or null if that one reveals no resolved value.</summary>
+    /// <summary>Returns a redacted exception to throw in place of a startup error, or null if the error reveals no value from a config provider.</summary>
     public static ConfigException? Redact(BrokerConfig config, Exception error)
     {
         if (config.Resolved.IsEmpty || error is OperationCanceledException)

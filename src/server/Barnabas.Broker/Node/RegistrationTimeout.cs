@@ -17,7 +17,7 @@ internal static class RegistrationTimeout
     public static KafkaException Elapsed(BrokerConfig config, string reason) =>
         new(ErrorCode.RequestTimedOut, $"Broker {config.NodeId} was unable to register with the controller quorum within {Key}={config.GetInt(Key)}: {reason}");
 
-    /// <summary>Waits until the metadata log is loaded. A long log is not a timeout, as long as the quorum has a leader.</summary>
+    /// <summary>Waits until the metadata log is loaded. Loading may take longer than the timeout, as long as the quorum has a leader.</summary>
     /// <exception cref="KafkaException">No active controller was known when the timeout elapsed.</exception>
     public static async Task WaitForMetadataAsync(BrokerConfig config, MetadataNode quorum, TimeProvider time)
     {

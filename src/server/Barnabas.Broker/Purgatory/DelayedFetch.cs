@@ -10,7 +10,7 @@ namespace Barnabas.Broker.Purgatory;
 /// </summary>
 internal sealed class DelayedFetch : IThreadPoolWorkItem, IDisposable
 {
-    /// <summary>Passed as the number of appended bytes, ends the wait regardless of the minimum.</summary>
+    /// <summary>A sentinel for the number of appended bytes. It ends the wait even if the fetch's minimum size has not been reached.</summary>
     public const int Interrupt = int.MaxValue;
 
     // For larger appends, it is worth reading and sending the records on another thread.
@@ -39,7 +39,8 @@ internal sealed class DelayedFetch : IThreadPoolWorkItem, IDisposable
     public bool IsReplica { get; }
 
     /// <summary>
-    /// Whether the wait expired or was interrupted. Otherwise it ended on an estimate of the available bytes, which the caller checks by reading.
+    /// Whether the wait timed out or was interrupted. If false, the wait ended because enough bytes were estimated to be available, and the caller must
+    /// confirm the estimate by reading the partitions.
     /// </summary>
     public bool MustRespond => _mustRespond;
 

@@ -148,7 +148,10 @@ internal sealed class AlterPartitionManager(
         return action != IsrErrorAction.Retry;
     }
 
-    /// <summary>A change is reverted only if no attempt can have been committed. Otherwise the high watermark keeps waiting for the proposed ISR.</summary>
+    /// <summary>
+    /// Chooses how to handle an AlterPartition error. The pending ISR change is reverted only if the controller cannot have committed any attempt of it.
+    /// Otherwise, advancing the high watermark still requires the replicas of the proposed ISR.
+    /// </summary>
     internal static IsrErrorAction ActionFor(ErrorCode error) =>
         error switch
         {

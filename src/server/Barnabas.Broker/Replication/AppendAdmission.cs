@@ -7,8 +7,9 @@ using Barnabas.Transport.Server;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Limits the request memory that waits for one log directory, so that a slow disk leaves some to the others. Above the limit, a request waits only for a
-/// limited time. After one has timed out, requests that would wait no longer than it did fail immediately until the backlog has shrunk. Thread-safe.
+/// Limits the memory held by produce requests that wait for one log directory, so that a slow disk leaves request memory for the other directories. Above
+/// the limit, a request waits with a timeout. Once a request has timed out, further requests above the limit with the same or a shorter timeout fail
+/// immediately until the backlog has shrunk. Thread-safe.
 /// </summary>
 /// <param name="maxBytes">The limit for each directory.</param>
 /// <param name="time">The clock.</param>

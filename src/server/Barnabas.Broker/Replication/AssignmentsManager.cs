@@ -56,7 +56,10 @@ internal sealed class AssignmentsManager(int brokerId, BrokerEpoch epoch, Contro
         _wake.Set();
     }
 
-    /// <summary>Queues an assignment, unless the same one is pending or a move between directories waits for its own.</summary>
+    /// <summary>
+    /// Queues a directory assignment for a replica. Does nothing if the same assignment is already pending, or if a move of the replica is waiting for the
+    /// controller to accept its destination directory.
+    /// </summary>
     public void Correct(TopicIdPartition partition, Uuid directory)
     {
         lock (_lock)

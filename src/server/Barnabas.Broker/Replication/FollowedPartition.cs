@@ -26,7 +26,7 @@ internal sealed class FollowedPartition(Partition partition)
     /// <summary>Orders the partitions of a fetcher by when they last received records.</summary>
     public long LastRecordsSequence { get; set; }
 
-    /// <summary>The position that the leader's fetch session has; the default value if it has none.</summary>
+    /// <summary>This partition's fetch position as stored in the leader's fetch session, or the default value if the partition is not in the session.</summary>
     public ReplicaFetchTarget InSession { get; set; }
 
     /// <summary>Waits for a change of the log that is in progress, and prevents further ones.</summary>

@@ -170,7 +170,7 @@ internal sealed class FollowerTracker
         return lowest;
     }
 
-    /// <summary>A replica without a working directory, or with a full one, does not catch up.</summary>
+    /// <summary>Whether a follower may join the ISR. A replica whose log directory has failed or is full may not join, because it cannot catch up.</summary>
     private bool CanJoin(int id, Follower follower, Func<int, long, bool> mayJoin) =>
         _registration.Directory(id) != DirectoryId.Lost && mayJoin(id, follower.BrokerEpoch);
 

@@ -29,7 +29,9 @@ internal sealed class LeaderNominator(
     private Dictionary<(TopicIdPartition Id, int LeaderEpoch), long> _waitingSince = [];
     private int _nominationFailures;
 
-    /// <summary>Whether another replica has records that the last known leader has lost, as opposed to a tail that was never committed.</summary>
+    /// <summary>
+    /// Whether another replica has records that the last known leader has lost. Extra records at the log end that were never committed do not count.
+    /// </summary>
     /// <param name="other">The last leader epoch and the end offset of the other replica's log.</param>
     /// <param name="local">The same for the last known leader.</param>
     /// <param name="currentEpoch">The partition's leader epoch, which began when the partition lost its leader.</param>
@@ -41,7 +43,10 @@ internal sealed class LeaderNominator(
         return other.Offset > local.Offset ? other.Epoch >= local.Epoch : other.Epoch > local.Epoch && other.Epoch == currentEpoch - 1;
     }
 
-    /// <summary>The end of the local log. An epoch that this broker began there counts, because it may have committed older records in it.</summary>
+    /// <summary>
+    /// Returns the end offset and last leader epoch of the local log. An epoch that this broker started at the log end offset counts even though it has no
+    /// records, because the broker may have committed older records during that epoch.
+    /// </summary>
     private static OffsetAndEpoch EndOf(UnifiedLog log)
     {
         var (offset, epoch) = (log.LogEndOffset, log.LatestEpoch ?? -1);

@@ -18,7 +18,10 @@ internal sealed partial class Partition
 
     private void AdvanceHighWatermark(long offset, int bytes) => OnCommitted(offset, bytes, Log.MaybeIncrementHighWatermark(offset));
 
-    /// <summary>For threads that serve other partitions too. If a slow write holds the append lock, one thread pool thread waits for it instead.</summary>
+    /// <summary>
+    /// Advances the high watermark from a thread that also serves other partitions and must not stall. If a slow write holds the append lock, the update is
+    /// handed to a single thread pool thread, which waits for the lock.
+    /// </summary>
     private void AdvanceHighWatermarkWithoutBlocking()
     {
         if (Volatile.Read(ref _isAdvanceQueued) || NextHighWatermark() is not { } offset)

@@ -68,7 +68,7 @@ internal sealed partial class Partition
     /// <summary>Client traffic, shared by all replicas of the topic on this broker.</summary>
     public TrafficCounters TopicTraffic { get; }
 
-    /// <summary>The replication throttles whose topic settings name this replica.</summary>
+    /// <summary>The sides (leader, follower) on which the topic's settings list this replica as throttled.</summary>
     public ThrottleSides Throttles { get; set; }
 
     /// <summary>Whether replication from the leader is failing. The fetcher keeps retrying.</summary>
@@ -80,7 +80,10 @@ internal sealed partial class Partition
     /// <summary>The earliest time, on the clock of <see cref="ReplicationContext.NowMs"/>, at which another failed request is logged.</summary>
     public long NextFailureLogMs { get; set; }
 
-    /// <summary>The flush that flush.messages requires for the last replicated records. The next fetch acknowledges them, so it has to wait.</summary>
+    /// <summary>
+    /// The flush that flush.messages requires for the last replicated records. The next fetch acknowledges those records, so that fetch must wait for the
+    /// flush.
+    /// </summary>
     public Task FollowerFlush => _followerFlush;
 
     /// <summary>Whether this follower has reached the high watermark that its current leader last reported.</summary>

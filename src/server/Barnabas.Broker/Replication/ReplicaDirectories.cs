@@ -131,7 +131,10 @@ internal sealed class ReplicaDirectories(
     /// <summary>False until the metadata.version stores directories and this broker has registered its own.</summary>
     private bool AreDirectoriesTracked(MetadataImage image) => image.Cluster.Broker(localId) is { Directories.Count: > 0 };
 
-    /// <summary>Whether an empty log may have replaced one with records: the directory differs, or a high watermark was checkpointed for it.</summary>
+    /// <summary>
+    /// Whether the log is empty and may have replaced a log that had records. This is assumed if the log is not in its assigned directory, or if a high
+    /// watermark was checkpointed for the partition.
+    /// </summary>
     private bool IsEmptyReplacement(Partition partition, Uuid assigned, LogDirectory actual, bool wasRemoved) =>
         partition.Log.LogEndOffset == 0
         && (assigned == actual.Id ? wasRemoved || logs.CheckpointedHighWatermark(partition.TopicPartition) > 0 : assigned != DirectoryId.Unassigned);

@@ -24,7 +24,7 @@ internal sealed class ReplicaFetchSession
     /// <summary>Returns the last requested position of a partition.</summary>
     public ReplicaFetchTarget? LastRequested(Uuid topicId, int partition) => _known.TryGetValue((topicId, partition), out var target) ? target : null;
 
-    /// <summary>Adds the positions to a request that the leader does not know yet.</summary>
+    /// <summary>Fills a fetch request with the fetch positions that the leader's session does not have yet.</summary>
     /// <param name="request">The request.</param>
     /// <param name="targets">The current positions.</param>
     /// <param name="isComplete">Whether the other partitions leave the session. It may be false only in an established session.</param>

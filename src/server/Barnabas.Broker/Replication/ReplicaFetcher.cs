@@ -124,8 +124,8 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     }
 
     /// <summary>
-    /// The positions of the partitions in the last response, so that idle partitions cost nothing. The periodic scan finds the changes that have another
-    /// cause, such as local retention.
+    /// Returns the fetch positions of only the partitions in the last response, so that idle partitions cost nothing. A periodic scan of all partitions
+    /// finds positions that changed for other reasons, such as local retention.
     /// </summary>
     /// <returns>Null if all partitions have to be scanned.</returns>
     private List<ReplicaFetchTarget>? ChangedPartitions()
@@ -261,7 +261,10 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         return nextDue is { } due ? (int)Math.Clamp(due.TotalMilliseconds, ShortWaitMs, int.MaxValue) : int.MaxValue;
     }
 
-    /// <summary>Unless replica.socket.timeout.ms is set, a dead connection is replaced well before the follower would leave the ISR.</summary>
+    /// <summary>
+    /// Returns the timeout of a request to the leader. Unless replica.socket.timeout.ms is set, the timeout is short enough to replace a dead connection
+    /// well before the follower would leave the ISR.
+    /// </summary>
     private TimeSpan RequestTimeout(TimeSpan maxWait)
     {
         var config = _context.Config.Current;
@@ -344,7 +347,10 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         }
     }
 
-    /// <summary>The leader's log ends before the fetch offset, or starts after it.</summary>
+    /// <summary>
+    /// Handles OFFSET_OUT_OF_RANGE. If the leader's log ends before the fetch offset, truncates the local log to the leader's end offset. If the leader's
+    /// log starts after the fetch offset, empties the local log and restarts it at the leader's start offset.
+    /// </summary>
     private async Task HandleOffsetOutOfRangeAsync(ReplicaFetchTarget target)
     {
         var end = await ListOffsetAsync(target, UnifiedLog.LatestTimestamp);

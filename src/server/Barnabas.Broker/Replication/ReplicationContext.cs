@@ -38,7 +38,10 @@ internal sealed class ReplicationContext(int localId, MetadataCache metadata, Dy
     /// <summary>replica.lag.time.max.ms.</summary>
     public long MaxLagMs => config.Current.GetLong("replica.lag.time.max.ms");
 
-    /// <summary>How often a follower's fetch also reads its idle partitions. It must be well below half the lag time, which counts as a failure.</summary>
+    /// <summary>
+    /// How often a follower's fetch also reads its idle partitions. The interval must be well below half of replica.lag.time.max.ms, because a follower
+    /// that is silent for that long can be treated as failed.
+    /// </summary>
     public long IdleReadIntervalMs => Math.Min(MaxLagMs / 4, 10_000);
 
     /// <summary>Whether a broker is eligible for the ISR: it is unfenced, is not shutting down, and its epoch matches that of its fetch.</summary>

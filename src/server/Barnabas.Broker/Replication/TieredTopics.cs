@@ -10,7 +10,9 @@ internal static class TieredTopics
 
     public static bool HasTieredStorage(MetadataImage image) => image.Topics.Find(RemoteLogMetadataTopic) is not null;
 
-    /// <summary>In a cluster without tiered storage, remote.storage.enable has no effect and all data stays local.</summary>
+    /// <summary>
+    /// Whether a topic uses tiered storage. In a cluster without tiered storage, remote.storage.enable has no effect and all data stays local.
+    /// </summary>
     public static bool IsTiered(MetadataImage image, string topic) =>
         HasTieredStorage(image) && EnablesRemoteStorage(image.Configs.ConfigsOf(ConfigResource.ForTopic(topic)));
 

@@ -40,7 +40,10 @@ public abstract class ApiHandler
     /// </summary>
     public virtual bool IsPipelined => false;
 
-    /// <summary>Whether the request can compute for long, and must wait for a CPU permit. Only for handlers that are not pipelined and use no log.</summary>
+    /// <summary>
+    /// Whether the request can be CPU-intensive and must therefore wait for a CPU permit. Only handlers that are not pipelined and do not access a
+    /// partition log may return true.
+    /// </summary>
     internal virtual bool IsCpuIntensive(RequestContext context, IRequest request) => false;
 
     internal ApiDescriptor Descriptor { get; }

@@ -106,7 +106,9 @@ public sealed partial class RequestContext
     /// <summary>The clock timestamp at which processing started.</summary>
     internal long Arrived { get; set; }
 
-    /// <summary>Whether the request is left out of request_percentage. Authorized inter-broker requests are, since all clients depend on them.</summary>
+    /// <summary>
+    /// Whether the request is exempt from request_percentage. Authorized inter-broker requests are exempt, because all clients depend on them.
+    /// </summary>
     internal bool IsExemptFromRequestQuota { get; set; }
 
     /// <summary>Throttles the client. If called more than once, the longest time applies.</summary>

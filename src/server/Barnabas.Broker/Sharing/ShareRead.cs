@@ -11,7 +11,7 @@ namespace Barnabas.Broker.Sharing;
 /// </summary>
 internal sealed class ShareRead : IDisposable
 {
-    /// <summary>A read of this size is not joined with further ones.</summary>
+    /// <summary>The size in bytes at which a share fetch stops joining further reads to the records that it has already read.</summary>
     private const int MaxJoinedBytes = 1 << 20;
 
     // Acquisition needs the batches in memory, so they cannot be sent from the file instead.

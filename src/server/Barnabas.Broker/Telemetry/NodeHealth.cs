@@ -75,7 +75,10 @@ internal sealed class NodeHealth
 
     private string? ReadMetrics() => _state.Metrics is { } metrics ? PrometheusText.Write(metrics.Read().Concat(AdditionalMetrics())) : null;
 
-    /// <summary>Such a node replicates the metadata log like a healthy voter, but has no listener on which to receive a vote request.</summary>
+    /// <summary>
+    /// Whether the quorum lists this node as a voter although it lacks the controller role. Such a node replicates the metadata log like a healthy voter,
+    /// but has no listener on which to receive a vote request.
+    /// </summary>
     private static bool IsVoterWithoutControllerRole(NodeCore core) =>
         !core.Config.IsController && core.Quorum.Raft.KRaftVersion > 0 && core.Quorum.Raft.Describe().VoterNodes.Voters.ContainsKey(core.Config.NodeId);
 

@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Topics;
 
 /// <summary>
-/// Keeps the internal topics replicated as a cluster grows: adds replicas if <see cref="InternalTopicPolicy"/> is automatic, and warns otherwise. The
-/// broker with the lowest id acts, and only after a broker has arrived, so that it does not undo a reassignment that empties a broker. Runs one loop.
+/// Keeps the internal topics replicated as a cluster grows: adds replicas if <see cref="InternalTopicPolicy"/> is automatic, and warns otherwise. Only the
+/// broker with the lowest id adds replicas. It does so only after a broker has joined, to avoid undoing a reassignment that drains a broker. Runs one loop.
 /// </summary>
 internal sealed class InternalTopicReplication(BrokerConfig config, ControllerChannel controller, TimeProvider time, ILogger logger)
     : IMetadataPublisher,

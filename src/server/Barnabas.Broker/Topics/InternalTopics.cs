@@ -47,7 +47,10 @@ internal static class InternalTopics
             ("unclean.leader.election.enable", "false")
         );
 
-    /// <summary>Not compacted: the coordinator itself removes the records that its snapshots have made redundant.</summary>
+    /// <summary>
+    /// Defines the share group state topic. The topic is not compacted, because the share coordinator itself removes the records that its snapshots have
+    /// made redundant.
+    /// </summary>
     private static CreateTopicsRequest.CreatableTopic ShareGroupState(BrokerConfig config, MetadataImage image) =>
         Internal(
             InternalTopicPolicy.Shares,

@@ -47,7 +47,7 @@ internal sealed class TransactionVerifier(
         : version > 3 ? TransactionSupport.VerifyWithAbortable
         : TransactionSupport.VerifyOnly;
 
-    /// <summary>Verifies one partition or adds it.</summary>
+    /// <summary>Verifies that a partition belongs to the producer's transaction, or adds the partition to the transaction.</summary>
     public async ValueTask<VerificationResult> VerifyAsync(
         TopicPartition partition,
         int baseSequence,
@@ -62,7 +62,7 @@ internal sealed class TransactionVerifier(
         return results[partition];
     }
 
-    /// <summary>Verifies partitions or adds them.</summary>
+    /// <summary>Verifies that partitions belong to the producer's transaction, or adds the partitions to the transaction.</summary>
     public async ValueTask VerifyAsync(
         IReadOnlyList<VerificationTarget> targets,
         string transactionalId,

@@ -8,8 +8,8 @@ namespace Barnabas.Coordination.Groups;
 internal abstract class Group(string groupId)
 {
     /// <summary>
-    /// The group epoch and assignment epoch of a group without the corresponding record. A tombstone restores this value, because compaction may keep it
-    /// while removing the tombstone that deleted the whole group before its re-creation.
+    /// The group epoch and assignment epoch of a group that has no record for that epoch. Replaying a tombstone for such a record resets the epoch to this
+    /// value. This matters if a group was deleted and re-created: compaction may keep that tombstone but remove the tombstone of the group itself.
     /// </summary>
     public const int InitialEpoch = 1;
 

@@ -70,7 +70,7 @@ internal sealed partial class CoordinatorContext<TShard>
         parts.Rollback.Checkpoint();
     }
 
-    /// <summary>Serializes records and appends the open batch if they cannot join it.</summary>
+    /// <summary>Serializes records. If they cannot be added to the open batch, appends that batch to the log first.</summary>
     /// <exception cref="RecordsRejectedException">The records cannot be written. None of them has been replayed.</exception>
     private CoordinatorBatch.Entry[] Prepare(LoadedShard parts, IReadOnlyList<CoordinatorRecord> records, int start, int count, bool needsOwnBatch)
     {

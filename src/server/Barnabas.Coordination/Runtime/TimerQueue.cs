@@ -87,7 +87,7 @@ public sealed class TimerQueue : ICoordinatorTimer
 
         public long DeadlineMs { get; set; }
 
-        /// <summary>The earliest priority with which this entry is queued. Later duplicates are stale.</summary>
+        /// <summary>The earliest time for which this entry is in the priority queue. Queue items for the same entry with a later time are stale.</summary>
         public long QueuedAtMs { get; set; } = long.MaxValue;
     }
 }

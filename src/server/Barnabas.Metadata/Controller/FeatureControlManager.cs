@@ -123,7 +123,9 @@ internal sealed class FeatureControlManager(ControllerState state, Configuration
         return ApiError.None;
     }
 
-    /// <summary>A dynamic quorum identifies each voter by its node id and directory id.</summary>
+    /// <summary>
+    /// Rejects a kraft.version upgrade if any voter's directory id is unknown. A dynamic quorum identifies each voter by its node id and directory id.
+    /// </summary>
     private static ApiError CheckDirectories(short level, VoterSet voters) =>
         voters.Voters.Values.Where(voter => voter.Key.DirectoryId == Uuid.Zero).Select(voter => voter.Key.Id).ToList() is { Count: > 0 } unknown
             ? Invalid(

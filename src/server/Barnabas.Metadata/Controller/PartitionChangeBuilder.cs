@@ -77,10 +77,14 @@ internal sealed class PartitionChangeBuilder(
     /// <summary>New directories of replicas, by broker.</summary>
     internal IReadOnlyDictionary<int, Uuid> Directories { get; init; } = new Dictionary<int, Uuid>();
 
-    /// <summary>The live brokers whose lost replica an unclean election may choose if no other replica is available.</summary>
+    /// <summary>
+    /// Returns whether a broker is live and its replica, although reported as lost, may be chosen in an unclean election if no other replica is available.
+    /// </summary>
     internal Func<int, bool> LastResort { get; init; } = static _ => false;
 
-    /// <summary>Whether a broker nominates the new leader if it is the last known leader; see <see cref="LeaderNomination"/>.</summary>
+    /// <summary>
+    /// Returns whether a broker supports nominating the new leader when that broker is the last known leader; see <see cref="LeaderNomination"/>.
+    /// </summary>
     internal Func<int, bool> Nominates { get; init; } = static _ => false;
 
     /// <summary>The replica that the last known leader has nominated.</summary>
@@ -241,8 +245,8 @@ internal sealed class PartitionChangeBuilder(
     }
 
     /// <summary>
-    /// With an empty ISR and ELR, the last known leader or its nominee may lead. If there is no last known leader, the brokers compare their logs
-    /// and report all replicas but the most complete one as lost, and that one may lead.
+    /// Chooses the leader of a partition whose ISR and ELR are empty: the last known leader or the replica that it has nominated. If there is no last known
+    /// leader, the brokers compare their logs and report all replicas except the most complete one as lost. The remaining replica may then lead.
     /// </summary>
     private int? LeaderWithoutIsr()
     {

@@ -93,7 +93,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
     /// <summary>Completes when the controller is disposed; faults if it fails to replay the log.</summary>
     public Task Completion => _loop.Completion;
 
-    /// <summary>The loop, for owners that drain it themselves.</summary>
+    /// <summary>The event loop, exposed for callers that run its events themselves instead of using a dedicated thread.</summary>
     public EventLoop Loop => _loop;
 
     /// <inheritdoc/>

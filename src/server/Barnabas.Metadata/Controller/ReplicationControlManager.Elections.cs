@@ -104,8 +104,8 @@ internal sealed partial class ReplicationControlManager
     }
 
     /// <summary>
-    /// Adds records that clear the ELR of partitions whose min.insync.replicas changes: the leader may then commit records that the members lack.
-    /// An offline partition keeps its ELR, because it commits nothing and needs the ELR to elect a leader.
+    /// Adds records that clear the ELR of partitions whose min.insync.replicas changes: the leader may then commit records that the ELR members lack. An
+    /// offline partition keeps its ELR, because it commits nothing and needs the ELR to elect a leader.
     /// </summary>
     internal ControllerResult<T> WithElrCleared<T>(ControllerResult<T> configChange)
     {

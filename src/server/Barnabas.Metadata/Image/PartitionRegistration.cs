@@ -62,7 +62,8 @@ public sealed class PartitionRegistration
     public bool HasNoLeaderCandidate => !HasLeader && Isr.Length == 0 && Elr.Length == 0 && !LastKnownElr.Any(Replicas.Contains);
 
     /// <summary>
-    /// The last known leader, if the ISR and ELR are empty and there are other replicas. It may have lost records that they have.
+    /// The last known leader, if the ISR and ELR are empty and there are other replicas. That leader may have lost records that the other replicas still
+    /// have.
     /// </summary>
     internal int? UnverifiedLeader =>
         !HasLeader && Isr.Length == 0 && Elr.Length == 0 && Replicas.Length > 1 && LastKnownElr is [var last] && Replicas.Contains(last) ? last : null;

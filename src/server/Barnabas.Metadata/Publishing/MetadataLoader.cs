@@ -60,7 +60,7 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
     /// <summary>Completes when the loader is disposed; faults if it fails to replay the log.</summary>
     public Task Completion => _loop.Completion;
 
-    /// <summary>The loop, for owners that drain it themselves.</summary>
+    /// <summary>The event loop, exposed for callers that run its events themselves instead of using a dedicated thread.</summary>
     public EventLoop Loop => _loop;
 
     /// <summary>Adds a publisher. Its first update contains the complete state.</summary>

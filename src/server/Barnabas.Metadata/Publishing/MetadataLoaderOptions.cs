@@ -14,6 +14,9 @@ public sealed record MetadataLoaderOptions
     /// <summary>Whether the event loop runs on a dedicated thread. False if the owner drains it, as simulations do.</summary>
     public bool OwnThread { get; init; } = true;
 
-    /// <summary>If set, the loader fails when the cluster has finalized a higher level. Brokers need no such check: their registration is rejected.</summary>
+    /// <summary>
+    /// The feature levels that this node supports. If set, the loader fails when the cluster has finalized a higher level. Brokers do not need this check,
+    /// because the controller rejects the registration of a broker that does not support the level.
+    /// </summary>
     internal IReadOnlyDictionary<string, FeatureRange>? SupportedFeatures { get; init; }
 }

@@ -133,7 +133,7 @@ internal sealed class FollowerFetcher(
         return request;
     }
 
-    /// <summary>Starts a comparison if one is due before a fetch response is applied.</summary>
+    /// <summary>Starts comparing a local batch with the leader's copy, if that check is required before the fetch response is applied.</summary>
     /// <param name="server">The node that sent the response.</param>
     /// <param name="fetched">The response.</param>
     /// <param name="epoch">The epoch of its request.</param>

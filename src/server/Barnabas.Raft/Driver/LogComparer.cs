@@ -40,7 +40,10 @@ internal sealed class LogComparer(string logDirectory, ReplicaStorage storage)
         _isCompared = response is not null;
     }
 
-    /// <summary>A response without the batch proves nothing, and a batch of a later epoch is an ordinary divergence.</summary>
+    /// <summary>
+    /// Throws if the leader's copy of a batch differs from the local batch. A response that lacks the batch passes, because it proves nothing. A batch from
+    /// a later epoch also passes, because that is ordinary log divergence.
+    /// </summary>
     /// <exception cref="InvalidDataException">The leader's log cannot have the same history as this one.</exception>
     private void EnsureSameBatch(RecordBatch own, FetchResponse response, int leader)
     {

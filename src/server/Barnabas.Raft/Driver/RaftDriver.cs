@@ -97,13 +97,13 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
     /// <summary>The time since this node last fetched from the leader or was the leader; null if it never has. Thread-safe.</summary>
     public TimeSpan? TimeSinceQuorumContact => _status.TimeSinceQuorumContact;
 
-    /// <summary>Whether this node has lost records of its log and has yet to fetch them. The voters that it knows may be outdated meanwhile.</summary>
+    /// <summary>Whether this node has lost metadata log records and has not fetched them again yet. Until it has, its voter set may be outdated.</summary>
     public bool IsMissingRecords => _node.IsMissingRecords;
 
     /// <summary>Whether <see cref="Start"/> would begin a new metadata log without asking any other node.</summary>
     public bool IsOnlyVoterWithEmptyLog => _storage.Log.EndOffset == 0 && !IsMissingRecords && _storage.VoterHistory.Latest.IsOnlyVoter(_node.Self);
 
-    /// <summary>The loop, for owners that drain it themselves.</summary>
+    /// <summary>The event loop, exposed for callers that run its events themselves instead of using a dedicated thread.</summary>
     public EventLoop Loop => _loop;
 
     /// <summary>Completes when the driver is disposed. Faults if the log, the disk or a listener fails.</summary>

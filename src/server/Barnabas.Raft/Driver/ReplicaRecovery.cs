@@ -131,7 +131,10 @@ internal sealed class ReplicaRecovery(RaftOptions options, RaftNode node, Replic
         }
     }
 
-    /// <summary>A dynamic quorum stores its voters in the log, so an edit of controller.quorum.voters changes nothing.</summary>
+    /// <summary>
+    /// Warns if controller.quorum.voters differs from the stored voter set. A dynamic quorum stores its voters in the log, so editing that setting changes
+    /// nothing.
+    /// </summary>
     private void WarnIfStaticVotersDiffer()
     {
         var (configured, stored) = (options.StaticVoters.Voters, storage.VoterHistory.Latest.Voters);

@@ -25,7 +25,7 @@ internal sealed class ReplicaStorage(RaftOptions options, IRaftLog log, IDisk di
 
     internal OffsetAndEpoch LogEnd => new(Log.EndOffset, LastEpoch);
 
-    /// <summary>The offset to which the log must be truncated if the leader's log ends an epoch at this point.</summary>
+    /// <summary>Returns the offset to which the local log must be truncated, given the diverging epoch and that epoch's end offset on the leader.</summary>
     internal long TruncationOffset(OffsetAndEpoch diverging) =>
         Log.EndOffsetFor(diverging.Epoch) is not { } own ? Log.StartOffset
         : own.Epoch == diverging.Epoch ? Math.Min(own.Offset, diverging.Offset)

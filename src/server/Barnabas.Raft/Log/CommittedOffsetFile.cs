@@ -5,9 +5,9 @@ using Barnabas.Storage;
 namespace Barnabas.Raft.Log;
 
 /// <summary>
-/// The file <c>committed-offset</c>: a point up to which the metadata log was committed and flushed. A log that ends before it has lost records,
-/// whereas a torn write lies after it. An outdated value is still true, so updates overwrite the file without a flush, and a damaged file counts as
-/// absent. Apache Kafka ignores the file. Not thread-safe.
+/// The file <c>committed-offset</c>, which stores an offset up to which the metadata log was committed and flushed. A log that ends before that offset has
+/// lost records, whereas a torn write can only occur after that offset. An outdated offset is still a valid lower bound, so updates overwrite the file
+/// without a flush, and a damaged file is treated as missing. Apache Kafka ignores the file. Not thread-safe.
 /// </summary>
 internal sealed class CommittedOffsetFile : IDisposable
 {

@@ -17,7 +17,9 @@ internal interface IRaftLog : IDisposable
     /// <summary>Returns the largest epoch not above the given one and its end offset, or null if there is none.</summary>
     OffsetAndEpoch? EndOffsetFor(int epoch);
 
-    /// <summary>The end that the log is known to have reached. A log that ends before it has lost records that may be committed.</summary>
+    /// <summary>
+    /// The end offset and epoch that the log is known to have reached. If the log now ends earlier, it has lost records that may be committed.
+    /// </summary>
     OffsetAndEpoch RequiredEnd { get; }
 
     /// <summary>Whether the quorum had other voters when <see cref="RequiredEnd"/> was recorded.</summary>
@@ -44,7 +46,7 @@ internal interface IRaftLog : IDisposable
     /// <summary>Updates the high watermark. Retention never deletes records above it.</summary>
     void UpdateHighWatermark(long offset);
 
-    /// <summary>Sets <see cref="RequiredEnd"/> to the flushed part of the records below a committed offset.</summary>
+    /// <summary>Sets <see cref="RequiredEnd"/> to the end of the records that are both flushed and below the given committed offset.</summary>
     void RecordCommitted(long offset, bool hasPeers);
 
     /// <summary>Drops whole segments below the offset, which a snapshot covers.</summary>

@@ -14,8 +14,9 @@ using OffsetAndEpoch = Barnabas.Raft.OffsetAndEpoch;
 namespace Barnabas.Server.ZooKeeper;
 
 /// <summary>
-/// Chooses the controller of a broker whose <c>zookeeper.connect</c> lists one server. Existing data keeps its choice. A new broker uses the controller
-/// at that address, and runs its own only if the address is a loopback address on which nothing listens.
+/// Chooses the controller of a broker whose <c>zookeeper.connect</c> lists one server. A broker with existing data keeps the controller that it used
+/// before. A new broker uses the controller at that address, and runs its own controller only if the address is a loopback address on which nothing
+/// listens.
 /// </summary>
 /// <param name="transport">The network.</param>
 /// <param name="disk">The file system.</param>
@@ -120,7 +121,10 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
             : $"nothing listens on zookeeper.connect={server}. For several brokers, run zookeeper-server-start.sh first, and start them on empty log.dirs";
     }
 
-    /// <summary>Only a voter is ever the leader or votes for itself, and only a voter is formatted with a bootstrap snapshot.</summary>
+    /// <summary>
+    /// Whether the existing metadata shows that this node was a voter, and therefore ran its own controller. Only a voter is ever the leader or votes for
+    /// itself, and only a voter is formatted with a bootstrap snapshot.
+    /// </summary>
     private bool HasOwnQuorum(string directory, int nodeId)
     {
         var log = Path.Combine(directory, LogDirStatus.MetadataLogName);

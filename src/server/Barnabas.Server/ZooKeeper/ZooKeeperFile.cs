@@ -55,7 +55,10 @@ internal static class ZooKeeperFile
     /// <summary>Whether the file lists several servers.</summary>
     public static bool IsEnsemble(string file, IReadOnlyDictionary<string, string> properties) => Servers(file, properties).Count > 1;
 
-    /// <summary>The servers are the voters of a static quorum, which cannot be changed.</summary>
+    /// <summary>
+    /// Rejects a switch between a single server and an ensemble if metadata already exists. The servers are the voters of a static quorum, which cannot be
+    /// changed.
+    /// </summary>
     private static void CheckServerCount(string file, string data, bool isEnsemble, int nodeId)
     {
         var stored = LogDirStatus.Read(new PhysicalDisk(), Path.GetFullPath(Path.Combine(data, "barnabas"))).Properties?.NodeId;

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Barnabas.Storage.Checkpoints;
 
 /// <summary>
-/// A file in a partition directory that makes the next start verify the whole log. It keeps the offsets that the checkpoints of the log directory
-/// drop while the log is offline. Apache Kafka ignores it.
+/// A file in a partition directory that makes the next start verify the whole log. The file stores the flushed offset and the log start offset, because the
+/// log directory's checkpoints drop these offsets while the log is offline. Apache Kafka ignores the file.
 /// </summary>
 /// <param name="FlushedOffset">All records below this offset were flushed.</param>
 /// <param name="LogStartOffset">The log start offset.</param>

@@ -38,8 +38,8 @@ internal sealed class Cleaner(
     public CleanerStats Stats { get; } = new();
 
     /// <summary>
-    /// The compaction as steps that need the maintenance lock. A step may yield an fsync to run without the lock, which must tolerate that the
-    /// log is closed or truncated meanwhile.
+    /// Returns the compaction as a sequence of steps, each of which needs the maintenance lock. A step may yield an fsync action to run without the lock.
+    /// That action must tolerate the log being closed or truncated concurrently.
     /// </summary>
     /// <exception cref="CorruptRecordException">A batch cannot be read.</exception>
     /// <exception cref="IOException">The disk failed.</exception>
@@ -79,7 +79,10 @@ internal sealed class Cleaner(
         _log.CleanerOffset = _mappedEnd;
     }
 
-    /// <summary>Removes an output that did not become part of the log. The path of a closed log may belong to another log, and is left alone.</summary>
+    /// <summary>
+    /// Deletes an output segment that did not become part of the log. If the log is closed, the segment is only closed, because its path may now belong to
+    /// another log.
+    /// </summary>
     public void DiscardOutput()
     {
         if (_log.IsOpen)
@@ -217,7 +220,10 @@ internal sealed class Cleaner(
         yield return EndStep();
     }
 
-    /// <summary>The next batch; empty at the end of the segment. Rewriting a damaged batch would give it a valid checksum.</summary>
+    /// <summary>
+    /// Reads the next batch, or returns empty memory at the end of the segment. Throws if the batch is damaged, because rewriting it would give it a valid
+    /// checksum.
+    /// </summary>
     private ReadOnlyMemory<byte> NextBatch(BatchScanner scanner, LogSegment segment)
     {
         if (!scanner.MoveNext())

@@ -29,7 +29,9 @@ internal sealed class FileDescriptors(int maxOpenFiles)
         }
     }
 
-    /// <summary>Runs an operation that needs a descriptor, releasing others until it gets one.</summary>
+    /// <summary>
+    /// Runs an operation that opens a file descriptor. While the process is out of descriptors, closes other descriptors and retries the operation.
+    /// </summary>
     public T Acquire<T>(Func<T> open)
     {
         while (true)
@@ -71,7 +73,7 @@ internal sealed class FileDescriptors(int maxOpenFiles)
         RefillSpares();
     }
 
-    /// <summary>Reacquires spare descriptors after an operation has closed its own, before a new connection can take them.</summary>
+    /// <summary>Reopens the spare descriptors after an operation has closed the descriptor it used, before a new connection can take the free slots.</summary>
     public void RefillSpares()
     {
         if (_missingSpares == 0)

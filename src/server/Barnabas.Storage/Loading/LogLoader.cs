@@ -89,7 +89,10 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         };
     }
 
-    /// <summary>Makes the next start verify the whole log, since the checkpoints do not cover what recovery changes below the recovery point.</summary>
+    /// <summary>
+    /// Writes a marker that makes the next start verify the whole log, because the checkpoints do not cover changes that recovery makes below the recovery
+    /// point.
+    /// </summary>
     private void RequireRecovery(long flushedOffset)
     {
         if (_options.IsMetadataLog)

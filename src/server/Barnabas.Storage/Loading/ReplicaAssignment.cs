@@ -8,10 +8,12 @@ internal enum Redundancy
     /// <summary>This is the only replica.</summary>
     None,
 
-    /// <summary>There are other replicas, but this one may become leader, and they would then truncate whatever it has lost.</summary>
+    /// <summary>
+    /// Other replicas exist, but this replica may become the leader. The followers would then truncate any records that this replica has lost.
+    /// </summary>
     Followers,
 
-    /// <summary>Another replica has all committed records, and this one cannot become leader before it has fetched them.</summary>
+    /// <summary>Another replica has all committed records, and this replica cannot become the leader until it has fetched those records.</summary>
     InSyncReplica,
 }
 

@@ -5,8 +5,9 @@ using Barnabas.Storage.Segments;
 namespace Barnabas.Storage.Producers;
 
 /// <summary>
-/// Remembers the idempotent batches that failed with a retriable error. A log accepts any sequence number from a producer that it does not know. If a later
-/// batch overtook a rejected first one, the producer would take the error of its retry for a duplicate and lose those records. Thread-safe.
+/// Remembers the idempotent batches that failed with a retriable error. A log accepts any sequence number from a producer that it does not know. If the
+/// first batch were rejected and a later batch accepted, the retry of the first batch would fail. The producer would interpret that error as a duplicate
+/// and lose the records. Thread-safe.
 /// </summary>
 internal sealed class RejectedBatches(TimeProvider time)
 {

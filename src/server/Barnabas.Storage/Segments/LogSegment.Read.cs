@@ -73,7 +73,10 @@ internal sealed partial class LogSegment
         }
     }
 
-    /// <summary>Replaces a copy with the same range of the file, if the disk supports file ranges and the copy is not tiny.</summary>
+    /// <summary>
+    /// Converts a buffered read to a reference to the same range of the segment file, and releases the buffer. Returns the read unchanged if the buffer is
+    /// tiny or the disk does not support file ranges.
+    /// </summary>
     public SegmentRead ToFileRange(SegmentRead read)
     {
         if (read.Buffer.Length <= LargestCopyToKeep || LogFile() is not { Handle: { } handle } file)
@@ -196,7 +199,9 @@ internal sealed partial class LogSegment
         _maxTimestamp = largest;
     }
 
-    /// <summary>Length of the whole batches that begin below the limit, and the offset after them.</summary>
+    /// <summary>
+    /// Returns the total size of the leading complete batches whose base offset is below the upper offset, and the offset that follows those batches.
+    /// </summary>
     internal static (int Length, long NextOffset) WholeBatches(ReadOnlySpan<byte> bytes, long upperOffset)
     {
         var at = 0;

@@ -144,7 +144,8 @@ internal sealed partial class LogSegment
     }
 
     /// <summary>
-    /// The checksum does not cover the base offset. An apparent gap is a damaged base offset if the next batch continues the log as if there were none.
+    /// Whether an apparent offset gap before a batch is really a damaged base offset, which the checksum does not cover. This is the case if the next batch
+    /// starts at the offset that it would have without the gap.
     /// </summary>
     private bool IsOvertaken(BatchHeader batch, int nextPosition, long expectedOffset)
     {

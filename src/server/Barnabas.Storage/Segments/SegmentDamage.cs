@@ -31,7 +31,9 @@ internal sealed record SegmentDamage(int Position, int End, bool IsBlank, int? N
         return new SegmentDamage(position, end, isBlank, next, !isBlank && IsAlteredBatch(segment, position, next, nextOffset));
     }
 
-    /// <summary>The position of the first valid batch after a damaged one that has at least the given offset, or null.</summary>
+    /// <summary>
+    /// Searches after a damaged batch for the first valid batch at or above the given offset. Returns its file position, or null if there is none.
+    /// </summary>
     public static int? FindValidBatch(LogSegment segment, int damagedPosition, int end, long minOffset)
     {
         var window = new byte[Math.Min(WindowBytes, end - damagedPosition)];

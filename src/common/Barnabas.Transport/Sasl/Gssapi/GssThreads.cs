@@ -17,7 +17,9 @@ internal sealed class GssThreads(int max)
         return await Start(call).WaitAsync(cancellationToken);
     }
 
-    /// <summary>The call releases its own permit, because it keeps running after the caller stops waiting.</summary>
+    /// <summary>
+    /// Starts a call on a dedicated thread. That thread releases the concurrency permit, because the call keeps running after the caller stops waiting.
+    /// </summary>
     private Task<T> Start<T>(Func<T> call)
     {
         try

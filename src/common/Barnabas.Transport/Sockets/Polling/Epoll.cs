@@ -27,7 +27,7 @@ internal sealed unsafe partial class Epoll
 
     private readonly int _descriptor = Create(CloseOnExec) is >= 0 and var descriptor ? descriptor : throw new Win32Exception();
 
-    /// <summary>Asks for the next of these events. It is reported immediately if the socket is ready.</summary>
+    /// <summary>Registers a socket for one notification of the given events. If the socket is already ready, the event is reported immediately.</summary>
     /// <exception cref="IOException">The kernel is out of memory, or fs.epoll.max_user_watches is reached.</exception>
     public void Arm(SafeHandle socket, long id, SocketEvents events, bool isFirst)
     {

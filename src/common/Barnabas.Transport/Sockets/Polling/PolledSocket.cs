@@ -33,7 +33,10 @@ internal sealed partial class PolledSocket
         _id = threads.Register(this);
     }
 
-    /// <summary>For how many more events <see cref="RequestThreads"/> expects this connection to be slow. A hint, so it needs no lock.</summary>
+    /// <summary>
+    /// The number of upcoming socket events for which <see cref="RequestThreads"/> expects this connection's handler to be slow. The value is only a hint,
+    /// so it needs no lock.
+    /// </summary>
     public int SlowEvents { get; set; }
 
     /// <inheritdoc cref="ITransportConnection.ReceiveAsync"/>
@@ -69,7 +72,7 @@ internal sealed partial class PolledSocket
         }
     }
 
-    /// <summary>Completes when a write is worth another attempt, or the token is cancelled.</summary>
+    /// <summary>Completes when the socket may be writable again, or when the token is cancelled.</summary>
     public async ValueTask WaitUntilWritableAsync(CancellationToken cancellationToken)
     {
         var ready = WaitAsync(_writer);
@@ -77,7 +80,7 @@ internal sealed partial class PolledSocket
             await ready;
     }
 
-    /// <summary>Fails the operations that wait, and all that would wait later. The caller closes the descriptor.</summary>
+    /// <summary>Fails the pending operations, and any later operation that would have to wait. The caller closes the file descriptor.</summary>
     public void Close()
     {
         lock (_lock)

@@ -16,9 +16,9 @@ internal sealed record JwksOptions(Uri Address, TimeSpan Refresh, TimeSpan MinBa
 }
 
 /// <summary>
-/// The keys of one provider, refreshed by a timer with at most one download in flight. A login with a known key never waits. An unknown key id,
-/// the sign of a key rotation, brings the next refresh forward, but any client can send one: it does so at most every ten seconds and not while
-/// the provider is failing. Thread-safe.
+/// Caches the signing keys of one OAuth provider. A timer refreshes them, with at most one download in flight. A login with a known key never waits. An
+/// unknown key id suggests a key rotation and triggers an early refresh. Because any client can send an unknown id, early refreshes happen at most every
+/// ten seconds, and never while the provider is failing. Thread-safe.
 /// </summary>
 internal sealed class JwksCache(JwksOptions options, TimeProvider time, ILogger logger) : IDisposable
 {
@@ -56,7 +56,7 @@ internal sealed class JwksCache(JwksOptions options, TimeProvider time, ILogger 
         }
     }
 
-    /// <summary>The current keys, which may lack the key of that id.</summary>
+    /// <summary>Returns the provider's current keys. The result may not contain the requested key id.</summary>
     /// <exception cref="SaslException">No download has succeeded yet.</exception>
     public async ValueTask<ProviderKeys> GetAsync(string keyId, CancellationToken cancellation)
     {

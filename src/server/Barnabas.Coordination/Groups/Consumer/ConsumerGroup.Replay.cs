@@ -105,7 +105,10 @@ internal sealed partial class ConsumerGroup
             );
     }
 
-    /// <summary>Frees the member's partitions, except those with a new owner: compaction may remove the record in which this member released them.</summary>
+    /// <summary>
+    /// Clears the member's ownership of its partitions, skipping partitions that already have a new owner. That can happen during replay, because
+    /// compaction may have removed the record in which this member released them.
+    /// </summary>
     private void Release(ConsumerGroupMember member)
     {
         foreach (var owned in Owned(member))

@@ -55,7 +55,10 @@ internal sealed partial class ConsumerGroup(string groupId, RollbackLog rollback
 
     public IReadOnlyDictionary<string, ResolvedPattern> Patterns => _patterns;
 
-    /// <summary>Records that the topics were compared at this metadata version. If the resulting records are not written, they are compared again.</summary>
+    /// <summary>
+    /// Notes that the subscribed topics were checked for changes at this metadata version. If the resulting records fail to be written, the check is
+    /// repeated.
+    /// </summary>
     public void MarkChecked(long version)
     {
         CheckedVersion = version;

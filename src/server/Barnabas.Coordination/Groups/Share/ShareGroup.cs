@@ -51,7 +51,10 @@ internal sealed class ShareGroup(string groupId, RollbackLog rollback) : Group(g
 
     public IReadOnlyDictionary<string, Assignment> Targets => _targets;
 
-    /// <summary>Records that the topics were compared at this metadata version. If the resulting records are not written, they are compared again.</summary>
+    /// <summary>
+    /// Notes that the subscribed topics were checked for changes at this metadata version. If the resulting records fail to be written, the check is
+    /// repeated.
+    /// </summary>
     public void MarkChecked(long version)
     {
         CheckedVersion = version;

@@ -86,7 +86,10 @@ internal sealed class StickyTaskAssignor
         return unassigned;
     }
 
-    /// <summary>Runs in reverse order, so that the tasks that a member has just given up are the first that it keeps as standbys.</summary>
+    /// <summary>
+    /// Assigns standby tasks. Tasks are processed in reverse order, so that the active tasks that a member has just lost are the first that it keeps as
+    /// standbys.
+    /// </summary>
     private void AssignStandby(List<StreamsTask> tasks, int replicas)
     {
         var unassigned = new List<StreamsTask>();
@@ -146,7 +149,10 @@ internal sealed class StickyTaskAssignor
         public int TaskCount => Active.Count + Standby.Count;
     }
 
-    /// <summary>An even share of the tasks. If they do not divide evenly, the first members to exceed the rounded-down share get the remainder.</summary>
+    /// <summary>
+    /// The number of tasks that each member may receive: the task count divided by the member count, rounded down. Members may take one extra task each
+    /// until the remainder is used up.
+    /// </summary>
     private sealed class Quota(int taskCount, int memberCount)
     {
         private readonly int _share = taskCount / memberCount;
