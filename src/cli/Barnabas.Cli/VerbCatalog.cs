@@ -113,10 +113,22 @@ internal static class VerbCatalog
             ""
         ),
         new("dump-log", "kafka-dump-log", "prints the contents of log, index and snapshot files", () => new DumpLogVerb()),
-        new("cluster", "kafka-cluster", "shows the cluster id and endpoints, and unregisters brokers", () => new ClusterVerb(), BrokerPrecedesSubcommand: false),
+        new(
+            "cluster",
+            "kafka-cluster",
+            "shows the cluster id and endpoints, and unregisters brokers",
+            () => new ClusterVerb(),
+            BrokerPrecedesSubcommand: false
+        ),
         new("broker-api-versions", "kafka-broker-api-versions", "shows the API versions that brokers support", () => new BrokerApiVersionsVerb(), ""),
         new("features", "kafka-features", "shows and changes feature levels", () => new FeaturesVerb(), BrokerPrecedesSubcommand: true),
-        new("transactions", "kafka-transactions", "shows transactions, and finds and aborts hanging ones", () => new TransactionsVerb(), BrokerPrecedesSubcommand: true),
+        new(
+            "transactions",
+            "kafka-transactions",
+            "shows transactions, and finds and aborts hanging ones",
+            () => new TransactionsVerb(),
+            BrokerPrecedesSubcommand: true
+        ),
         new("metadata-quorum", "kafka-metadata-quorum", "shows the metadata quorum", () => new MetadataQuorumVerb(), BrokerPrecedesSubcommand: true),
         new("metadata-shell", "kafka-metadata-shell", "inspects metadata snapshots and the metadata log", () => new MetadataShellVerb()),
         new("storage", "kafka-storage", "formats and inspects log directories", () => new StorageVerb()),

@@ -8,7 +8,8 @@ namespace Barnabas.Pipeline.Tests;
 [SupportedOSPlatform("linux")]
 public sealed partial class TutorialTests
 {
-    private static readonly string Check = $"python3 '{Path.Combine(Distribution.Checkout, "tests", "samples", "Barnabas.Pipeline.Tests", "check_pipeline.py")}'";
+    private static readonly string Check =
+        $"python3 '{Path.Combine(Distribution.Checkout, "tests", "samples", "Barnabas.Pipeline.Tests", "check_pipeline.py")}'";
 
     [Fact]
     public void English_and_Korean_tutorials_have_the_same_commands()

@@ -7,7 +7,8 @@ namespace Barnabas.Architecture.Tests;
 /// <summary>The plugin API and the worker ship in one assembly, so the compiler cannot keep connectors from using the worker's types.</summary>
 public sealed class ConnectorApiTests
 {
-    public static TheoryData<string> Connectors() => new(Repository.SourceFiles("src/connect/connectors", "*.csproj").Select(file => Path.GetFileNameWithoutExtension(file)));
+    public static TheoryData<string> Connectors() =>
+        new(Repository.SourceFiles("src/connect/connectors", "*.csproj").Select(file => Path.GetFileNameWithoutExtension(file)));
 
     [Theory]
     [MemberData(nameof(Connectors))]
@@ -17,7 +18,8 @@ public sealed class ConnectorApiTests
         using var file = new PEReader(File.OpenRead(Path.Combine(AppContext.BaseDirectory, connector + ".dll")));
         var metadata = file.GetMetadataReader();
         var connect = metadata.AssemblyReferences.Single(handle => metadata.GetString(metadata.GetAssemblyReference(handle).Name) == "Barnabas.Connect");
-        var used = metadata.TypeReferences.Select(metadata.GetTypeReference)
+        var used = metadata
+            .TypeReferences.Select(metadata.GetTypeReference)
             .Where(type => type.ResolutionScope == (EntityHandle)connect)
             .Select(type => $"{metadata.GetString(type.Namespace)}.{metadata.GetString(type.Name)}")
             .ToList();

@@ -9,7 +9,9 @@ public sealed class ManualTests
     {
         string[] projects = ["Barnabas.Operations.Tests", "Barnabas.Interop.Tests"];
         var sources = projects
-            .SelectMany(project => Directory.EnumerateFiles(Path.Combine(Distribution.Checkout, "tests", "system", project), "*.cs", SearchOption.AllDirectories))
+            .SelectMany(project =>
+                Directory.EnumerateFiles(Path.Combine(Distribution.Checkout, "tests", "system", project), "*.cs", SearchOption.AllDirectories)
+            )
             .Select(File.ReadAllText)
             .ToList();
         Assert.NotEmpty(Manual.Blocks);

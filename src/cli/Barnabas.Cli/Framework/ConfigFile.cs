@@ -35,7 +35,9 @@ internal static class ConfigFile
     {
         if (error.Key is not { } key || arguments.Any(argument => argument.StartsWith(key + "=", StringComparison.Ordinal)))
             return null;
-        return arguments.Select(argument => argument[(argument.IndexOf('=', StringComparison.Ordinal) + 1)..]).FirstOrDefault(path => Has(path, key, error.Message));
+        return arguments
+            .Select(argument => argument[(argument.IndexOf('=', StringComparison.Ordinal) + 1)..])
+            .FirstOrDefault(path => Has(path, key, error.Message));
     }
 
     private static bool Has(string path, string key, string message)

@@ -147,7 +147,12 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
             return Failed(requested.Name, Uuid.Zero, error, context);
         if (allowsCreation && !created.ContainsKey(requested.Name!) && !MayCreate(context, requested.Name!))
             return Failed(requested.Name, Uuid.Zero, ErrorCode.TopicAuthorizationFailed, context);
-        return Failed(requested.Name, Uuid.Zero, TopicNames.IsValid(requested.Name!) ? ErrorCode.UnknownTopicOrPartition : ErrorCode.InvalidTopicException, context);
+        return Failed(
+            requested.Name,
+            Uuid.Zero,
+            TopicNames.IsValid(requested.Name!) ? ErrorCode.UnknownTopicOrPartition : ErrorCode.InvalidTopicException,
+            context
+        );
     }
 
     private static MetadataResponse.MetadataResponseTopic Failed(string? name, Uuid id, ErrorCode error, RequestContext context) =>

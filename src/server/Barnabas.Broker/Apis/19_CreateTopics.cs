@@ -25,7 +25,9 @@ internal sealed class CreateTopicsApi(ControllerChannel controller, ControllerMu
         };
         var denied = TakeDenied(context, request);
         var response =
-            request.Topics.Count == 0 && denied.Count > 0 ? new CreateTopicsResponse() : await controller.SendForClientAsync(context, request, controllerContext);
+            request.Topics.Count == 0 && denied.Count > 0
+                ? new CreateTopicsResponse()
+                : await controller.SendForClientAsync(context, request, controllerContext);
         foreach (var name in denied)
             response.Topics.Add(
                 new()

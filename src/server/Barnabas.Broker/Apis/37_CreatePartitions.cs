@@ -21,7 +21,9 @@ internal sealed class CreatePartitionsApi(ControllerChannel controller, Controll
         var denied = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Alter, ResourceType.Topic, topic.Name));
         request.Topics.RemoveAll(denied.Contains);
         var response =
-            denied.Count > 0 && request.Topics.Count == 0 ? new CreatePartitionsResponse() : await controller.SendForClientAsync(context, request, controllerContext);
+            denied.Count > 0 && request.Topics.Count == 0
+                ? new CreatePartitionsResponse()
+                : await controller.SendForClientAsync(context, request, controllerContext);
         foreach (var name in denied.Select(topic => topic.Name).Distinct())
             response.Results.Add(
                 new()

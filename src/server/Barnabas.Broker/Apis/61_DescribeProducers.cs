@@ -55,7 +55,10 @@ internal sealed class DescribeProducersApi(ReplicaManager replicas) : ApiHandler
         return result;
     }
 
-    private static DescribeProducersResponse BuildResponse(DescribeProducersRequest request, Func<string, int, DescribeProducersResponse.PartitionResponse> resultOf)
+    private static DescribeProducersResponse BuildResponse(
+        DescribeProducersRequest request,
+        Func<string, int, DescribeProducersResponse.PartitionResponse> resultOf
+    )
     {
         var response = new DescribeProducersResponse();
         foreach (var topic in request.Topics)

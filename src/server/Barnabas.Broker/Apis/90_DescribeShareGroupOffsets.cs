@@ -8,9 +8,9 @@ using Barnabas.Coordination.Sharing;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
-using RequestedGroup = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup;
 using Group = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup;
 using Partition = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition;
+using RequestedGroup = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup;
 using Topic = Barnabas.Protocol.Messages.DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseTopic;
 
 namespace Barnabas.Broker.Apis;

@@ -62,7 +62,8 @@ internal static class NodeLogs
         var metadataPath = Path.GetFullPath(config.MetadataLogDir);
         var state = logs.Directories.FirstOrDefault(d => d.Path == metadataPath)?.State ?? new LogDirectoryState(metadataPath, services.Logger);
         state.EnsureOnline();
-        var properties = MetaProperties.Read(services.Disk, metadataPath) ?? throw new ConfigException($"No readable meta.properties file found in {metadataPath}");
+        var properties = MetaProperties.Read(services.Disk, metadataPath)
+            ?? throw new ConfigException($"No readable meta.properties file found in {metadataPath}");
         return MetadataNode.Open(WithRecordedControllers(config, services.Disk), properties, services, state, network, new Random(random.Next()), loggers);
     }
 

@@ -216,7 +216,11 @@ internal sealed class StoredShareGroupState(
         }
     }
 
-    private async Task<TResponse> CallCoordinatorAsync<TRequest, TResponse>(SharePartitionKey key, TRequest request, Func<TRequest, Task<TResponse>> callLocally)
+    private async Task<TResponse> CallCoordinatorAsync<TRequest, TResponse>(
+        SharePartitionKey key,
+        TRequest request,
+        Func<TRequest, Task<TResponse>> callLocally
+    )
         where TRequest : IRequest<TResponse>
         where TResponse : IResponse, new()
     {

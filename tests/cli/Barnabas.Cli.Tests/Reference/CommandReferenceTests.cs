@@ -20,7 +20,12 @@ public sealed partial class CommandReferenceTests
             VerbCatalog
                 .Entries.OrderBy(entry => entry.Name, StringComparer.Ordinal)
                 .Select(entry =>
-                    new[] { links.GetValueOrDefault(entry.Name, Code(entry.Name)), entry.Script is null ? "" : Code(entry.Script + ".sh"), Escape(entry.Summary) }
+                    new[]
+                    {
+                        links.GetValueOrDefault(entry.Name, Code(entry.Name)),
+                        entry.Script is null ? "" : Code(entry.Script + ".sh"),
+                        Escape(entry.Summary),
+                    }
                 )
         );
         page.Verify();

@@ -106,7 +106,9 @@ public sealed class ConnectReferenceTests
             .Elements("summary")
             .Nodes();
         var text = string.Concat(
-            nodes.Select(node => node is XElement element ? Code(element.Attribute("cref")?.Value.Split('.')[^1] ?? element.Value) : Escape(((XText)node).Value))
+            nodes.Select(node =>
+                node is XElement element ? Code(element.Attribute("cref")?.Value.Split('.')[^1] ?? element.Value) : Escape(((XText)node).Value)
+            )
         );
         return string.Join(' ', text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
     }

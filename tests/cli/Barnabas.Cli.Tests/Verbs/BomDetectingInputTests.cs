@@ -39,7 +39,10 @@ public sealed class BomDetectingInputTests
     private static async Task<byte[]> ReadAsync(byte[] bytes, int maxChunkBytes)
     {
         using var output = new MemoryStream();
-        await using var input = await BomDetectingInput.OpenAsync(new ChunkedStream(bytes, new Random(1), maxChunkBytes), TestContext.Current.CancellationToken);
+        await using var input = await BomDetectingInput.OpenAsync(
+            new ChunkedStream(bytes, new Random(1), maxChunkBytes),
+            TestContext.Current.CancellationToken
+        );
         await input.CopyToAsync(output, TestContext.Current.CancellationToken);
         return output.ToArray();
     }

@@ -36,7 +36,9 @@ public sealed partial class OptionToolsTests
             ? "help "
                 + string.Join(
                     ' ',
-                    Options(run.Error).Where(option => !BarnabasOptions.Contains(option) && !BarnabasOptions.Contains($"{option} of {arguments[0]}")).Order(StringComparer.Ordinal)
+                    Options(run.Error)
+                        .Where(option => !BarnabasOptions.Contains(option) && !BarnabasOptions.Contains($"{option} of {arguments[0]}"))
+                        .Order(StringComparer.Ordinal)
                 )
             : run.Error.Split('\n')[0];
         string[] actual = [$"{run.Status}", output];

@@ -135,7 +135,10 @@ public sealed class ShareConsumerToolsTests(BrokerFixture broker) : IClassFixtur
         var invalid = await broker.RunAsync("kafka-share-consumer-perf-test", "--topic", "fast");
         Assert.Equal(
             (1, true),
-            (invalid.Status, invalid.Error.StartsWith("Exactly one of the following arguments is required: [messages], [num-records]\n", StringComparison.Ordinal))
+            (
+                invalid.Status,
+                invalid.Error.StartsWith("Exactly one of the following arguments is required: [messages], [num-records]\n", StringComparison.Ordinal)
+            )
         );
     }
 

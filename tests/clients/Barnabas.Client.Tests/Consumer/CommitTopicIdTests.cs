@@ -81,7 +81,12 @@ public sealed class CommitTopicIdTests
             var error = nextError();
             if (error == ErrorCode.None)
                 _committed.Enqueue(mock.Topics.Single(known => known.Key == topic.Name || known.Value.Id == topic.TopicId).Key);
-            return new() { Name = topic.Name, TopicId = topic.TopicId, Partitions = [new() { ErrorCode = error }] };
+            return new()
+            {
+                Name = topic.Name,
+                TopicId = topic.TopicId,
+                Partitions = [new() { ErrorCode = error }],
+            };
         }
     }
 }

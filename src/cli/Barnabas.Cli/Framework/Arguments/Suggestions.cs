@@ -17,7 +17,10 @@ internal static class Suggestions
         var body = given.TrimStart('-');
         var ranked = candidates
             .Select(candidate =>
-                (Name: candidate, Distance: candidate.TrimStart('-') is var other && other.StartsWith(body, StringComparison.Ordinal) ? 0 : Distance(body, other))
+                (
+                    Name: candidate,
+                    Distance: candidate.TrimStart('-') is var other && other.StartsWith(body, StringComparison.Ordinal) ? 0 : Distance(body, other)
+                )
             )
             .OrderBy(candidate => candidate.Distance)
             .ToList();

@@ -100,8 +100,9 @@ internal sealed class OptionParser(string summary, bool allowsAbbreviations = fa
         if (_options.Exists(option => option.IsForHelp && result.Has(option)))
             return result;
         if (positionals.Count > 0)
-            throw new OptionException($"Found non argument parameters: {string.Join(", ", positionals)}"
-                + $"{LookalikeCharacters.Explain(positionals)}{PositionalArgumentHint}");
+            throw new OptionException(
+                $"Found non argument parameters: {string.Join(", ", positionals)}" + $"{LookalikeCharacters.Explain(positionals)}{PositionalArgumentHint}"
+            );
         var missing = _options.Where(option => option.IsRequired && !result.Has(option)).ToList();
         if (missing.Count > 0)
             throw new OptionException($"Missing required option(s) [{string.Join(", ", missing.Select(OptionException.NameOf))}]");

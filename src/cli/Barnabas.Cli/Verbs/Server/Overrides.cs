@@ -15,7 +15,9 @@ internal static class Overrides
                 text = arguments[at]["--override=".Length..];
             else if (arguments[at] != "--override")
                 throw new VerbException(
-                    arguments[at].StartsWith('-') ? $"{arguments[at].TrimStart('-')} is not a recognized option" : $"Found non argument parameters: {arguments[at]}"
+                    arguments[at].StartsWith('-')
+                        ? $"{arguments[at].TrimStart('-')} is not a recognized option"
+                        : $"Found non argument parameters: {arguments[at]}"
                 );
             else if (++at == arguments.Count)
                 throw new VerbException("Option override requires an argument");

@@ -51,7 +51,12 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
             $"The offset of partition {partition} cannot be committed: {ErrorCodes.Message(ErrorCode.UnknownTopicOrPartition)}"
         );
 
-    private async Task<List<TopicPartition>> CommitExistingAsync(NodeConnection connection, CommitOffsets commit, CommitKind kind, CancellationToken cancellationToken)
+    private async Task<List<TopicPartition>> CommitExistingAsync(
+        NodeConnection connection,
+        CommitOffsets commit,
+        CommitKind kind,
+        CancellationToken cancellationToken
+    )
     {
         var (offsets, topicIds) = (commit.Offsets, commit.TopicIds);
         var supportsIds = OffsetRequests.CanCommitByTopicId(connection);
@@ -64,7 +69,9 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         // and it omits the topics of the previous subscription.
         var existing = await TopicIdsAsync(connection, offsets.Keys, cancellationToken);
         var current = offsets
-            .Where(offset => existing.TryGetValue(offset.Key.Topic, out var id) && (id == Uuid.Zero || topicIds[offset.Key] == Uuid.Zero || topicIds[offset.Key] == id))
+            .Where(offset =>
+                existing.TryGetValue(offset.Key.Topic, out var id) && (id == Uuid.Zero || topicIds[offset.Key] == Uuid.Zero || topicIds[offset.Key] == id)
+            )
             .ToDictionary();
         var omitted = offsets.Keys.Except(current.Keys).ToList();
         if (current.Count > 0)

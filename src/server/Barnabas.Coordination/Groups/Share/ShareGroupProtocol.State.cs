@@ -39,7 +39,11 @@ internal sealed partial class ShareGroupProtocol
             return null;
 
         records.Add(ShareGroupRecords.StatePartitions(group.GroupId, state.MarkInitializing(toInitialize.ToImmutable())));
-        return InitializeRequest(group.GroupId, groupEpoch, toInitialize.Select(topic => (topic.Key, topic.Value.Partitions.Select(partition => (partition, -1L)))));
+        return InitializeRequest(
+            group.GroupId,
+            groupEpoch,
+            toInitialize.Select(topic => (topic.Key, topic.Value.Partitions.Select(partition => (partition, -1L))))
+        );
     }
 
     /// <summary>Marks the given partitions as initialized.</summary>
@@ -181,7 +185,12 @@ internal sealed partial class ShareGroupProtocol
             return new([], (response, null));
 
         return new(
-            [ShareGroupRecords.StatePartitions(group.GroupId, (group.StatePartitions ?? ShareStatePartitions.Empty).MarkInitializing(toInitialize.ToImmutable()))],
+            [
+                ShareGroupRecords.StatePartitions(
+                    group.GroupId,
+                    (group.StatePartitions ?? ShareStatePartitions.Empty).MarkInitializing(toInitialize.ToImmutable())
+                ),
+            ],
             (response, InitializeRequest(group.GroupId, group.GroupEpoch, offsets))
         );
     }

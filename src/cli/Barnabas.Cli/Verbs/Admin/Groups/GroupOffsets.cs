@@ -16,7 +16,12 @@ internal static class GroupOffsets
     }
 
     /// <summary>Fetches a group's committed offsets with their leader epochs and metadata.</summary>
-    public static async Task<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata?>> FetchAsync(VerbContext context, AdminClient admin, string group, TimeSpan timeout)
+    public static async Task<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata?>> FetchAsync(
+        VerbContext context,
+        AdminClient admin,
+        string group,
+        TimeSpan timeout
+    )
     {
         var request = new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { [group] = null };
         return (await admin.ListGroupOffsetsAsync(request, timeout: timeout, cancellationToken: context.Stop))[group].Value;
@@ -31,7 +36,13 @@ internal static class GroupOffsets
     }
 
     /// <summary>Looks up a log offset for each partition. The offset is negative if no record is at or after a requested timestamp.</summary>
-    public static async Task<Dictionary<TopicPartition, long>> ListAsync(VerbContext context, AdminClient admin, IReadOnlyCollection<TopicPartition> partitions, OffsetSpec spec, TimeSpan? timeout = null)
+    public static async Task<Dictionary<TopicPartition, long>> ListAsync(
+        VerbContext context,
+        AdminClient admin,
+        IReadOnlyCollection<TopicPartition> partitions,
+        OffsetSpec spec,
+        TimeSpan? timeout = null
+    )
     {
         if (partitions.Count == 0)
             return [];

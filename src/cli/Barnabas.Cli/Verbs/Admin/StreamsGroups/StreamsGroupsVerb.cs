@@ -28,10 +28,7 @@ internal sealed class StreamsGroupsVerb : Verb
             else if (options.Has(_all.Describe))
                 await new StreamsGroupDescriber(context, admin, _all, options).RunAsync(await groups.SelectedIdsAsync());
             else if (options.Has(_all.Delete))
-                await new StreamsGroupDeleter(context, admin, timeout).RunAsync(
-                    await groups.SelectedIdsAsync(),
-                    options.Has(_all.DeleteAllInternalTopics)
-                );
+                await new StreamsGroupDeleter(context, admin, timeout).RunAsync(await groups.SelectedIdsAsync(), options.Has(_all.DeleteAllInternalTopics));
             else if (options.Has(_all.ResetOffsets))
                 await new StreamsOffsetResetter(context, admin, _all, options).RunAsync(await groups.SelectedIdsAsync());
             else

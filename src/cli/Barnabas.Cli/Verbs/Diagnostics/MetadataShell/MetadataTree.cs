@@ -59,9 +59,13 @@ internal static class MetadataTree
 
     private static ShellDirectory Cluster(ClusterImage cluster) =>
         ShellDirectory.Of(
-            ("brokers", () => ShellDirectory.OfTexts(cluster.Brokers.Select(broker => KeyValuePair.Create(Text(broker.Key), RegistrationTexts.Of(broker.Value))))),
+            ("brokers", () =>
+                ShellDirectory.OfTexts(cluster.Brokers.Select(broker => KeyValuePair.Create(Text(broker.Key), RegistrationTexts.Of(broker.Value))))
+            ),
             ("controllers", () =>
-                ShellDirectory.OfTexts(cluster.Controllers.Select(controller => KeyValuePair.Create(Text(controller.Key), RegistrationTexts.Of(controller.Value))))
+                ShellDirectory.OfTexts(
+                    cluster.Controllers.Select(controller => KeyValuePair.Create(Text(controller.Key), RegistrationTexts.Of(controller.Value)))
+                )
             )
         );
 

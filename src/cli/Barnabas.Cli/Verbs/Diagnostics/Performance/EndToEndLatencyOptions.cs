@@ -72,7 +72,9 @@ internal sealed class EndToEndLatencyOptions
         options.Require(BootstrapServer, Topic, Records, Acks, RecordSize);
         if (options.Required(Acks) is not ("1" or "all"))
             throw new OptionException("Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. Please use '1' or 'all'.");
-        foreach (var (option, minimum) in ((OptionSpec, int)[])[(Records, 1), (RecordSize, 0), (KeySize, 0), (HeaderKeySize, 0), (HeaderSize, -1), (Headers, 0)])
+        foreach (
+            var (option, minimum) in ((OptionSpec, int)[])[(Records, 1), (RecordSize, 0), (KeySize, 0), (HeaderKeySize, 0), (HeaderSize, -1), (Headers, 0)]
+        )
             if (options.IntOf(option) < minimum)
                 throw new OptionException($"Invalid value for --{option.Names[0]}: it must be at least {minimum}.");
     }

@@ -14,7 +14,10 @@ internal static class WorkerLogins
     /// <inheritdoc cref="Complete(Dictionary{string, string})"/>
     public static Dictionary<string, string> Complete(Dictionary<string, string> properties, JvmOptions jvm)
     {
-        if (!properties.ContainsKey(BasicAuthentication.LoginKey) && LoginFile.Read(jvm)?.GetValueOrDefault(BasicAuthentication.LoginContext) is { Count: > 0 } entries)
+        if (
+            !properties.ContainsKey(BasicAuthentication.LoginKey)
+            && LoginFile.Read(jvm)?.GetValueOrDefault(BasicAuthentication.LoginContext) is { Count: > 0 } entries
+        )
             properties[BasicAuthentication.LoginKey] = string.Join(' ', entries.Select(LoginModules.ToText));
 
         // In Kafka Connect, the KafkaClient section also applies to the connectors' clients for which the worker's file enables SASL.

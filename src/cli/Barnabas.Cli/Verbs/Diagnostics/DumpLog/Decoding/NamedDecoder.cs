@@ -20,7 +20,8 @@ internal sealed class NamedDecoder(string keyClass, string valueClass) : IRecord
         name[(name.LastIndexOf('.') + 1)..] switch
         {
             "StringDecoder" => bytes => Encoding.UTF8.GetString(bytes.Span),
-            "IntegerDecoder" => bytes => bytes.Length == 4 ? BinaryPrimitives.ReadInt32BigEndian(bytes.Span).ToString(null, null) : throw SizeMismatch(bytes, 4),
+            "IntegerDecoder" => bytes =>
+                bytes.Length == 4 ? BinaryPrimitives.ReadInt32BigEndian(bytes.Span).ToString(null, null) : throw SizeMismatch(bytes, 4),
             "LongDecoder" => bytes => bytes.Length == 8 ? BinaryPrimitives.ReadInt64BigEndian(bytes.Span).ToString(null, null) : throw SizeMismatch(bytes, 8),
             "DefaultDecoder" => bytes => Convert.ToHexStringLower(bytes.Span),
             _ => throw new VerbException($"Could not find class {name}. Supported decoders: StringDecoder, IntegerDecoder, LongDecoder and DefaultDecoder"),
