@@ -26,6 +26,8 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     private bool _anyFrame;
     private int _reservedBytes;
     private long _reservedAt = NotReserved;
+    private long _firstRequestedAt = NotReserved;
+    private long _receivingSince = NotReserved;
 
     /// <summary>The maximum frame size.</summary>
     public int MaxFrameBytes { get; set; } = maxFrameBytes;
@@ -37,7 +39,13 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     /// The time since memory was last reserved for the current frame. A frame remains the current one until the next read. Zero if there is no reservation,
     /// or while the reader waits for one. Thread-safe.
     /// </summary>
-    public TimeSpan ReservationAge => Interlocked.Read(ref _reservedAt) is var at and not NotReserved ? time.GetElapsedTime(at) : TimeSpan.Zero;
+    public TimeSpan ReservationAge => Since(ref _reservedAt);
+
+    /// <summary>The time since the latest large frame first requested memory, including the time that it waited. Thread-safe.</summary>
+    public TimeSpan RequestAge => Since(ref _firstRequestedAt);
+
+    /// <summary>How long the reader has waited for the next byte of a frame that has a reservation. Zero if it is not waiting for one. Thread-safe.</summary>
+    public TimeSpan ReceiveWaitTime => Since(ref _receivingSince);
 
     /// <summary>Reads the next complete frame from the buffered data.</summary>
     /// <exception cref="FrameException">The length prefix is invalid or too large. The stream is then unusable.</exception>
@@ -73,7 +81,10 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
         if (growth > Math.Max(MaxReceiveBytes, _reservedBytes) && MaxFrameBytes >= _listenerMaxFrameBytes)
             await ReserveAsync(growth, cancellationToken);
         var freeSpace = EnsureFreeSpace(growth);
+        if (_reservedBytes > 0)
+            Volatile.Write(ref _receivingSince, time.GetTimestamp());
         var received = await connection.ReceiveAsync(freeSpace, cancellationToken);
+        Volatile.Write(ref _receivingSince, NotReserved);
         _end += received;
         if (received == freeSpace.Length)
             _receiveBytes = Math.Min(MaxReceiveBytes, _receiveBytes * 2);
@@ -96,6 +107,8 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
         _start = _end = 0;
     }
 
+    private TimeSpan Since(ref long timestamp) => Interlocked.Read(ref timestamp) is var at and not NotReserved ? time.GetElapsedTime(at) : TimeSpan.Zero;
+
     private bool TryReadLength(out int length)
     {
         length = 0;
@@ -111,6 +124,8 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     private async ValueTask ReserveAsync(int totalBytes, CancellationToken cancellationToken)
     {
         Volatile.Write(ref _reservedAt, NotReserved);
+        if (_reservedBytes == 0)
+            Volatile.Write(ref _firstRequestedAt, time.GetTimestamp());
         await memory.ReserveAsync(this, totalBytes - _reservedBytes, cancellationToken);
         _reservedBytes = totalBytes;
         Volatile.Write(ref _reservedAt, time.GetTimestamp());

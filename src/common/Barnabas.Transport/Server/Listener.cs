@@ -15,6 +15,7 @@ public sealed class Listener : IAsyncDisposable
 
     // The default request.timeout.ms of clients, after which they have abandoned the request.
     private static readonly TimeSpan StalledRequestTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StalledRequestGracePeriod = TimeSpan.FromSeconds(1);
 
     private readonly ITransportListener _transport;
     private readonly IFrameHandler _handler;
@@ -27,6 +28,8 @@ public sealed class Listener : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private Task _accepting = Task.CompletedTask;
     private readonly ITimer _idleTimer;
+    private readonly TimeSpan _checkInterval;
+    private long? _memoryWarningAt;
     private int _held;
     private long? _descriptorsLoggedAt;
 
@@ -47,11 +50,11 @@ public sealed class Listener : IAsyncDisposable
         _quotas = quotas;
         _time = time;
         _logger = logger;
-        var period =
+        _checkInterval =
             options.MaxIdle > TimeSpan.Zero
                 ? TimeSpan.FromTicks(Math.Clamp(options.MaxIdle.Ticks / 10, TimeSpan.FromMilliseconds(10).Ticks, MaxCheckInterval.Ticks))
                 : MaxCheckInterval;
-        _idleTimer = time.CreateTimer(static l => ((Listener)l!).CloseIdle(), this, period, period);
+        _idleTimer = time.CreateTimer(static l => ((Listener)l!).CloseIdle(), this, _checkInterval, _checkInterval);
     }
 
     /// <summary>The configured listener name, such as PLAINTEXT.</summary>
@@ -235,18 +238,29 @@ public sealed class Listener : IAsyncDisposable
         }
     }
 
+    private void OnMemoryExhausted()
+    {
+        // The next requests in the queue may have stalled too.
+        if (_checkInterval > StalledRequestGracePeriod)
+            _idleTimer.Change(StalledRequestGracePeriod, _checkInterval);
+        if (_memoryWarningAt is { } last && _time.GetElapsedTime(last) < MaxCheckInterval)
+            return;
+        _memoryWarningAt = _time.GetTimestamp();
+        TransportLogMessages.RequestMemoryExhausted(_logger, Name, _options.RequestMemory.MaxBytes);
+    }
+
     private void CloseIdle()
     {
         var needsMemory = _options.RequestMemory.HasWaiters;
-        if (needsMemory)
-            TransportLogMessages.RequestMemoryExhausted(_logger, Name, _options.RequestMemory.MaxBytes);
+        if (needsMemory && !_connections.IsEmpty)
+            OnMemoryExhausted();
         foreach (var (_, connection) in _connections)
         {
             if (_options.MaxIdle > TimeSpan.Zero && connection.IsIdleFor(_options.MaxIdle))
             {
                 connection.Close("idle for longer than connections.max.idle.ms");
             }
-            else if (needsMemory && connection.HasHeldRequestMemoryFor(StalledRequestTimeout))
+            else if (needsMemory && connection.HasStalledRequest(StalledRequestTimeout, StalledRequestGracePeriod))
             {
                 const string Reason = "its request has stalled while other requests wait for memory";
                 TransportLogMessages.BadFrame(_logger, connection.RemoteEndPoint, Name, Reason);

@@ -141,10 +141,11 @@ public sealed class ServerConnection
         && (InFlight == 0 || _responses.HasUnsent || !_isReceiving);
 
     /// <summary>
-    /// Whether the connection has held its request memory reservation for at least the given time. This happens if the peer does not finish sending a large
-    /// request or does not read earlier responses. Always false while the connection is throttled.
+    /// Whether the peer holds request memory without finishing its request or reading earlier responses. A request that spent the timeout waiting for
+    /// memory gets only the grace period to send more data, so that queued stalled requests do not each take a full timeout. False while throttled.
     /// </summary>
-    internal bool HasHeldRequestMemoryFor(TimeSpan limit) => _reader.ReservationAge >= limit && MutedFor() <= TimeSpan.Zero;
+    internal bool HasStalledRequest(TimeSpan timeout, TimeSpan gracePeriod) =>
+        (_reader.ReservationAge >= timeout || (_reader.ReceiveWaitTime >= gracePeriod && _reader.RequestAge >= timeout)) && MutedFor() <= TimeSpan.Zero;
 
     /// <summary>Runs both loops to the end. Never throws.</summary>
     internal async Task RunAsync()

@@ -84,6 +84,33 @@ public sealed class RequestMemoryTests
     }
 
     [Fact]
+    public async Task A_stalled_request_gets_no_new_timeout_after_waiting_for_memory()
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
+        await using var server = await ServerFixture.StartAsync(sockets: false, Options, time: time);
+        await _memory.ReserveAsync(this, Limit + 1, default);
+        await using var peer = await server.ConnectAsync();
+        var sending = ServerFixture.SendAsync(peer, ServerFixture.Frame(new byte[RequestBytes])[..^1]);
+        await UntilAsync(() => _memory.HasWaiters);
+        time.Advance(TimeSpan.FromMinutes(1));
+        Assert.Equal(1, server.Listener.ConnectionCount);
+
+        _memory.Release(Limit + 1);
+        await sending;
+        await UntilAsync(() => _memory.ReservedBytes >= RequestBytes);
+        var waiting = _memory.ReserveAsync(new object(), RequestBytes, default);
+        // Stays below the 30-second timeout.
+        for (var seconds = 0; seconds < 25 && !waiting.IsCompleted; seconds++)
+        {
+            time.Advance(TimeSpan.FromSeconds(1));
+            await Task.WhenAny(waiting, Task.Delay(200));
+        }
+
+        Assert.Contains("has stalled", await server.NextCloseReasonAsync(), StringComparison.Ordinal);
+        await waiting;
+    }
+
+    [Fact]
     public async Task Memory_is_released_when_a_peer_closes_in_the_middle_of_a_request()
     {
         await using var server = await ServerFixture.StartAsync(sockets: false, Options);
