@@ -14,33 +14,18 @@ namespace Barnabas.Broker.Apis;
 // next batch cannot overtake one whose partition is still being added.
 internal sealed partial class ProduceApi
 {
-    private readonly TransactionalRequestSequencer _sequencer = new();
-
-    private async ValueTask<ProduceResponse?> HandleTransactionalAsync(RequestContext context, ProduceRequest request, string transactionalId)
+    private async ValueTask<List<PendingAppend>?> VerifyAndAppendAsync(
+        RequestContext context,
+        ProduceRequest request,
+        ProduceResponse response,
+        string transactionalId
+    )
     {
-        var response = new ProduceResponse();
-        List<PendingAppend>? pending;
-        using (var turn = _sequencer.Enter(context.Connection))
-        {
-            await turn.Previous;
-            var verified = new Dictionary<TopicPartition, VerificationResult>();
-            var targets = Targets(context, request, out var producer);
-            if (targets.Count > 0)
-            {
-                await verifier.VerifyAsync(
-                    targets,
-                    transactionalId,
-                    producer,
-                    TransactionVerifier.OfProduce(context.ApiVersion),
-                    verified,
-                    context.Cancellation
-                );
-            }
-
-            pending = await AppendAsync(context, request, response, verified);
-        }
-
-        return await RespondAsync(context, request, response, pending);
+        var verified = new Dictionary<TopicPartition, VerificationResult>();
+        var targets = Targets(context, request, out var producer);
+        if (targets.Count > 0)
+            await verifier.VerifyAsync(targets, transactionalId, producer, TransactionVerifier.OfProduce(context.ApiVersion), verified, context.Cancellation);
+        return await AppendAsync(context, request, response, verified);
     }
 
     /// <summary>The partitions whose batches belong to a transaction, and their producer.</summary>

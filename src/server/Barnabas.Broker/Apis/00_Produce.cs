@@ -43,16 +43,16 @@ internal sealed partial class ProduceApi(
         context.IsExemptFromRequestQuota = request.Acks == 0;
         if (context.HasAuthorizer)
             RequireTransactionalId(context, request);
-        if (request.TransactionalId is { } transactionalId)
-            return HandleTransactionalAsync(context, request, transactionalId);
         var response = new ProduceResponse();
-        var appending = AppendAsync(context, request, response, null);
+        var appending = request.TransactionalId is { } transactionalId
+            ? VerifyAndAppendAsync(context, request, response, transactionalId)
+            : AppendAsync(context, request, response, null);
         return appending.IsCompletedSuccessfully
             ? RespondAsync(context, request, response, appending.Result)
             : RespondLaterAsync(context, request, response, appending.AsTask());
     }
 
-    // The request waits for a busy log, and the next request on its connection must not overtake it.
+    // The request waits for a busy log or for its transaction coordinator, and the next request on its connection must not overtake it.
     private async ValueTask<ProduceResponse?> RespondLaterAsync(
         RequestContext context,
         ProduceRequest request,

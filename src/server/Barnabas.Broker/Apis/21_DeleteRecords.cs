@@ -20,24 +20,26 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
     {
         var pending = new List<(Partition Partition, long Offset, DeleteRecordsResponse.DeleteRecordsPartitionResult Result)>();
         var changed = new List<UnifiedLog>();
-        var response = BuildResponse(request, (topic, partition) =>
+        var response = BuildResponse(request, ErrorCode.TopicAuthorizationFailed);
+        foreach (var (topic, results) in request.Topics.Zip(response.Topics))
         {
-            if (!context.IsAuthorized(AclOperation.Delete, ResourceType.Topic, topic))
-                return Failed(partition, ErrorCode.TopicAuthorizationFailed);
-            try
+            foreach (var (partition, result) in topic.Partitions.Zip(results.Partitions))
             {
-                var (deleted, offset) = Delete(topic, partition, changed);
-                var result = new DeleteRecordsResponse.DeleteRecordsPartitionResult { PartitionIndex = partition.PartitionIndex };
-                Update(result, deleted.LowWatermark);
-                if (result.ErrorCode == ErrorCode.None && result.LowWatermark < offset)
-                    pending.Add((deleted, offset, result));
-                return result;
+                if (!context.IsAuthorized(AclOperation.Delete, ResourceType.Topic, topic.Name))
+                    continue;
+                try
+                {
+                    var (deleted, offset) = await DeleteAsync(topic.Name, partition, changed, context.Cancellation);
+                    Update(result, deleted.LowWatermark);
+                    if (result.ErrorCode == ErrorCode.None && result.LowWatermark < offset)
+                        pending.Add((deleted, offset, result));
+                }
+                catch (KafkaException e)
+                {
+                    result.ErrorCode = e.ErrorCode;
+                }
             }
-            catch (KafkaException e)
-            {
-                return Failed(partition, e.ErrorCode);
-            }
-        });
+        }
         var startedAt = time.GetTimestamp();
         await logs.CheckpointLogStartOffsetsAsync(changed);
         while (pending.Count > 0 && time.GetElapsedTime(startedAt).TotalMilliseconds < request.TimeoutMs)
@@ -53,9 +55,14 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
     }
 
     protected override DeleteRecordsResponse ErrorResponse(RequestContext context, DeleteRecordsRequest request, KafkaException error) =>
-        BuildResponse(request, (_, partition) => Failed(partition, error.ErrorCode));
+        BuildResponse(request, error.ErrorCode);
 
-    private (Partition Partition, long Offset) Delete(string topic, DeleteRecordsRequest.DeleteRecordsPartition requested, List<UnifiedLog> changed)
+    private async ValueTask<(Partition Partition, long Offset)> DeleteAsync(
+        string topic,
+        DeleteRecordsRequest.DeleteRecordsPartition requested,
+        List<UnifiedLog> changed,
+        CancellationToken cancellation
+    )
     {
         if (TopicNames.IsInternal(topic))
             throw new KafkaException(ErrorCode.InvalidTopicException, $"Cannot delete records of internal topic {topic}");
@@ -69,7 +76,14 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
         var offset = requested.Offset == HighWatermark ? log.HighWatermark : requested.Offset;
         if (offset < 0)
             throw new KafkaException(ErrorCode.OffsetOutOfRange, $"The offset {offset} for partition {partition.TopicPartition} is not valid");
-        if (log.MaybeIncrementLogStartOffset(offset))
+        bool hasChanged;
+        using (await log.AppendGate.EnterAsync(cancellation))
+        {
+            // Leadership may have moved during the wait.
+            replicas.GetLeader(partition.TopicPartition);
+            hasChanged = log.MaybeIncrementLogStartOffset(offset);
+        }
+        if (hasChanged)
         {
             changed.Add(log);
             partition.CompleteFollowerFetches();
@@ -88,17 +102,14 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
             ErrorCode = error,
         };
 
-    private static DeleteRecordsResponse BuildResponse(
-        DeleteRecordsRequest request,
-        Func<string, DeleteRecordsRequest.DeleteRecordsPartition, DeleteRecordsResponse.DeleteRecordsPartitionResult> resultOf
-    )
+    private static DeleteRecordsResponse BuildResponse(DeleteRecordsRequest request, ErrorCode error)
     {
         var response = new DeleteRecordsResponse();
         foreach (var topic in request.Topics)
         {
             var result = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
             foreach (var partition in topic.Partitions)
-                result.Partitions.Add(resultOf(topic.Name, partition));
+                result.Partitions.Add(Failed(partition, error));
             response.Topics.Add(result);
         }
         return response;

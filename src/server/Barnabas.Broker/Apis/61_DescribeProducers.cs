@@ -10,14 +10,19 @@ namespace Barnabas.Broker.Apis;
 
 internal sealed class DescribeProducersApi(ReplicaManager replicas) : ApiHandler<DescribeProducersRequest, DescribeProducersResponse>(ApiKey.DescribeProducers)
 {
-    protected override ValueTask<DescribeProducersResponse?> HandleAsync(RequestContext context, DescribeProducersRequest request) =>
-        new(
-            BuildResponse(request, (topic, index) =>
-                context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic)
-                    ? Describe(topic, index)
-                    : new() { PartitionIndex = index, ErrorCode = ErrorCode.TopicAuthorizationFailed }
-            )
-        );
+    protected override async ValueTask<DescribeProducersResponse?> HandleAsync(RequestContext context, DescribeProducersRequest request)
+    {
+        var response = BuildResponse(request, (_, index) => new() { PartitionIndex = index, ErrorCode = ErrorCode.TopicAuthorizationFailed });
+        foreach (var topic in response.Topics)
+        {
+            for (var i = 0; i < topic.Partitions.Count; i++)
+            {
+                if (context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.Name))
+                    topic.Partitions[i] = await DescribeAsync(topic.Name, topic.Partitions[i].PartitionIndex, context.Cancellation);
+            }
+        }
+        return response;
+    }
 
     protected override DescribeProducersResponse ErrorResponse(RequestContext context, DescribeProducersRequest request, KafkaException error) =>
         BuildResponse(request, (_, index) => new()
@@ -27,7 +32,7 @@ internal sealed class DescribeProducersApi(ReplicaManager replicas) : ApiHandler
                 ErrorMessage = error.Message,
             });
 
-    private DescribeProducersResponse.PartitionResponse Describe(string topic, int index)
+    private async ValueTask<DescribeProducersResponse.PartitionResponse> DescribeAsync(string topic, int index, CancellationToken cancellation)
     {
         var result = new DescribeProducersResponse.PartitionResponse { PartitionIndex = index };
         if (!TopicNames.IsValid(topic))
@@ -38,7 +43,9 @@ internal sealed class DescribeProducersApi(ReplicaManager replicas) : ApiHandler
         result.ErrorCode = replicas.Find(topic, index, -1, mustLead: false, out var partition);
         if (result.ErrorCode != ErrorCode.None)
             return result;
-        foreach (var producer in partition!.Log.ActiveProducers())
+        var log = partition!.Log;
+        using var permit = await log.AppendGate.EnterAsync(cancellation);
+        foreach (var producer in log.ActiveProducers())
         {
             result.ActiveProducers.Add(
                 new()

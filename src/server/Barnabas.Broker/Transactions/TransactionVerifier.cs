@@ -72,7 +72,7 @@ internal sealed class TransactionVerifier(
         CancellationToken cancellationToken
     )
     {
-        var unverified = Start(targets, producer, support, results);
+        var unverified = await StartAsync(targets, producer, support, results, cancellationToken);
         if (unverified.Count == 0)
             return;
         var errors = await CallCoordinatorAsync(transactionalId, producer, unverified, support, cancellationToken);
@@ -84,21 +84,25 @@ internal sealed class TransactionVerifier(
     }
 
     /// <summary>Obtains the verification guards and returns the partitions that need a coordinator request.</summary>
-    private List<TopicPartition> Start(
+    private async ValueTask<List<TopicPartition>> StartAsync(
         IReadOnlyList<VerificationTarget> targets,
         ProducerIdAndEpoch producer,
         TransactionSupport support,
-        Dictionary<TopicPartition, VerificationResult> results
+        Dictionary<TopicPartition, VerificationResult> results,
+        CancellationToken cancellationToken
     )
     {
         var unverified = new List<TopicPartition>(targets.Count);
         foreach (var (topicPartition, baseSequence) in targets)
         {
             var error = replicas.FindLeader(topicPartition.Topic, topicPartition.Partition, -1, out var partition);
-            var guard =
-                error == ErrorCode.None
-                    ? partition!.Log.MaybeStartTransactionVerification(producer.Id, baseSequence, producer.Epoch, support == TransactionSupport.AddPartition)
-                    : null;
+            VerificationGuard? guard = null;
+            if (error == ErrorCode.None)
+            {
+                var log = partition!.Log;
+                using (await log.AppendGate.EnterAsync(cancellationToken))
+                    guard = log.MaybeStartTransactionVerification(producer.Id, baseSequence, producer.Epoch, support == TransactionSupport.AddPartition);
+            }
             results[topicPartition] = new VerificationResult(error, guard);
             if (guard is not null)
                 unverified.Add(topicPartition);

@@ -44,6 +44,40 @@ public sealed class HungDirectoryTests
         Assert.All(await Task.WhenAll(waiting), response => Assert.Contains(response.ErrorCode, retriable));
     }
 
+    [Theory]
+    [InlineData(ApiKey.DeleteRecords)]
+    [InlineData(ApiKey.DescribeProducers)]
+    [InlineData(ApiKey.Produce)]
+    public async Task Admin_and_transactional_requests_for_a_hung_log_do_not_exhaust_the_request_threads(ApiKey api)
+    {
+        await using var node = await SingleNode.StartAsync();
+        var clients = await node.ConnectAsync(600);
+        await node.Hung.ProduceAsync(Records.Batch("old"));
+        node.Disk.Hang((_, path) => path == Segment);
+        var blocked = node.Hung.ProduceAsync(Records.Batch("blocked"));
+        await node.Disk.WaitUntilBlockedAsync();
+        var transactional = TopicClient.ProduceRequest("hung", Records.Transactional(1, 0, 0, "value"));
+        transactional.TransactionalId = "unknown";
+        var waiting = clients.Select(client => SendAsync(client.Raw)).ToList();
+
+        for (var i = 0; i < 10; i++)
+            await node.AssertHealthyAsync();
+        Assert.DoesNotContain(waiting, response => response.IsCompleted);
+        node.Disk.Resume();
+        await Task.WhenAll([blocked, .. waiting]);
+
+        Task SendAsync(RawClient client) =>
+            api switch
+            {
+                ApiKey.DeleteRecords => client.CallAsync(
+                    new DeleteRecordsRequest { Topics = [new() { Name = "hung", Partitions = [new() { Offset = 1 }] }] },
+                    2
+                ),
+                ApiKey.DescribeProducers => client.CallAsync(new DescribeProducersRequest { Topics = [new() { Name = "hung", PartitionIndexes = [0] }] }, 0),
+                _ => client.CallAsync(transactional, 9),
+            };
+    }
+
     [Fact]
     public async Task Large_produce_requests_to_a_hung_log_directory_do_not_exhaust_request_memory()
     {
