@@ -30,7 +30,8 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
             cancellationToken
         );
 
-    /// <summary>Commits offsets, retrying retriable errors until the timeout. Returns the partitions that were omitted because their topics were deleted.</summary>
+    /// <summary>Commits offsets, retrying retriable errors until the timeout.</summary>
+    /// <returns>The partitions that were omitted because their topics were deleted.</returns>
     /// <exception cref="CommitFailedException">The group rebalanced and this consumer is no longer a member.</exception>
     /// <exception cref="KafkaException">The commit failed, for example with REBALANCE_IN_PROGRESS or an authorization error.</exception>
     public async Task<List<TopicPartition>> CommitAsync(CommitOffsets commit, CommitKind kind, TimeSpan timeout, CancellationToken cancellationToken)
