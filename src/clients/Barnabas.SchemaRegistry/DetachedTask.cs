@@ -15,9 +15,9 @@ internal static class DetachedTask
 
     public static T Wait<T>(Func<Task<T>> lookup)
     {
-        var answer = Start(lookup);
-        return OneThread.Here is null || answer.IsCompleted
-            ? answer.GetAwaiter().GetResult()
+        var task = Start(lookup);
+        return OneThread.Here is null || task.IsCompleted
+            ? task.GetAwaiter().GetResult()
             : throw new InvalidOperationException("A simulation cannot wait for a schema registry: call PrepareAsync first.");
     }
 }

@@ -3,28 +3,28 @@ using System.Collections.Concurrent;
 namespace Barnabas.SchemaRegistry;
 
 /// <summary>Caches immutable registry responses. Concurrent lookups of a key share one request, and failures are not cached.</summary>
-internal sealed class RegistryResponseCache<TKey, TAnswer>(int limit)
+internal sealed class RegistryResponseCache<TKey, TResponse>(int limit)
     where TKey : notnull
 {
-    private readonly ConcurrentDictionary<TKey, Lazy<Task<TAnswer>>> _responses = new();
+    private readonly ConcurrentDictionary<TKey, Lazy<Task<TResponse>>> _responses = new();
 
     /// <summary>Gets or requests a value. <paramref name="cancellationToken"/> cancels the wait but not the shared request.</summary>
-    public Task<TAnswer> GetAsync(TKey key, Func<Task<TAnswer>> ask, CancellationToken cancellationToken)
+    public Task<TResponse> GetAsync(TKey key, Func<Task<TResponse>> fetch, CancellationToken cancellationToken)
     {
-        if (!_responses.TryGetValue(key, out var answer))
+        if (!_responses.TryGetValue(key, out var response))
         {
             if (_responses.Count >= limit)
                 _responses.Clear();
-            answer = _responses.GetOrAdd(key, new Lazy<Task<TAnswer>>(() => DetachedTask.Start(() => AskAsync(key, ask))));
+            response = _responses.GetOrAdd(key, new Lazy<Task<TResponse>>(() => DetachedTask.Start(() => FetchAsync(key, fetch))));
         }
-        return answer.Value.WaitAsync(cancellationToken);
+        return response.Value.WaitAsync(cancellationToken);
     }
 
-    private async Task<TAnswer> AskAsync(TKey key, Func<Task<TAnswer>> ask)
+    private async Task<TResponse> FetchAsync(TKey key, Func<Task<TResponse>> fetch)
     {
         try
         {
-            return await ask();
+            return await fetch();
         }
         catch
         {

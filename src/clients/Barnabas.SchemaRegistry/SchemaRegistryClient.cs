@@ -37,12 +37,12 @@ public sealed class SchemaRegistryClient : IDisposable
     /// <exception cref="SchemaRegistryException">The schema is invalid or incompatible with earlier versions, or no registry responded.</exception>
     public Task<int> RegisterAsync(string subject, SchemaDefinition schema, bool normalize = false, CancellationToken cancellationToken = default)
     {
-        return _ids.GetAsync(KeyOf(subject, schema, normalize), AskAsync, cancellationToken);
+        return _ids.GetAsync(KeyOf(subject, schema, normalize), FetchAsync, cancellationToken);
 
-        async Task<int> AskAsync()
+        async Task<int> FetchAsync()
         {
-            var answer = await SendAsync($"register the schema of subject {subject}", $"{PathOf(subject)}/versions{Normalized(normalize)}", schema);
-            return answer.Id ?? throw Incomplete("id");
+            var response = await SendAsync($"register the schema of subject {subject}", $"{PathOf(subject)}/versions{Normalized(normalize)}", schema);
+            return response.Id ?? throw Incomplete("id");
         }
     }
 
@@ -50,9 +50,9 @@ public sealed class SchemaRegistryClient : IDisposable
     /// <exception cref="SchemaRegistryException">The schema is not registered under the subject, or no registry responded.</exception>
     public Task<RegisteredSchema> FindAsync(string subject, SchemaDefinition schema, bool normalize = false, CancellationToken cancellationToken = default)
     {
-        return _registeredSchemas.GetAsync(KeyOf(subject, schema, normalize), AskAsync, cancellationToken);
+        return _registeredSchemas.GetAsync(KeyOf(subject, schema, normalize), FetchAsync, cancellationToken);
 
-        async Task<RegisteredSchema> AskAsync() =>
+        async Task<RegisteredSchema> FetchAsync() =>
             ToRegisteredSchema(await SendAsync($"find the schema in subject {subject}", PathOf(subject) + Normalized(normalize), schema));
     }
 
@@ -98,14 +98,14 @@ public sealed class SchemaRegistryClient : IDisposable
     {
         ArgumentNullException.ThrowIfNull(schema);
         var path = $"/compatibility{PathOf(subject)}/versions/latest?verbose=true";
-        var answer = await _connection.SendAsync(
+        var response = await _connection.SendAsync(
             $"compare a schema with subject {subject}",
             path,
             ToMessage(schema),
             RegistryJson.Default.CompatibilityMessage,
             cancellationToken
         );
-        return new(answer.IsCompatible ?? throw Incomplete("is_compatible"), answer.Messages ?? []);
+        return new(response.IsCompatible ?? throw Incomplete("is_compatible"), response.Messages ?? []);
     }
 
     /// <summary>The names of all subjects.</summary>
@@ -122,9 +122,9 @@ public sealed class SchemaRegistryClient : IDisposable
 
     private Task<RegisteredSchema> GetVersionAsync(string subject, string version, CancellationToken cancellationToken)
     {
-        return _registeredSchemas.GetAsync($"{version}\n{subject}", AskAsync, cancellationToken);
+        return _registeredSchemas.GetAsync($"{version}\n{subject}", FetchAsync, cancellationToken);
 
-        async Task<RegisteredSchema> AskAsync() =>
+        async Task<RegisteredSchema> FetchAsync() =>
             ToRegisteredSchema(await SendAsync($"read a version of subject {subject}", $"{PathOf(subject)}/versions/{version}"));
     }
 

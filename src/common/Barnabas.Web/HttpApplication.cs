@@ -28,47 +28,47 @@ internal sealed class HttpApplication(IHttpHandler handler, HttpServerOptions op
         var begin = time.GetTimestamp();
         var now = time.GetUtcNow();
         var remote = context.GetRequiredFeature<IHttpConnectionFeature>().RemoteIpAddress!;
-        var asked = context.GetRequiredFeature<IHttpRequestFeature>();
+        var requestFeature = context.GetRequiredFeature<IHttpRequestFeature>();
         var stop = context.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
-        HttpAnswer answer;
+        HttpAnswer response;
         try
         {
-            answer = await handler.AnswerAsync(await ReadAsync(asked, remote, stop), stop);
+            response = await handler.AnswerAsync(await ReadAsync(requestFeature, remote, stop), stop);
         }
         catch (BadHttpRequestException error)
         {
-            answer = handler.Refuse(new HttpException(error.StatusCode, error.Message));
+            response = handler.Refuse(new HttpException(error.StatusCode, error.Message));
         }
         catch (Exception error) when (!stop.IsCancellationRequested)
         {
             HttpLogMessages.Failed(logger, options.Name, remote, error);
-            answer = handler.Refuse(new HttpException(500, error.Message));
+            response = handler.Refuse(new HttpException(500, error.Message));
         }
 
-        await WriteAsync(context, answer, isHead: asked.Method == "HEAD", stop);
+        await WriteAsync(context, response, isHead: requestFeature.Method == "HEAD", stop);
         HttpLogMessages.Answered(
             logger,
             options.RequestLevel,
             remote,
             now.ToString("dd/MMM/yyyy:HH:mm:ss +0000", CultureInfo.InvariantCulture),
-            $"{asked.Method} {asked.RawTarget} {asked.Protocol}",
-            answer.Status,
-            asked.Method == "HEAD" ? 0 : answer.Body.Length,
-            Quoted(asked.Headers.Referer),
-            Quoted(asked.Headers.UserAgent),
+            $"{requestFeature.Method} {requestFeature.RawTarget} {requestFeature.Protocol}",
+            response.Status,
+            requestFeature.Method == "HEAD" ? 0 : response.Body.Length,
+            Quoted(requestFeature.Headers.Referer),
+            Quoted(requestFeature.Headers.UserAgent),
             (long)time.GetElapsedTime(begin).TotalMilliseconds
         );
     }
 
-    private static async Task<HttpRequest> ReadAsync(IHttpRequestFeature asked, IPAddress remote, CancellationToken stop)
+    private static async Task<HttpRequest> ReadAsync(IHttpRequestFeature requestFeature, IPAddress remote, CancellationToken stop)
     {
         using var body = new MemoryStream();
-        await asked.Body.CopyToAsync(body, stop);
+        await requestFeature.Body.CopyToAsync(body, stop);
         return new HttpRequest
         {
-            Method = asked.Method,
-            Target = TargetOf(asked.RawTarget),
-            Headers = asked.Headers.ToDictionary(header => header.Key, header => header.Value.ToString(), StringComparer.OrdinalIgnoreCase),
+            Method = requestFeature.Method,
+            Target = TargetOf(requestFeature.RawTarget),
+            Headers = requestFeature.Headers.ToDictionary(header => header.Key, header => header.Value.ToString(), StringComparer.OrdinalIgnoreCase),
             Body = body.GetBuffer().AsMemory(0, (int)body.Length),
             Remote = remote,
         };
@@ -83,36 +83,36 @@ internal sealed class HttpApplication(IHttpHandler handler, HttpServerOptions op
         return path < 0 ? "/" : target[path..];
     }
 
-    private async Task WriteAsync(IFeatureCollection context, HttpAnswer answer, bool isHead, CancellationToken stop)
+    private async Task WriteAsync(IFeatureCollection context, HttpAnswer response, bool isHead, CancellationToken stop)
     {
-        var response = context.GetRequiredFeature<IHttpResponseFeature>();
-        response.StatusCode = answer.Status;
-        var headers = response.Headers;
-        if (answer.Location is not null)
-            headers.Location = answer.Location;
-        if (answer.Allow is not null)
-            headers.Allow = answer.Allow;
-        if (answer.ContentType is not null)
-            headers.ContentType = answer.ContentType;
+        var responseFeature = context.GetRequiredFeature<IHttpResponseFeature>();
+        responseFeature.StatusCode = response.Status;
+        var headers = responseFeature.Headers;
+        if (response.Location is not null)
+            headers.Location = response.Location;
+        if (response.Allow is not null)
+            headers.Allow = response.Allow;
+        if (response.ContentType is not null)
+            headers.ContentType = response.ContentType;
         // RFC 9110: a 204 response has no Content-Length.
-        if (answer.Status != StatusCodes.Status204NoContent && answer.Stream is null)
-            headers.ContentLength = answer.Body.Length;
-        foreach (var (name, value) in answer.Headers)
+        if (response.Status != StatusCodes.Status204NoContent && response.Stream is null)
+            headers.ContentLength = response.Body.Length;
+        foreach (var (name, value) in response.Headers)
             headers.Append(name, value);
         var body = context.GetRequiredFeature<IHttpResponseBodyFeature>();
         await body.StartAsync(stop);
         if (isHead)
             return;
-        if (answer.Stream is null)
+        if (response.Stream is null)
         {
-            if (!answer.Body.IsEmpty)
-                await body.Writer.WriteAsync(answer.Body, stop);
+            if (!response.Body.IsEmpty)
+                await body.Writer.WriteAsync(response.Body, stop);
             return;
         }
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, stopping);
         try
         {
-            await answer.Stream(body.Writer, either.Token);
+            await response.Stream(body.Writer, either.Token);
         }
         catch (OperationCanceledException) when (either.IsCancellationRequested)
         {

@@ -15,22 +15,22 @@ internal sealed class Api(HttpClient http)
     public event Action? LoginWanted;
 
     /// <returns>The response, or an error message.</returns>
-    public Task<(T? Data, string? Failure)> AskAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken stop = default)
+    public Task<(T? Data, string? Failure)> QueryAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken stop = default)
         where T : class => SendAsync(new HttpRequestMessage(HttpMethod.Get, new Uri(path, UriKind.Relative)), type, stop);
 
     /// <summary>Sends a request with a JSON body.</summary>
     /// <returns>The response, or an error message.</returns>
-    public Task<(TAnswer? Data, string? Failure)> SendAsync<TBody, TAnswer>(
+    public Task<(TResponse? Data, string? Failure)> SendAsync<TBody, TResponse>(
         string method,
         string path,
         TBody body,
         JsonTypeInfo<TBody> bodyType,
-        JsonTypeInfo<TAnswer> answerType
+        JsonTypeInfo<TResponse> responseType
     )
-        where TAnswer : class =>
+        where TResponse : class =>
         SendAsync(
             new HttpRequestMessage(new HttpMethod(method), new Uri(path, UriKind.Relative)) { Content = JsonContent.Create(body, bodyType) },
-            answerType,
+            responseType,
             default
         );
 
@@ -59,7 +59,7 @@ internal sealed class Api(HttpClient http)
         }
         catch (Exception error) when (error is HttpRequestException or JsonException)
         {
-            failure = Words.Of("Cannot reach the console server.");
+            failure = Localizer.Of("Cannot reach the console server.");
         }
         using (response)
         {
@@ -94,7 +94,7 @@ internal sealed class Api(HttpClient http)
             }
             catch (Exception error) when (error is HttpRequestException or JsonException)
             {
-                return (null, Words.Of("Cannot reach the console server."));
+                return (null, Localizer.Of("Cannot reach the console server."));
             }
         }
     }

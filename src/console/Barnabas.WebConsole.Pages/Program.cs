@@ -11,7 +11,7 @@ builder.RootComponents.Add<HeadOutlet>("head::after");
 builder.Services.AddScoped(_ => new Api(
     new HttpClient { BaseAddress = new Uri(builder.HostEnvironment.BaseAddress + "api/"), Timeout = Timeout.InfiniteTimeSpan }
 ));
-builder.Services.AddScoped<Visit>();
+builder.Services.AddScoped<SessionState>();
 builder.Services.AddSingleton(TimeProvider.System);
 builder.Services.AddMudServices(services =>
 {
@@ -20,7 +20,7 @@ builder.Services.AddMudServices(services =>
     (services.SnackbarConfiguration.ShowTransitionDuration, services.SnackbarConfiguration.HideTransitionDuration) = (0, 0);
 });
 var host = builder.Build();
-Words.IsKorean = ((IJSInProcessRuntime)host.Services.GetRequiredService<IJSRuntime>())
+Localizer.IsKorean = ((IJSInProcessRuntime)host.Services.GetRequiredService<IJSRuntime>())
     .Invoke<string>("barnabas.language")
     .StartsWith("ko", StringComparison.Ordinal);
 await host.RunAsync();

@@ -6,7 +6,7 @@ using Barnabas.Web;
 using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Pages;
 using Barnabas.WebConsole.Routes;
-using Barnabas.WebConsole.Visitors;
+using Barnabas.WebConsole.Sessions;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.WebConsole;

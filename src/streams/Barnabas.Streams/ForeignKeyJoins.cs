@@ -58,10 +58,10 @@ internal static class ForeignKeyJoins
         var receive = Named("-subscription-receive", "SUBSCRIPTION-PROCESSOR-");
         builder.Add(NodeKind.Processor, receive, source, id => new SubscriptionReceiveNode<TKey, TValue, TForeignKey>(receive, store.Name, Bytes(id)));
         builder.AttachStore(receive, store);
-        var answer = Named("-subscription-join-foreign", "SUBSCRIPTION-PROCESSOR-");
-        builder.Add(NodeKind.Processor, answer, receive, _ => new SubscriptionJoinNode<TKey, TForeignKey, TForeign>(answer, other.Rows));
+        var subscriptionJoin = Named("-subscription-join-foreign", "SUBSCRIPTION-PROCESSOR-");
+        builder.Add(NodeKind.Processor, subscriptionJoin, receive, _ => new SubscriptionJoinNode<TKey, TForeignKey, TForeign>(subscriptionJoin, other.Rows));
         foreach (var one in other.Rows.Materialize())
-            topology.Connect(answer, one);
+            topology.Connect(subscriptionJoin, one);
         var foreignJoin = Named("-foreign-join-subscription", "SUBSCRIPTION-PROCESSOR-");
         builder.Add(NodeKind.Processor, foreignJoin, other.Name, id => new ForeignTableJoinNode<TKey, TValue, TForeignKey, TForeign>(
             foreignJoin,
@@ -78,14 +78,14 @@ internal static class ForeignKeyJoins
             keys,
             foreigns,
             (record, _) => record.Value.PrimaryPartition is { } partition ? _ => partition : null,
-            answer,
+            subscriptionJoin,
             foreignJoin
         );
-        var answers = builder.NameOr(name is null ? null : name + "-subscription-response-source", "KTABLE-SOURCE-");
-        topology.AddSource(answers, [response], keys, foreigns);
-        topology.Copartition(table.Name, answers);
+        var responseSource = builder.NameOr(name is null ? null : name + "-subscription-response-source", "KTABLE-SOURCE-");
+        topology.AddSource(responseSource, [response], keys, foreigns);
+        topology.Copartition(table.Name, responseSource);
         var resolve = Named("-subscription-response-resolver", "SUBSCRIPTION-RESPONSE-RESOLVER-PROCESSOR-");
-        builder.Add(NodeKind.Processor, resolve, answers, id => new ResponseJoinNode<TKey, TValue, TForeignKey, TForeign, TResult>(
+        builder.Add(NodeKind.Processor, resolve, responseSource, id => new ResponseJoinNode<TKey, TValue, TForeignKey, TForeign, TResult>(
             resolve,
             send,
             table.Rows,

@@ -117,9 +117,9 @@ public sealed class TopologyTestDriver : IDisposable
         (_globals?.Has(name) is true ? _globals : _task).View<TStore>(name)
         ?? throw new TopologyException($"Store {name} is not of type {typeof(TStore).Name}.");
 
-    private void Take(in OutputRecord lent)
+    private void Take(in OutputRecord borrowed)
     {
-        var record = lent.Copied();
+        var record = borrowed.Copied();
         if (!_written.TryGetValue(record.Topic, out var records))
             _written[record.Topic] = records = new();
         records.Enqueue(record);

@@ -1,7 +1,7 @@
 using System.Net;
 using Barnabas.Protocol.Acls;
 using Barnabas.Testing;
-using Barnabas.WebConsole.Visitors;
+using Barnabas.WebConsole.Sessions;
 
 namespace Barnabas.WebConsole.Tests;
 

@@ -98,14 +98,14 @@ public sealed class ReadingProducer : IAsyncDisposable
     private async Task<DeliveryReport> CollectAsync(int device, CancellationToken stop)
     {
         var key = device.ToString(CultureInfo.InvariantCulture);
-        var answer = await _http.GetByteArrayAsync(new Uri(_api, key + "/"), stop);
-        return await _producer.ProduceAsync(new(_topic, key, WithSchema(answer, Encoding.ASCII.GetBytes(key))), stop);
+        var response = await _http.GetByteArrayAsync(new Uri(_api, key + "/"), stop);
+        return await _producer.ProduceAsync(new(_topic, key, WithSchema(response, Encoding.ASCII.GetBytes(key))), stop);
     }
 
-    private static ReadOnlyMemory<byte> WithSchema(ReadOnlySpan<byte> answer, ReadOnlySpan<byte> key)
+    private static ReadOnlyMemory<byte> WithSchema(ReadOnlySpan<byte> response, ReadOnlySpan<byte> key)
     {
-        if (!ReadingParser.TryParse(answer, key, out var reading) || reading.TimeJson.IsEmpty)
-            throw new InvalidDataException("the API response is not a valid reading: " + Encoding.UTF8.GetString(answer[..Math.Min(answer.Length, 100)]));
+        if (!ReadingParser.TryParse(response, key, out var reading) || reading.TimeJson.IsEmpty)
+            throw new InvalidDataException("the API response is not a valid reading: " + Encoding.UTF8.GetString(response[..Math.Min(response.Length, 100)]));
         var output = new ArrayBufferWriter<byte>(1024);
         using var writer = new Utf8JsonWriter(output);
         ReadingWriter.WriteWithSchema(output, writer, reading);

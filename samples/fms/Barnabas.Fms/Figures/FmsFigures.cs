@@ -68,17 +68,17 @@ public static class FmsFigures
                         + $"node, producer, analyser and consumer share {Environment.ProcessorCount} cores."
                 )
             );
-            await Task.WhenAll(generator.SendAsync(WarmUpReadings, 0, stop), verifier.ReadAsync(WarmUpReadings, IdleTimeout, Told("Warming up"), stop));
+            await Task.WhenAll(generator.SendAsync(WarmUpReadings, 0, stop), verifier.ReadAsync(WarmUpReadings, IdleTimeout, Progress("Warming up"), stop));
             verifier.ResetDelays();
             await Task.WhenAll(
                 generator.SendAsync(paced, options.PacedPerSecond, stop),
-                verifier.ReadAsync(WarmUpReadings + paced, IdleTimeout, Told("Delay"), stop)
+                verifier.ReadAsync(WarmUpReadings + paced, IdleTimeout, Progress("Delay"), stop)
             );
             report.Delays = verifier.Delays;
             report.PacedPerSecond = options.PacedPerSecond;
             verifier.ResetDelays();
             var begin = world.Time.GetTimestamp();
-            await Task.WhenAll(generator.SendAsync(options.Readings, 0, stop), verifier.ReadAsync(all, IdleTimeout, Told("Full speed"), stop));
+            await Task.WhenAll(generator.SendAsync(options.Readings, 0, stop), verifier.ReadAsync(all, IdleTimeout, Progress("Full speed"), stop));
             report.PerSecond = (options.Readings - (all - verifier.Unique)) / world.Time.GetElapsedTime(begin).TotalSeconds;
             (report.Sent, report.Arrived, report.Twice) = (all, verifier.Unique, verifier.Duplicates);
         }
@@ -87,6 +87,6 @@ public static class FmsFigures
         await ending.CancelAsync();
         await analyser;
 
-        Action<long> Told(string part) => once => world.ShowStatus(() => $"{part}: {once:N0} of {all:N0} readings");
+        Action<long> Progress(string part) => once => world.ShowStatus(() => $"{part}: {once:N0} of {all:N0} readings");
     }
 }

@@ -24,8 +24,8 @@ internal static class Commands
         await process.WaitForExitAsync(stop);
         if (process.ExitCode == 0)
             return await output;
-        var said = (await error + await output).Trim();
-        throw new FmsException($"{Path.GetFileName(command)} exited with code {process.ExitCode}: {said[..Math.Min(said.Length, 500)]}");
+        var outputText = (await error + await output).Trim();
+        throw new FmsException($"{Path.GetFileName(command)} exited with code {process.ExitCode}: {outputText[..Math.Min(outputText.Length, 500)]}");
     }
 
     /// <exception cref="FmsException">There is no such command.</exception>

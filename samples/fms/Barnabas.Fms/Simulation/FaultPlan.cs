@@ -8,7 +8,7 @@ public sealed class FaultPlan
     private readonly Lock _gate = new();
     private readonly List<Spell> _failurePeriods = [];
     private volatile bool _isDown;
-    private volatile bool _answersErrors;
+    private volatile bool _returnsErrors;
     private int _delayMs;
 
     /// <summary>The fault names that the control endpoint accepts.</summary>
@@ -24,8 +24,8 @@ public sealed class FaultPlan
     /// <summary>Whether every response is HTTP 500.</summary>
     public bool ReturnsErrors
     {
-        get => _answersErrors;
-        set => _answersErrors = value;
+        get => _returnsErrors;
+        set => _returnsErrors = value;
     }
 
     /// <summary>The delay before each response.</summary>

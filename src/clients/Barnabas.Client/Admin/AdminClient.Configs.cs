@@ -24,13 +24,13 @@ public sealed partial class AdminClient
                 ForEachConfigNodeAsync(
                     call,
                     open,
-                    async (connection, asked, inner) =>
+                    async (connection, requested, inner) =>
                     {
                         var version = connection.Versions.Choose(ApiKey.DescribeConfigs);
                         var request = new DescribeConfigsRequest { IncludeSynonyms = includeSynonyms };
                         if (version >= 3)
                             request.IncludeDocumentation = includeDocumentation;
-                        foreach (var resource in asked)
+                        foreach (var resource in requested)
                             request.Resources.Add(
                                 new DescribeConfigsRequest.DescribeConfigsResource
                                 {
@@ -51,7 +51,7 @@ public sealed partial class AdminClient
                                     call.Succeed(resource, result.Configs.ConvertAll(ToEntry));
                             }
 
-                            foreach (var missing in asked.Intersect(call.PendingKeys))
+                            foreach (var missing in requested.Intersect(call.PendingKeys))
                                 call.Fail(
                                     missing,
                                     ErrorCode.UnknownServerError.ToException($"The broker response did not contain a result for config resource {missing}")
@@ -82,10 +82,10 @@ public sealed partial class AdminClient
                 ForEachConfigNodeAsync(
                     call,
                     open,
-                    async (connection, asked, inner) =>
+                    async (connection, requested, inner) =>
                     {
                         var request = new IncrementalAlterConfigsRequest { ValidateOnly = validateOnly };
-                        foreach (var resource in asked)
+                        foreach (var resource in requested)
                         {
                             request.Resources.Add(
                                 new IncrementalAlterConfigsRequest.AlterConfigsResource
@@ -134,10 +134,10 @@ public sealed partial class AdminClient
                 ForEachConfigNodeAsync(
                     call,
                     open,
-                    async (connection, asked, inner) =>
+                    async (connection, requested, inner) =>
                     {
                         var request = new AlterConfigsRequest { ValidateOnly = validateOnly };
-                        foreach (var resource in asked)
+                        foreach (var resource in requested)
                         {
                             request.Resources.Add(
                                 new AlterConfigsRequest.AlterConfigsResource
@@ -196,7 +196,7 @@ public sealed partial class AdminClient
     private Task ForEachConfigNodeAsync<TValue>(
         KeyedCall<ConfigResource, TValue> call,
         IReadOnlyList<ConfigResource> open,
-        Func<NodeConnection, List<ConfigResource>, CancellationToken, Task> ask,
+        Func<NodeConnection, List<ConfigResource>, CancellationToken, Task> send,
         CancellationToken cancellationToken
     ) =>
         Task.WhenAll(
@@ -208,7 +208,7 @@ public sealed partial class AdminClient
                         var connection = group.Key is { } nodeId
                             ? await _cluster.ConnectAsync(nodeId, ConnectionRole.Regular, cancellationToken)
                             : await _cluster.ConnectToAnyAsync(cancellationToken);
-                        await ask(connection, [.. group], cancellationToken);
+                        await send(connection, [.. group], cancellationToken);
                     }
                     catch (KafkaException error)
                     {

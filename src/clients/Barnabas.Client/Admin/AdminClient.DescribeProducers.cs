@@ -30,7 +30,7 @@ public sealed partial class AdminClient
                     await ForEachLeaderAsync(
                         call,
                         open,
-                        (connection, asked, inner) => DescribeProducersAsync(call, connection, asked, atLeader: true, inner),
+                        (connection, requested, inner) => DescribeProducersAsync(call, connection, requested, atLeader: true, inner),
                         token
                     );
             },
@@ -41,13 +41,13 @@ public sealed partial class AdminClient
     private static async Task DescribeProducersAsync(
         KeyedCall<TopicPartition, IReadOnlyList<ActiveProducer>> call,
         NodeConnection connection,
-        IReadOnlyList<TopicPartition> asked,
+        IReadOnlyList<TopicPartition> requested,
         bool atLeader,
         CancellationToken cancellationToken
     )
     {
         var request = new DescribeProducersRequest();
-        foreach (var topic in asked.GroupBy(partition => partition.Topic))
+        foreach (var topic in requested.GroupBy(partition => partition.Topic))
             request.Topics.Add(
                 new DescribeProducersRequest.TopicRequest { Name = topic.Key, PartitionIndexes = [.. topic.Select(partition => partition.Partition)] }
             );

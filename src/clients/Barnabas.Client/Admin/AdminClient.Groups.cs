@@ -10,7 +10,7 @@ public sealed partial class AdminClient
     private async Task ForEachCoordinatorAsync<TValue>(
         KeyedCall<string, TValue> call,
         IReadOnlyList<string> groups,
-        Func<NodeConnection, string, CancellationToken, Task> ask,
+        Func<NodeConnection, string, CancellationToken, Task> send,
         CancellationToken cancellationToken
     )
     {
@@ -20,7 +20,7 @@ public sealed partial class AdminClient
                 try
                 {
                     var connection = await _cluster.ConnectToCoordinatorAsync(CoordinatorKind.Group, group, cancellationToken);
-                    await ask(connection, group, cancellationToken);
+                    await send(connection, group, cancellationToken);
                 }
                 catch (KafkaException error)
                 {
@@ -38,12 +38,12 @@ public sealed partial class AdminClient
         );
     }
 
-    private async Task<T> AtCoordinatorAsync<T>(string groupId, Func<NodeConnection, CancellationToken, Task<T>> ask, CancellationToken cancellationToken)
+    private async Task<T> AtCoordinatorAsync<T>(string groupId, Func<NodeConnection, CancellationToken, Task<T>> send, CancellationToken cancellationToken)
     {
         try
         {
             var connection = await _cluster.ConnectToCoordinatorAsync(CoordinatorKind.Group, groupId, cancellationToken);
-            return await ask(connection, cancellationToken);
+            return await send(connection, cancellationToken);
         }
         catch (KafkaException error) when (ErrorClassification.NeedsCoordinatorLookup(error.ErrorCode))
         {
@@ -73,9 +73,9 @@ public sealed partial class AdminClient
             async token =>
             {
                 var snapshot = await _cluster.Metadata.RefreshAsync(token);
-                var answers = await Task.WhenAll(snapshot.Nodes.Values.Select(node => ListGroupsAsync(node, states, types, token)));
+                var listings = await Task.WhenAll(snapshot.Nodes.Values.Select(node => ListGroupsAsync(node, states, types, token)));
                 var groups = new SortedDictionary<string, GroupListing>(StringComparer.Ordinal);
-                foreach (var group in answers.SelectMany(answer => answer))
+                foreach (var group in listings.SelectMany(listing => listing))
                     groups.TryAdd(group.GroupId, group);
                 return [.. groups.Values];
             },

@@ -76,7 +76,7 @@ public sealed partial class AdminClient
     private async Task ForEachLeaderAsync<TValue>(
         KeyedCall<TopicPartition, TValue> call,
         IReadOnlyList<TopicPartition> open,
-        Func<NodeConnection, List<TopicPartition>, CancellationToken, Task> ask,
+        Func<NodeConnection, List<TopicPartition>, CancellationToken, Task> send,
         CancellationToken cancellationToken,
         bool waitsForTopics = true
     )
@@ -88,7 +88,7 @@ public sealed partial class AdminClient
                 try
                 {
                     var connection = await _cluster.ConnectAsync(leader.Key, ConnectionRole.Regular, cancellationToken);
-                    await ask(connection, leader.Value, cancellationToken);
+                    await send(connection, leader.Value, cancellationToken);
                 }
                 catch (KafkaException error)
                 {

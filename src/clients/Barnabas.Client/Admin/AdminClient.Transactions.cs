@@ -190,7 +190,7 @@ public sealed partial class AdminClient
     private async Task AtTransactionCoordinatorsAsync<TValue>(
         KeyedCall<string, TValue> call,
         IReadOnlyList<string> transactionalIds,
-        Func<NodeConnection, string, CancellationToken, Task> ask,
+        Func<NodeConnection, string, CancellationToken, Task> send,
         CancellationToken cancellationToken
     )
     {
@@ -199,7 +199,7 @@ public sealed partial class AdminClient
             try
             {
                 var connection = await _cluster.ConnectToCoordinatorAsync(CoordinatorKind.Transaction, id, cancellationToken);
-                await ask(connection, id, cancellationToken);
+                await send(connection, id, cancellationToken);
             }
             catch (KafkaException error)
             {

@@ -132,7 +132,7 @@ public sealed partial class ClassicGroupMember
             var connection = await _cluster.ConnectToCoordinatorAsync(CoordinatorKind.Group, _options.GroupId, cancellationToken);
             var request = NewHeartbeat(generation);
             var response = await WatchAsync(connection, connection.SendAsync(request, cancellationToken, _options.SessionTimeout), isHeld: false);
-            Answered(generation, response.ErrorCode);
+            HandleHeartbeatResponse(generation, response.ErrorCode);
         }
         catch (KafkaException error)
         {
@@ -149,7 +149,7 @@ public sealed partial class ClassicGroupMember
         }
     }
 
-    private void Answered(Generation sent, ErrorCode error)
+    private void HandleHeartbeatResponse(Generation sent, ErrorCode error)
     {
         if (error is ErrorCode.None or ErrorCode.RebalanceInProgress)
             RecordCoordinatorResponse();

@@ -259,21 +259,21 @@ public sealed partial class ClusterMetadata
         var topics = new List<TopicMetadata>(response.Topics.Count);
         lock (_gate)
         {
-            foreach (var answer in response.Topics)
+            foreach (var topicResponse in response.Topics)
             {
-                if (answer.Name is null)
+                if (topicResponse.Name is null)
                     continue;
-                if (answer.ErrorCode != ErrorCode.None)
+                if (topicResponse.ErrorCode != ErrorCode.None)
                 {
-                    errors[answer.Name] = answer.ErrorCode;
-                    if (answer.ErrorCode != ErrorCode.LeaderNotAvailable || answer.Partitions.Count == 0)
+                    errors[topicResponse.Name] = topicResponse.ErrorCode;
+                    if (topicResponse.ErrorCode != ErrorCode.LeaderNotAvailable || topicResponse.Partitions.Count == 0)
                     {
-                        ClientLogMessages.TopicError(_logger, answer.Name, answer.ErrorCode);
+                        ClientLogMessages.TopicError(_logger, topicResponse.Name, topicResponse.ErrorCode);
                         continue;
                     }
                 }
 
-                topics.Add(Merge(MetadataResponseReader.Topic(answer)));
+                topics.Add(Merge(MetadataResponseReader.Topic(topicResponse)));
             }
 
             _topicErrors = errors;

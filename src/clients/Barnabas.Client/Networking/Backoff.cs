@@ -10,9 +10,9 @@ public sealed class Backoff(TimeSpan initial, TimeSpan max, Random random)
     {
         var exponent = Math.Min(Math.Max(failures, 1) - 1, 30);
         var milliseconds = Math.Min(initial.TotalMilliseconds * Math.Pow(2, exponent), Math.Max(initial.TotalMilliseconds, max.TotalMilliseconds));
-        double chance;
+        double sample;
         lock (random)
-            chance = random.NextDouble();
-        return TimeSpan.FromMilliseconds(milliseconds * (1 - Jitter + 2 * Jitter * chance));
+            sample = random.NextDouble();
+        return TimeSpan.FromMilliseconds(milliseconds * (1 - Jitter + 2 * Jitter * sample));
     }
 }

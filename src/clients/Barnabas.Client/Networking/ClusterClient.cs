@@ -129,17 +129,17 @@ public sealed partial class ClusterClient : IAsyncDisposable
     /// <summary>Orders nodes by preference: connected nodes first, by load, and recently failed nodes last. Ties are broken randomly.</summary>
     internal List<Node> ByLoad(IEnumerable<Node> nodes)
     {
-        var ordered = new List<(int Rank, int Chance, Node Node)>();
+        var ordered = new List<(int Rank, int TieBreaker, Node Node)>();
         foreach (var node in nodes)
         {
             var rank = _pool.Load(node.Id, ConnectionRole.Regular) ?? (_pool.IsBackingOff(node.Id, ConnectionRole.Regular) ? int.MaxValue : int.MaxValue - 1);
-            int chance;
+            int tieBreaker;
             lock (_random)
-                chance = _random.Next();
-            ordered.Add((rank, chance, node));
+                tieBreaker = _random.Next();
+            ordered.Add((rank, tieBreaker, node));
         }
 
-        ordered.Sort(static (left, right) => left.Rank != right.Rank ? left.Rank.CompareTo(right.Rank) : left.Chance.CompareTo(right.Chance));
+        ordered.Sort(static (left, right) => left.Rank != right.Rank ? left.Rank.CompareTo(right.Rank) : left.TieBreaker.CompareTo(right.TieBreaker));
         return ordered.ConvertAll(static entry => entry.Node);
     }
 

@@ -10,7 +10,7 @@ internal static class SettingValues
     public const string AssignmentStrategy = "partition.assignment.strategy";
 
     // Kafka's values, which match in any case and without separators.
-    private static readonly Dictionary<string, string[]> Words = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string[]> AllowedValues = new(StringComparer.Ordinal)
     {
         ["client.dns.lookup"] = ["use_all_dns_ips", "resolve_canonical_bootstrap_servers_only"],
         ["isolation.level"] = ["read_committed", "read_uncommitted"],
@@ -69,10 +69,10 @@ internal static class SettingValues
             ("partitioner.class", "roundrobin") => Producer.Partitioners.RoundRobinClass,
             ("ssl.endpoint.identification.algorithm", "none") => "",
             ("ssl.endpoint.identification.algorithm", "https") => "https",
-            _ when Words.TryGetValue(key, out var words) => string.Join(',', text.Split(',').Select(item => Match(words, item))),
+            _ when AllowedValues.TryGetValue(key, out var allowed) => string.Join(',', text.Split(',').Select(item => Match(allowed, item))),
             _ => text,
         };
 
-    private static string Match(string[] words, string item) =>
-        Array.Find(words, word => SettingNames.Normalize(word) == SettingNames.Normalize(item.Trim())) ?? item;
+    private static string Match(string[] allowed, string item) =>
+        Array.Find(allowed, word => SettingNames.Normalize(word) == SettingNames.Normalize(item.Trim())) ?? item;
 }

@@ -27,7 +27,7 @@ internal sealed class ProducerBatch
     private TaskCompletionSource? _done;
     private bool _sendEndUnknown;
     private bool _released;
-    private volatile bool _isTold;
+    private volatile bool _isReported;
     private volatile List<ProducerBatch>? _parts;
 
     public ProducerBatch(PartitionQueue queue, RecordBatchOptions options, int targetBytes, int reservedBytes, long order, long createdMs)
@@ -186,7 +186,7 @@ internal sealed class ProducerBatch
             }
         }
         ReturnDeliveries();
-        _isTold = true;
+        _isReported = true;
         Interlocked.MemoryBarrier();
         _done?.TrySetResult();
     }
@@ -198,7 +198,7 @@ internal sealed class ProducerBatch
             return Task.WhenAll(parts.ConvertAll(static part => part.WhenDone()));
         var mine = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var done = Interlocked.CompareExchange(ref _done, mine, null) ?? mine;
-        if (_isTold)
+        if (_isReported)
             done.TrySetResult();
         else if (_parts is { } partsMeanwhile)
             _ = CompleteAfterAsync(partsMeanwhile, done);

@@ -37,11 +37,11 @@ internal sealed partial class Sender
         }
         if (response.ThrottleTimeMs > 0 && outcome.Version >= LowestVersionThrottledByClients)
             outcome.Node.MutedUntilMs = now + response.ThrottleTimeMs;
-        var answers = Index(response, outcome.Snapshot, outcome.Version);
+        var partitionResponses = Index(response, outcome.Snapshot, outcome.Version);
         foreach (var batch in outcome.Batches)
         {
-            if (answers.TryGetValue(batch.Queue.Partition, out var answer))
-                Handle(batch, answer, response, now);
+            if (partitionResponses.TryGetValue(batch.Queue.Partition, out var partitionResponse))
+                Handle(batch, partitionResponse, response, now);
             else
                 HandleError(
                     batch,
@@ -54,58 +54,58 @@ internal sealed partial class Sender
 
     private static Dictionary<TopicPartition, ProduceResponse.PartitionProduceResponse> Index(ProduceResponse response, ClusterSnapshot snapshot, short version)
     {
-        var answers = new Dictionary<TopicPartition, ProduceResponse.PartitionProduceResponse>();
+        var partitionResponses = new Dictionary<TopicPartition, ProduceResponse.PartitionProduceResponse>();
         foreach (var topic in response.Responses)
         {
             var name = version >= LowestVersionOfTopicIds ? snapshot.FindTopic(topic.TopicId)?.Name : topic.Name;
             if (name is null)
                 continue;
             foreach (var partition in topic.PartitionResponses)
-                answers[new TopicPartition(name, partition.Index)] = partition;
+                partitionResponses[new TopicPartition(name, partition.Index)] = partition;
         }
-        return answers;
+        return partitionResponses;
     }
 
-    private void Handle(ProducerBatch batch, ProduceResponse.PartitionProduceResponse answer, ProduceResponse response, long now)
+    private void Handle(ProducerBatch batch, ProduceResponse.PartitionProduceResponse partitionResponse, ProduceResponse response, long now)
     {
-        if (answer.ErrorCode is ErrorCode.None)
+        if (partitionResponse.ErrorCode is ErrorCode.None)
         {
-            Deliver(batch, answer.BaseOffset, answer.LogAppendTimeMs);
+            Deliver(batch, partitionResponse.BaseOffset, partitionResponse.LogAppendTimeMs);
             return;
         }
-        if (answer.ErrorCode is ErrorCode.DuplicateSequenceNumber && _options.IsIdempotent)
+        if (partitionResponse.ErrorCode is ErrorCode.DuplicateSequenceNumber && _options.IsIdempotent)
         {
             // An earlier attempt wrote the batch, but the broker no longer knows its offset.
             Deliver(batch, -1, -1);
             return;
         }
-        var error = answer.ErrorCode switch
+        var error = partitionResponse.ErrorCode switch
         {
             ErrorCode.TopicAuthorizationFailed => ErrorClassification.TopicsNotAuthorized(batch.Queue.Partition.Topic),
             ErrorCode.TransactionalIdAuthorizationFailed => TransactionErrors.IdNotAuthorized(_options.TransactionalId),
-            _ => answer.ErrorCode.ToException(answer.ErrorMessage),
+            _ => partitionResponse.ErrorCode.ToException(partitionResponse.ErrorMessage),
         };
-        if (_options.IsolatesInvalidRecords && !batch.IsDone && MayContainValidRecords(batch, answer))
+        if (_options.IsolatesInvalidRecords && !batch.IsDone && MayContainValidRecords(batch, partitionResponse))
         {
             Split(batch);
             return;
         }
-        if (answer.RecordErrors.Count > 0)
+        if (partitionResponse.RecordErrors.Count > 0)
         {
-            FailRecords(batch, answer, error);
+            FailRecords(batch, partitionResponse, error);
             return;
         }
-        HandleError(batch, error, TakeNewLeader(batch.Queue.Partition, answer, response), now);
+        HandleError(batch, error, TakeNewLeader(batch.Queue.Partition, partitionResponse, response), now);
     }
 
     private static bool MayContainValidRecords(ProducerBatch batch, ProduceResponse.PartitionProduceResponse response) =>
         response.ErrorCode is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.RecordListTooLarge
         && batch.RecordCount > Math.Max(1, response.RecordErrors.Count);
 
-    private bool TakeNewLeader(TopicPartition partition, ProduceResponse.PartitionProduceResponse answer, ProduceResponse response)
+    private bool TakeNewLeader(TopicPartition partition, ProduceResponse.PartitionProduceResponse partitionResponse, ProduceResponse response)
     {
-        var leader = answer.CurrentLeader;
-        if (answer.ErrorCode is not (ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch) || leader is null || leader.LeaderId < 0)
+        var leader = partitionResponse.CurrentLeader;
+        if (partitionResponse.ErrorCode is not (ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch) || leader is null || leader.LeaderId < 0)
             return false;
         var endpoint = response.NodeEndpoints.Find(one => one.NodeId == leader.LeaderId);
         var before = _cluster.Metadata.Current.LeaderOf(partition);
@@ -195,19 +195,22 @@ internal sealed partial class Sender
     }
 
     // The broker identifies the invalid records (KIP-467). The rest of the batch fails with them.
-    private void FailRecords(ProducerBatch batch, ProduceResponse.PartitionProduceResponse answer, KafkaException error)
+    private void FailRecords(ProducerBatch batch, ProduceResponse.PartitionProduceResponse partitionResponse, KafkaException error)
     {
         var messages = new Dictionary<int, string?>();
-        foreach (var one in answer.RecordErrors)
+        foreach (var one in partitionResponse.RecordErrors)
             messages[one.BatchIndex] = one.BatchIndexErrorMessage;
-        var others = new KafkaException(answer.ErrorCode, "Failed to append record because it was part of a batch which had one more more invalid records");
+        var others = new KafkaException(
+            partitionResponse.ErrorCode,
+            "Failed to append record because it was part of a batch which had one more more invalid records"
+        );
         batch.Queue.NeedsNewEpoch |= batch.HasSequence;
         _transactions?.OnBatchFailed(error);
         Complete(
             batch,
             -1,
             -1,
-            index => messages.TryGetValue(index, out var message) ? new KafkaException(answer.ErrorCode, message ?? error.Message) : others,
+            index => messages.TryGetValue(index, out var message) ? new KafkaException(partitionResponse.ErrorCode, message ?? error.Message) : others,
             error
         );
         Forget(batch);

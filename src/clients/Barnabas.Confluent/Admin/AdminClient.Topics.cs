@@ -169,14 +169,14 @@ internal sealed partial class AdminClient
             _ => Barnabas.Client.Admin.OffsetSpec.Latest,
         };
 
-    private static Kafka.Admin.TopicDescription ToDescription(Barnabas.Client.Admin.TopicDescription topic, bool tellsOperations) =>
+    private static Kafka.Admin.TopicDescription ToDescription(Barnabas.Client.Admin.TopicDescription topic, bool includeOperations) =>
         new()
         {
             Name = topic.Name,
             TopicId = new Uuid(topic.TopicId.High, topic.TopicId.Low),
             IsInternal = topic.IsInternal,
             Error = ErrorCode.NoError,
-            AuthorizedOperations = tellsOperations ? Operations(topic.AuthorizedOperations) : null,
+            AuthorizedOperations = includeOperations ? Operations(topic.AuthorizedOperations) : null,
             Partitions =
             [
                 .. topic.Partitions.Select(partition => new TopicPartitionInfo

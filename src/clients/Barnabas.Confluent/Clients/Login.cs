@@ -49,14 +49,14 @@ internal sealed class Login(string mechanism, string user, string password, IRea
         using var client = await NewExchangeAsync(cancellationToken);
         try
         {
-            var said = await client.EvaluateAsync(ReadOnlyMemory<byte>.Empty, cancellationToken);
-            for (var step = 0; said is not null && step < MaxSteps; step++)
+            var clientMessage = await client.EvaluateAsync(ReadOnlyMemory<byte>.Empty, cancellationToken);
+            for (var step = 0; clientMessage is not null && step < MaxSteps; step++)
             {
-                var response = await connection.SendAsync(new SaslAuthenticateRequest { AuthBytes = said }, version, cancellationToken);
+                var response = await connection.SendAsync(new SaslAuthenticateRequest { AuthBytes = clientMessage }, version, cancellationToken);
                 if (response.ErrorCode != BarnabasErrorCode.None)
                     throw response.ErrorCode.ToException(response.ErrorMessage);
-                said = client.IsComplete ? null : await client.EvaluateAsync(response.AuthBytes.ToArray(), cancellationToken);
-                if (said is null && response.SessionLifetimeMs > 0)
+                clientMessage = client.IsComplete ? null : await client.EvaluateAsync(response.AuthBytes.ToArray(), cancellationToken);
+                if (clientMessage is null && response.SessionLifetimeMs > 0)
                     return began + (long)(response.SessionLifetimeMs / 1000.0 * ShareUntilRefresh * TimeProvider.System.TimestampFrequency);
             }
         }

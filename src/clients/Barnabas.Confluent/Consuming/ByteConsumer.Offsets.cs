@@ -62,9 +62,9 @@ internal sealed partial class ByteConsumer
 
     public List<TopicPartitionOffset> Committed(IEnumerable<TopicPartition> partitions, TimeSpan timeout)
     {
-        var asked = partitions.ToList();
-        var found = RunQuery(() => _client.CommittedAsync([.. asked.Select(partition => partition.ToBarnabas()).Distinct()], Deadline.Finite(timeout)));
-        return asked.ConvertAll(partition =>
+        var requested = partitions.ToList();
+        var found = RunQuery(() => _client.CommittedAsync([.. requested.Select(partition => partition.ToBarnabas()).Distinct()], Deadline.Finite(timeout)));
+        return requested.ConvertAll(partition =>
             found.GetValueOrDefault(partition.ToBarnabas()) is { } offset
                 ? new TopicPartitionOffset(partition, offset.Offset, offset.LeaderEpoch < 0 ? null : offset.LeaderEpoch)
                 : new TopicPartitionOffset(partition, Offset.Unset)
@@ -84,30 +84,30 @@ internal sealed partial class ByteConsumer
     public List<TopicPartitionOffset> OffsetsForTimes(IEnumerable<TopicPartitionTimestamp> times, TimeSpan timeout)
     {
         timeout = Deadline.Finite(timeout);
-        var asked = times.Select(time => (time.TopicPartition, Timestamp: time.Timestamp.UnixTimestampMs)).ToList();
-        asked.ForEach(time => RequirePartition(time.TopicPartition, timeout));
+        var requested = times.Select(time => (time.TopicPartition, Timestamp: time.Timestamp.UnixTimestampMs)).ToList();
+        requested.ForEach(time => RequirePartition(time.TopicPartition, timeout));
         var offsets = new Dictionary<(TopicPartition, long), Offset>();
         // A request can name a partition only once.
-        while (asked.Where(time => !offsets.ContainsKey(time)).DistinctBy(time => time.TopicPartition).ToList() is { Count: > 0 } round)
+        while (requested.Where(time => !offsets.ContainsKey(time)).DistinctBy(time => time.TopicPartition).ToList() is { Count: > 0 } round)
         {
             var found = RunQuery(() =>
                 _client.OffsetsForTimesAsync(round.ToDictionary(time => time.TopicPartition.ToBarnabas(), time => time.Timestamp), timeout)
             );
             round.ForEach(time => offsets[time] = found[time.TopicPartition.ToBarnabas()]?.Offset ?? Offset.End);
         }
-        return asked.ConvertAll(time => new TopicPartitionOffset(time.TopicPartition, offsets[time]));
+        return requested.ConvertAll(time => new TopicPartitionOffset(time.TopicPartition, offsets[time]));
     }
 
     public WatermarkOffsets QueryWatermarks(TopicPartition partition, TimeSpan timeout)
     {
         timeout = Deadline.Finite(timeout);
         RequirePartition(partition, timeout);
-        BarnabasPartition[] asked = [partition.ToBarnabas()];
+        BarnabasPartition[] requested = [partition.ToBarnabas()];
         return RunQuery(async () =>
         {
-            var first = _client.BeginningOffsetsAsync(asked, timeout);
-            var next = await _client.EndOffsetsAsync(asked, timeout);
-            return new WatermarkOffsets((await first)[asked[0]], next[asked[0]]);
+            var first = _client.BeginningOffsetsAsync(requested, timeout);
+            var next = await _client.EndOffsetsAsync(requested, timeout);
+            return new WatermarkOffsets((await first)[requested[0]], next[requested[0]]);
         });
     }
 
@@ -126,10 +126,10 @@ internal sealed partial class ByteConsumer
         ThrowIfClosed();
         // The underlying client would retry an unknown topic until the timeout.
         using var missing = new CancellationTokenSource();
-        var answers = 0;
+        var responseCount = 0;
         void Count(string topic, BarnabasErrorCode code)
         {
-            if (topic == partition.Topic && code == BarnabasErrorCode.UnknownTopicOrPartition && ++answers == 2)
+            if (topic == partition.Topic && code == BarnabasErrorCode.UnknownTopicOrPartition && ++responseCount == 2)
                 missing.Cancel();
         }
         Events.TopicFailed += Count;
@@ -148,12 +148,12 @@ internal sealed partial class ByteConsumer
         }
     }
 
-    private T RunQuery<T>(Func<Task<T>> question)
+    private T RunQuery<T>(Func<Task<T>> query)
     {
         ThrowIfClosed();
         try
         {
-            return Blocking.Run(question);
+            return Blocking.Run(query);
         }
         catch (Exception error) when (error is BarnabasException or OperationCanceledException)
         {
@@ -264,14 +264,14 @@ internal sealed partial class ByteConsumer
             Events.Log(SyslogLevel.Warning, "COMMITFAIL", $"Failed to commit offsets: {error.Reason}");
         if (_handlers.Committed is { } handler)
         {
-            var told = offsets
+            var reported = offsets
                 .Select(entry => new TopicPartitionOffsetError(
                     entry.Key.ToConfluent(),
                     entry.Value.Next.Offset,
                     deleted.Count == 0 || deleted.Contains(entry.Key) ? error : ErrorCode.NoError
                 ))
                 .ToList();
-            Events.Callbacks.Post(() => Events.Guard(() => handler(new CommittedOffsets(told, error))));
+            Events.Callbacks.Post(() => Events.Guard(() => handler(new CommittedOffsets(reported, error))));
         }
     }
 }

@@ -44,10 +44,10 @@ public static class ErrorCodeExtensions
     private static string PhraseOf(ErrorCode code, string name) =>
         Phrases.TryGetValue(code, out var phrase) ? phrase
         : name is null ? $"Error {(int)code}"
-        : WordsOf(name);
+        : SplitIntoWords(name);
 
     // Converts UnknownTopicOrPart to "Unknown topic or partition".
-    private static string WordsOf(string name)
+    private static string SplitIntoWords(string name)
     {
         var words = new StringBuilder();
         for (var start = 0; start < name.Length; )

@@ -20,10 +20,10 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
 
     private readonly Barnabas.Client.Producer.Producer<byte[]?, byte[]?> _client;
     private readonly PendingMessages _pending;
-    private readonly long _mostMessages;
-    private readonly long _mostBytes;
-    private readonly int _mostBytesOfMessage;
-    private readonly bool _tellsFailuresAlone;
+    private readonly long _maxMessages;
+    private readonly long _maxBytes;
+    private readonly int _maxMessageBytes;
+    private readonly bool _reportsOnlyFailures;
     private readonly bool _isManual;
     private readonly Thread? _thread;
     private readonly ManualResetEventSlim _served = new();
@@ -46,10 +46,10 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
     {
         Settings = settings;
         Events = events;
-        _mostMessages = settings.Int("queue.buffering.max.messages") is > 0 and var most ? most : long.MaxValue;
-        _mostBytes = settings.Int("queue.buffering.max.kbytes") * 1024L;
-        _mostBytesOfMessage = settings.Int("message.max.bytes");
-        _tellsFailuresAlone = settings.Is("delivery.report.only.error");
+        _maxMessages = settings.Int("queue.buffering.max.messages") is > 0 and var most ? most : long.MaxValue;
+        _maxBytes = settings.Int("queue.buffering.max.kbytes") * 1024L;
+        _maxMessageBytes = settings.Int("message.max.bytes");
+        _reportsOnlyFailures = settings.Is("delivery.report.only.error");
         _isManual = !settings.Is("dotnet.producer.enable.background.poll");
         var environment = events.CreateEnvironment(retriesLogin: true);
         var options = settings.ProducerOptions() with
@@ -107,12 +107,12 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
         ObjectDisposedException.ThrowIf(_isDisposed != 0, this);
         if (record.Topic is null)
             return ErrorCode.Local_InvalidArg;
-        if (delivery.SizeInBytes > _mostBytesOfMessage)
+        if (delivery.SizeInBytes > _maxMessageBytes)
             return ErrorCode.MsgSizeTooLarge;
         if (_pending.IsMissing(record.Topic))
             return ErrorCode.Local_UnknownTopic;
         var messages = Interlocked.Increment(ref _messages);
-        if (Interlocked.Add(ref _bytes, delivery.SizeInBytes) > _mostBytes || messages > _mostMessages)
+        if (Interlocked.Add(ref _bytes, delivery.SizeInBytes) > _maxBytes || messages > _maxMessages)
         {
             ReleaseMessage(delivery);
             return ErrorCode.Local_QueueFull;
@@ -187,8 +187,8 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
         {
             json.WriteNumber("msg_cnt", Interlocked.Read(ref _messages));
             json.WriteNumber("msg_size", Interlocked.Read(ref _bytes));
-            json.WriteNumber("msg_max", _mostMessages);
-            json.WriteNumber("msg_size_max", _mostBytes);
+            json.WriteNumber("msg_max", _maxMessages);
+            json.WriteNumber("msg_size_max", _maxBytes);
             json.WriteNumber("txmsgs", Interlocked.Read(ref _sentMessages));
             json.WriteNumber("txmsg_bytes", Interlocked.Read(ref _sentBytes));
             json.WriteStartObject("topics");
@@ -327,7 +327,7 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
             if (!_served.IsSet)
                 _served.Set();
         }
-        else if (error is null && _tellsFailuresAlone && !delivery.CanRunInline)
+        else if (error is null && _reportsOnlyFailures && !delivery.CanRunInline)
         {
             ReleaseMessage(delivery);
         }

@@ -56,13 +56,13 @@ internal sealed class RegistryConnection : IDisposable
                 try
                 {
                     using var response = await SendAsync(address, path, content, cancellationToken);
-                    var answer = await response.Content.ReadAsByteArrayAsync(cancellationToken);
+                    var responseBody = await response.Content.ReadAsByteArrayAsync(cancellationToken);
                     if (!IsTransient(response.StatusCode))
                     {
                         Volatile.Write(ref _last, at);
-                        return Read(response, answer, type, $"Cannot {purpose}: {address}");
+                        return Read(response, responseBody, type, $"Cannot {purpose}: {address}");
                     }
-                    failures.Add($"{address} returned {DescribeError(response, answer).Text}");
+                    failures.Add($"{address} returned {DescribeError(response, responseBody).Text}");
                 }
                 catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
                 {
@@ -101,22 +101,22 @@ internal sealed class RegistryConnection : IDisposable
         return await _http.SendAsync(request, HttpCompletionOption.ResponseContentRead, either.Token);
     }
 
-    private static T Read<T>(HttpResponseMessage response, byte[] answer, JsonTypeInfo<T> type, string failed)
+    private static T Read<T>(HttpResponseMessage response, byte[] responseBody, JsonTypeInfo<T> type, string failed)
     {
         if (!response.IsSuccessStatusCode)
         {
-            var (text, code) = DescribeError(response, answer);
+            var (text, code) = DescribeError(response, responseBody);
             throw new SchemaRegistryException($"{failed} returned {text}.", response.StatusCode, code);
         }
         try
         {
-            if (JsonSerializer.Deserialize(answer, type) is { } value)
+            if (JsonSerializer.Deserialize(responseBody, type) is { } value)
                 return value;
             throw new JsonException("null");
         }
         catch (JsonException e)
         {
-            var message = $"{failed} returned an invalid schema registry response: {SchemaRegistryException.Quote(Encoding.UTF8.GetString(answer))}";
+            var message = $"{failed} returned an invalid schema registry response: {SchemaRegistryException.Quote(Encoding.UTF8.GetString(responseBody))}";
             throw new SchemaRegistryException(message, response.StatusCode, 0, e);
         }
     }
@@ -125,14 +125,14 @@ internal sealed class RegistryConnection : IDisposable
     private static bool IsTransient(HttpStatusCode status) =>
         status is HttpStatusCode.RequestTimeout or HttpStatusCode.TooManyRequests or >= HttpStatusCode.InternalServerError;
 
-    private static (string Text, int Code) DescribeError(HttpResponseMessage response, byte[] answer)
+    private static (string Text, int Code) DescribeError(HttpResponseMessage response, byte[] responseBody)
     {
         var status = $"{(int)response.StatusCode} {response.ReasonPhrase}".TrimEnd();
         if (response.Headers.Location is { } elsewhere)
             return ($"{status}, a redirect to {SchemaRegistryException.Quote(elsewhere.ToString())}", 0);
         try
         {
-            return JsonSerializer.Deserialize(answer, RegistryJson.Default.ErrorMessage) is { Message: { Length: > 0 } message } error
+            return JsonSerializer.Deserialize(responseBody, RegistryJson.Default.ErrorMessage) is { Message: { Length: > 0 } message } error
                 ? ($"{status}: {SchemaRegistryException.Quote(message).TrimEnd('.')}", error.ErrorCode)
                 : (status, 0);
         }

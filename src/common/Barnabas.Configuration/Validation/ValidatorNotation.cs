@@ -17,9 +17,9 @@ internal static class ValidatorNotation
         if (text.StartsWith('['))
             return ParseRange(text);
         if (text.StartsWith("one of ", StringComparison.Ordinal))
-            return new OneOfValidator(Words(text["one of ".Length..]), ignoreCase: false);
+            return new OneOfValidator(SplitValues(text["one of ".Length..]), ignoreCase: false);
         if (text.StartsWith("any case of ", StringComparison.Ordinal))
-            return new OneOfValidator(Words(text["any case of ".Length..]), ignoreCase: true);
+            return new OneOfValidator(SplitValues(text["any case of ".Length..]), ignoreCase: true);
         if (text.StartsWith("either ", StringComparison.Ordinal))
         {
             var words = text["either ".Length..].Split(" or ");
@@ -53,7 +53,7 @@ internal static class ValidatorNotation
         return new ListValidator(
             flags.Contains("nullable", StringComparison.Ordinal),
             !flags.Contains("non-empty", StringComparison.Ordinal),
-            of < 0 ? [] : Words(text[(of + 3)..])
+            of < 0 ? [] : SplitValues(text[(of + 3)..])
         );
     }
 
@@ -65,5 +65,5 @@ internal static class ValidatorNotation
         return new RangeValidator(bounds[0], bounds.Length > 2 ? bounds[2] : null);
     }
 
-    private static string[] Words(string text) => text.Split(',', StringSplitOptions.TrimEntries);
+    private static string[] SplitValues(string text) => text.Split(',', StringSplitOptions.TrimEntries);
 }

@@ -53,17 +53,17 @@ internal sealed class CorsPolicy
     }
 
     /// <summary>Adds the CORS headers to a response, including the preflight headers for a preflight request.</summary>
-    public void Apply(HttpRequest request, HttpAnswer answer)
+    public void Apply(HttpRequest request, HttpAnswer response)
     {
-        answer.AddHeader("Vary", "Origin");
+        response.AddHeader("Vary", "Origin");
         if (request.Header("Origin") is not { } origin || !Allows(origin))
             return;
-        answer.AddHeader("Access-Control-Allow-Origin", origin);
+        response.AddHeader("Access-Control-Allow-Origin", origin);
         if (request.Method != "OPTIONS" || request.Header("Access-Control-Request-Method") is null)
             return;
-        answer.AddHeader("Access-Control-Allow-Methods", _methods);
-        answer.AddHeader("Access-Control-Allow-Headers", Headers);
-        answer.AddHeader("Access-Control-Max-Age", PreflightSeconds);
+        response.AddHeader("Access-Control-Allow-Methods", _methods);
+        response.AddHeader("Access-Control-Allow-Headers", Headers);
+        response.AddHeader("Access-Control-Max-Age", PreflightSeconds);
     }
 
     private bool Allows(string origins)

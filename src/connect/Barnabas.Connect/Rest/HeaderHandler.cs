@@ -9,9 +9,9 @@ internal sealed class HeaderHandler(IHttpHandler inner, ResponseHeaders headers,
 
     public async Task<HttpAnswer> AnswerAsync(HttpRequest request, CancellationToken stop)
     {
-        var answer = await inner.AnswerAsync(request, stop);
-        headers.Apply(answer, time.GetUtcNow());
-        origins?.Apply(request, answer);
-        return answer;
+        var response = await inner.AnswerAsync(request, stop);
+        headers.Apply(response, time.GetUtcNow());
+        origins?.Apply(request, response);
+        return response;
     }
 }

@@ -28,12 +28,16 @@ internal sealed class ResponseHeaders
     }
 
     /// <summary>Adds the headers to a response.</summary>
-    /// <param name="answer">The response.</param>
+    /// <param name="response">The response.</param>
     /// <param name="now">The base time for date headers.</param>
-    public void Apply(HttpAnswer answer, DateTimeOffset now)
+    public void Apply(HttpAnswer response, DateTimeOffset now)
     {
         foreach (var rule in _rules)
-            answer.AddHeader(rule.Name, rule.DateOffset is { } offset ? (now + offset).ToString("R", CultureInfo.InvariantCulture) : rule.Value, rule.Replaces);
+            response.AddHeader(
+                rule.Name,
+                rule.DateOffset is { } offset ? (now + offset).ToString("R", CultureInfo.InvariantCulture) : rule.Value,
+                rule.Replaces
+            );
     }
 
     private static IEnumerable<string> Split(string text)

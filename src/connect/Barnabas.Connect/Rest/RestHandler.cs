@@ -42,9 +42,9 @@ internal sealed class RestHandler(RouteTable routes, BasicAuthentication? users,
         }
         catch (RestException error)
         {
-            var answer = RestJson.Error(error.Status, error.Message);
-            answer.Allow = context?.Response.Allow;
-            return answer;
+            var response = RestJson.Error(error.Status, error.Message);
+            response.Allow = context?.Response.Allow;
+            return response;
         }
         catch (HttpException error)
         {
@@ -71,13 +71,13 @@ internal sealed class RestHandler(RouteTable routes, BasicAuthentication? users,
 
     private static HttpAnswer Unauthorized()
     {
-        var answer = new HttpAnswer
+        var response = new HttpAnswer
         {
             Status = 401,
             ContentType = "text/plain",
             Body = UnauthorizedBody,
         };
-        answer.AddHeader("WWW-Authenticate", "Basic");
-        return answer;
+        response.AddHeader("WWW-Authenticate", "Basic");
+        return response;
     }
 }

@@ -23,15 +23,15 @@ internal static class RestJson
     /// <summary>Creates an error response.</summary>
     public static HttpAnswer Error(int status, string message)
     {
-        var answer = new HttpAnswer();
-        Write(answer, status, json =>
+        var response = new HttpAnswer();
+        Write(response, status, json =>
         {
             json.WriteStartObject();
             json.WriteNumber("error_code", status);
             json.WriteString("message", message);
             json.WriteEndObject();
         });
-        return answer;
+        return response;
     }
 
     /// <exception cref="RestException">The body is not a JSON object (400).</exception>
@@ -146,13 +146,13 @@ internal static class RestJson
             null => "unknown",
         };
 
-    private static void Write(HttpAnswer answer, int status, Action<Utf8JsonWriter> write)
+    private static void Write(HttpAnswer response, int status, Action<Utf8JsonWriter> write)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer, Writing))
             write(json);
-        answer.Status = status;
-        answer.ContentType = "application/json";
-        answer.Body = buffer.GetBuffer().AsMemory(0, (int)buffer.Length);
+        response.Status = status;
+        response.ContentType = "application/json";
+        response.Body = buffer.GetBuffer().AsMemory(0, (int)buffer.Length);
     }
 }

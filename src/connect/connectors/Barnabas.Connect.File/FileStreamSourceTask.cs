@@ -25,7 +25,7 @@ public sealed class FileStreamSourceTask : SourceTask
     private LineText? _text;
     private long _position;
     private bool _isQuiet;
-    private bool _isForeignTold;
+    private bool _isInvalidUtf8Logged;
     private Dictionary<string, object?> _partition = [];
 
     // Standard input or a pipe. It cannot be re-read, so it has no offset.
@@ -195,9 +195,9 @@ public sealed class FileStreamSourceTask : SourceTask
             content = content[text.MarkLength..];
         _position += bytes;
         var value = text.Decode(content, out var isClean);
-        if (!isClean && !_isForeignTold)
+        if (!isClean && !_isInvalidUtf8Logged)
         {
-            _isForeignTold = true;
+            _isInvalidUtf8Logged = true;
             FileLogMessages.NotUtf8(_logger!, Name, _position);
         }
 

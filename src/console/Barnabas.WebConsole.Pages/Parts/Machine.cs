@@ -66,7 +66,7 @@ internal sealed class Machine(int id)
             }
         }
         if (json.TryGetProperty("isFail", out var failed) && failed.ValueKind == JsonValueKind.True)
-            what.Add(Words.Of("failed"));
+            what.Add(Localizer.Of("failed"));
         return (number, status.GetString() == "CRITICAL", string.Join(", ", what));
     }
 

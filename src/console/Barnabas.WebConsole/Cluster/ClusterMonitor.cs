@@ -36,8 +36,8 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
         lock (_gate)
         {
             _lastRequest = time.GetTimestamp();
-            if (_isWatching && _view is { } picture)
-                return Task.FromResult(picture);
+            if (_isWatching && _view is { } view)
+                return Task.FromResult(view);
             next = _next.Task;
             if (_isWatching)
                 return next.WaitAsync(stop);
@@ -89,7 +89,7 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
 
     private async Task WatchAsync()
     {
-        ClusterView? picture = null;
+        ClusterView? view = null;
         while (IsWanted())
         {
             var began = time.GetTimestamp();
@@ -102,8 +102,8 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
             }
             try
             {
-                picture = new ClusterView(await ClusterSample.TakeAsync(admin, time, _stopping.Token), time.GetUtcNow(), picture);
-                Publish(next => next.SetResult(picture), picture, began);
+                view = new ClusterView(await ClusterSample.TakeAsync(admin, time, _stopping.Token), time.GetUtcNow(), view);
+                Publish(next => next.SetResult(view), view, began);
             }
             catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
             {
@@ -112,7 +112,7 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
             catch (Exception error)
             {
                 // Report the error to the waiters. The next poll may succeed.
-                picture = null;
+                view = null;
                 Publish(next => next.SetException(error), null, began);
                 // Time spent waiting for a failed poll is not load, so it must not lengthen the interval.
                 began = time.GetTimestamp();
@@ -134,11 +134,11 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
         Publish(next => next.TrySetCanceled(), null, time.GetTimestamp());
     }
 
-    private void Publish(Action<TaskCompletionSource<ClusterView>> outcome, ClusterView? picture, long began)
+    private void Publish(Action<TaskCompletionSource<ClusterView>> outcome, ClusterView? view, long began)
     {
         TaskCompletionSource<ClusterView> next;
         lock (_gate)
-            (next, _next, _view, _lastPoll) = (_next, NewNext(), picture, began);
+            (next, _next, _view, _lastPoll) = (_next, NewNext(), view, began);
         outcome(next);
         // Observe the exception, because there may be no waiter.
         _ = next.Task.Exception;

@@ -36,7 +36,7 @@ internal sealed record ClusterSample
     {
         var cluster = await admin.DescribeClusterAsync(includeAuthorizedOperations: true, cancellationToken: stop);
         // Measure latency first, so that the probes do not queue behind large requests.
-        var answers = await Task.WhenAll(cluster.Nodes.Select(node => AskAsync(admin, node.Id, time, stop)));
+        var probes = await Task.WhenAll(cluster.Nodes.Select(node => MeasureLatencyAsync(admin, node.Id, time, stop)));
         var quorum = QuorumAsync(admin, stop);
         var names = (await admin.ListTopicsAsync(includeInternal: true, cancellationToken: stop)).Select(topic => topic.Name).ToList();
         var topics = Found(await admin.DescribeTopicsAsync(names, cancellationToken: stop));
@@ -54,7 +54,7 @@ internal sealed record ClusterSample
         {
             Cluster = cluster,
             Quorum = await quorum,
-            Latencies = answers.ToDictionary(answer => answer.Node, answer => answer.Took),
+            Latencies = probes.ToDictionary(probe => probe.Node, probe => probe.Took),
             Topics = topics,
             FirstOffsets = Found(await first).ToDictionary(found => found.Key, found => found.Value.Offset),
             NextOffsets = Found(await next).ToDictionary(found => found.Key, found => found.Value.Offset),
@@ -71,7 +71,7 @@ internal sealed record ClusterSample
             : null;
 
     // Measures the round-trip time of a minimal request.
-    private static async Task<(int Node, TimeSpan? Took)> AskAsync(IAdminClient admin, int node, TimeProvider time, CancellationToken stop)
+    private static async Task<(int Node, TimeSpan? Took)> MeasureLatencyAsync(IAdminClient admin, int node, TimeProvider time, CancellationToken stop)
     {
         var began = time.GetTimestamp();
         try

@@ -28,18 +28,20 @@ internal sealed class ClusterView
     private readonly ILookup<string, string> _readers;
 
     /// <summary>Creates a view from a new sample.</summary>
-    /// <param name="look">The sample.</param>
+    /// <param name="sample">The sample.</param>
     /// <param name="at">The time of the sample.</param>
     /// <param name="before">The previous view, or null for the first sample.</param>
-    public ClusterView(ClusterSample look, DateTimeOffset at, ClusterView? before)
+    public ClusterView(ClusterSample sample, DateTimeOffset at, ClusterView? before)
     {
-        (Sample, _at, _before, _seconds) = (look, at, before?.Sample, before is null ? 0 : (at - before._at).TotalSeconds);
-        _writtenPerSecond = look.Topics.Values.ToDictionary(
+        (Sample, _at, _before, _seconds) = (sample, at, before?.Sample, before is null ? 0 : (at - before._at).TotalSeconds);
+        _writtenPerSecond = sample.Topics.Values.ToDictionary(
             topic => topic.Name,
             topic => topic.Partitions.Sum(partition => WrittenPerSecond(topic.Name, partition.Partition)),
             StringComparer.Ordinal
         );
-        _readings = look.Committed.SelectMany(group => Readings(group.Key, group.Value, before)).ToDictionary(reading => reading.Key, reading => reading.Value);
+        _readings = sample
+            .Committed.SelectMany(group => Readings(group.Key, group.Value, before))
+            .ToDictionary(reading => reading.Key, reading => reading.Value);
         _readers = _readings.Keys.ToLookup(key => key.Topic, key => key.Group, StringComparer.Ordinal);
         var lags = _readings.GroupBy(one => one.Key.Group).ToDictionary(group => group.Key, group => group.Sum(one => one.Value.Lag));
         // The first sample has no rates, so its point is dropped when the second one arrives.

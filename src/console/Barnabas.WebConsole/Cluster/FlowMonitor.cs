@@ -31,17 +31,13 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
     private Dictionary<(string Topic, long Producer), double> _written = [];
 
     /// <exception cref="KafkaException">The cluster is unreachable.</exception>
-    public async Task<Flow> DrawAsync(ClusterView picture, IReadOnlyList<FlowConnector> connectors, CancellationToken stop)
+    public async Task<Flow> DrawAsync(ClusterView view, IReadOnlyList<FlowConnector> connectors, CancellationToken stop)
     {
         var fed = connectors.Where(one => one.IsSource).SelectMany(one => one.Topics).ToHashSet(StringComparer.Ordinal);
-        var busiest = picture
+        var busiest = view
             .Sample.Topics.Values.Where(topic => !topic.IsInternal && !ConnectTopics.Contains(topic.Name))
             .Select(topic =>
-                (
-                    Topic: topic,
-                    Row: picture.Topic(topic.Name),
-                    Read: picture.ReadersOf(topic.Name).Sum(group => ReadingOf(picture, group, topic.Name).ReadPerSecond)
-                )
+                (Topic: topic, Row: view.Topic(topic.Name), Read: view.ReadersOf(topic.Name).Sum(group => ReadingOf(view, group, topic.Name).ReadPerSecond))
             )
             .OrderByDescending(one => one.Row.WrittenPerSecond + one.Read)
             .ThenByDescending(one => one.Row.Groups)
@@ -63,14 +59,14 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
             stop
         );
         // The cached rates may include a topic that was deleted, or that the user may no longer describe.
-        written = written.Where(one => picture.Sample.Topics.ContainsKey(one.Key.Topic)).ToDictionary();
+        written = written.Where(one => view.Sample.Topics.ContainsKey(one.Key.Topic)).ToDictionary();
         // Divide each topic's rate among its producers. On the first sample, the shares are equal.
         var sums = written
             .GroupBy(one => one.Key.Topic)
             .ToDictionary(topic => topic.Key, topic => (Written: topic.Sum(one => one.Value), Count: topic.Count()), StringComparer.Ordinal);
         written = written.ToDictionary(
             one => one.Key,
-            one => picture.Topic(one.Key.Topic).WrittenPerSecond * (sums[one.Key.Topic] is var (sum, count) && sum > 0 ? one.Value / sum : 1.0 / count)
+            one => view.Topic(one.Key.Topic).WrittenPerSecond * (sums[one.Key.Topic] is var (sum, count) && sum > 0 ? one.Value / sum : 1.0 / count)
         );
         var (places, streams) = (new List<FlowPlace>(), new List<FlowStream>());
         foreach (var (topic, row, _) in busiest)
@@ -82,13 +78,13 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
                     topic.Name,
                     row.WrittenPerSecond,
                     null,
-                    [.. topic.Partitions.Take(MaxParts).Select(partition => picture.WrittenPerSecond(topic.Name, partition.Partition))]
+                    [.. topic.Partitions.Take(MaxParts).Select(partition => view.WrittenPerSecond(topic.Name, partition.Partition))]
                 )
             );
         }
         var shown = busiest.Select(one => one.Topic.Name).ToHashSet(StringComparer.Ordinal);
         foreach (var connector in connectors.Where(one => one.IsSource && one.Topics.Any(shown.Contains)))
-            AddSource(connector, picture, shown, places, streams);
+            AddSource(connector, view, shown, places, streams);
         // A source connector's tasks are producers too.
         foreach (
             var producer in written
@@ -113,9 +109,9 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
             streams.AddRange(producer.Select(one => new FlowStream(id, $"topic:{one.Key.Topic}", Math.Round(one.Value, 1))));
         }
         var groups = shown
-            .SelectMany(picture.ReadersOf)
+            .SelectMany(view.ReadersOf)
             .Distinct(StringComparer.Ordinal)
-            .Select(picture.Group)
+            .Select(view.Group)
             .OrderByDescending(group => group.ReadPerSecond)
             .ThenByDescending(group => group.Lag)
             .ThenBy(group => group.Id, StringComparer.Ordinal)
@@ -137,8 +133,7 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
                 )
             );
             streams.AddRange(
-                picture
-                    .ReadingsOf(group.Id)
+                view.ReadingsOf(group.Id)
                     .Where(one => shown.Contains(one.Topic))
                     .Select(one => new FlowStream($"topic:{one.Topic}", id, Math.Round(one.Reading.ReadPerSecond, 1)))
             );
@@ -153,10 +148,10 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
             one.Row.WrittenPerSecond > 0 || one.Row.Groups > 0 || fed.Contains(one.Row.Name);
     }
 
-    private static void AddSource(FlowConnector connector, ClusterView picture, HashSet<string> shown, List<FlowPlace> places, List<FlowStream> streams)
+    private static void AddSource(FlowConnector connector, ClusterView view, HashSet<string> shown, List<FlowPlace> places, List<FlowStream> streams)
     {
         var id = $"source:{connector.Name}";
-        var topics = connector.Topics.Where(shown.Contains).Select(picture.Topic).ToList();
+        var topics = connector.Topics.Where(shown.Contains).Select(view.Topic).ToList();
         var sum = topics.Sum(topic => topic.WrittenPerSecond);
         places.Add(new FlowPlace(id, FlowKind.Source, connector.Name, sum, null, []));
         streams.AddRange(topics.Select(topic => new FlowStream(id, $"topic:{topic.Name}", topic.WrittenPerSecond)));
@@ -166,8 +161,8 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
         streams.Add(new FlowStream($"origin:{connector.Name}", id, sum));
     }
 
-    private static GroupTopicProgress ReadingOf(ClusterView picture, string group, string topic) =>
-        picture.ReadingsOf(group).FirstOrDefault(one => one.Topic == topic).Reading;
+    private static GroupTopicProgress ReadingOf(ClusterView view, string group, string topic) =>
+        view.ReadingsOf(group).FirstOrDefault(one => one.Topic == topic).Reading;
 
     private async Task<IReadOnlyDictionary<(string Topic, long Producer), double>> WrittenAsync(
         IReadOnlyList<TopicPartition> partitions,

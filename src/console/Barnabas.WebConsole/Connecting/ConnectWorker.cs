@@ -137,7 +137,7 @@ internal sealed partial class ConnectWorker : IDisposable
         {
             if (_at != 0 && _time.GetElapsedTime(_at) < CacheTime)
                 return (_isOfCluster, _connectors);
-            (_isOfCluster, _connectors) = await AskAsync(clusterId, stop);
+            (_isOfCluster, _connectors) = await FetchConnectorsAsync(clusterId, stop);
             _at = _time.GetTimestamp();
             return (_isOfCluster, _connectors);
         }
@@ -174,7 +174,7 @@ internal sealed partial class ConnectWorker : IDisposable
         return (isAvailable, []);
     }
 
-    private async Task<(bool IsAvailable, IReadOnlyList<FlowConnector> Connectors)> AskAsync(string clusterId, CancellationToken stop)
+    private async Task<(bool IsAvailable, IReadOnlyList<FlowConnector> Connectors)> FetchConnectorsAsync(string clusterId, CancellationToken stop)
     {
         try
         {

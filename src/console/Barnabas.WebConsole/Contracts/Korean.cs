@@ -3,7 +3,7 @@ namespace Barnabas.WebConsole.Contracts;
 /// <summary>The Korean translations of the console's labels, keyed by the English text.</summary>
 internal static class Korean
 {
-    public static IReadOnlyDictionary<string, string> Words { get; } =
+    public static IReadOnlyDictionary<string, string> Translations { get; } =
         new Dictionary<string, string>
         {
             ["$.price > 5, or $.order.id"] = "$.price > 5 또는 $.order.id",

@@ -5,7 +5,7 @@ namespace Barnabas.WebConsole.Contracts;
 /// <summary>Formats messages and numbers for both the prerendered page and the browser application.</summary>
 internal static class Wording
 {
-    public static string Of(string english, bool isKorean) => isKorean ? Korean.Words.GetValueOrDefault(english, english) : english;
+    public static string Of(string english, bool isKorean) => isKorean ? Korean.Translations.GetValueOrDefault(english, english) : english;
 
     public static string Sentence(Problem problem, bool isKorean)
     {

@@ -53,10 +53,10 @@ internal sealed partial class PageFiles
     /// <param name="view">The prerendered HTML.</param>
     public HttpAnswer First(string view)
     {
-        var answer = new HttpAnswer { ContentType = Types[".html"], Body = Encoding.UTF8.GetBytes(_first.Replace(ViewMark, view, StringComparison.Ordinal)) };
-        answer.AddHeader("Cache-Control", "no-cache");
-        answer.AddHeader("Content-Security-Policy", _policy);
-        return answer;
+        var response = new HttpAnswer { ContentType = Types[".html"], Body = Encoding.UTF8.GetBytes(_first.Replace(ViewMark, view, StringComparison.Ordinal)) };
+        response.AddHeader("Cache-Control", "no-cache");
+        response.AddHeader("Content-Security-Policy", _policy);
+        return response;
     }
 
     /// <summary>Returns a static file, or index.html for a client-side route. Returns null if the file does not exist.</summary>
@@ -79,19 +79,19 @@ internal sealed partial class PageFiles
                 || (encoding.Name == "gzip" && !_files.ContainsKey(path))
             )
         );
-        var answer = new HttpAnswer
+        var response = new HttpAnswer
         {
             ContentType = Types.GetValueOrDefault(Path.GetExtension(path), "application/octet-stream"),
             Body = File.ReadAllBytes(_files[path + ending]),
         };
         if (name.Length > 0)
-            answer.AddHeader("Content-Encoding", name);
-        answer.AddHeader("Vary", "Accept-Encoding");
+            response.AddHeader("Content-Encoding", name);
+        response.AddHeader("Vary", "Accept-Encoding");
         // A file with a content hash in its name never changes.
-        answer.AddHeader("Cache-Control", Fingerprint().IsMatch(path) ? "public, max-age=31536000, immutable" : "no-cache");
+        response.AddHeader("Cache-Control", Fingerprint().IsMatch(path) ? "public, max-age=31536000, immutable" : "no-cache");
         if (path == FirstPage)
-            answer.AddHeader("Content-Security-Policy", _policy);
-        return answer;
+            response.AddHeader("Content-Security-Policy", _policy);
+        return response;
     }
 
     [GeneratedRegex("""<script(?![^>]*\bsrc=)[^>]*>(.*?)</script>""", RegexOptions.Singleline)]

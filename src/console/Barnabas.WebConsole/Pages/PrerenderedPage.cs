@@ -16,16 +16,16 @@ internal sealed class PrerenderedPage
     private readonly Query _query;
     private readonly bool _isKorean;
 
-    private PrerenderedPage(ClusterView picture, Query query, bool isKorean) => (_view, _query, _isKorean) = (picture, query, isKorean);
+    private PrerenderedPage(ClusterView clusterView, Query query, bool isKorean) => (_view, _query, _isKorean) = (clusterView, query, isKorean);
 
     /// <param name="path">The request path.</param>
     /// <param name="query">The query string.</param>
-    /// <param name="picture">The cluster.</param>
+    /// <param name="clusterView">The cluster.</param>
     /// <param name="hasConnect">Whether to show the Connect link.</param>
     /// <param name="isKorean">Whether to render in Korean.</param>
-    public static string Write(string path, Query query, ClusterView picture, bool hasConnect, bool isKorean)
+    public static string Write(string path, Query query, ClusterView clusterView, bool hasConnect, bool isKorean)
     {
-        var view = new PrerenderedPage(picture, query, isKorean);
+        var view = new PrerenderedPage(clusterView, query, isKorean);
         view.WriteHead(path, hasConnect);
         if (path == "/")
             view.WriteOverview();

@@ -44,7 +44,7 @@ internal sealed class RecordSearch(ConsumerOptions options, ClientEnvironment en
             yield break;
         }
         var search = new Search(query, await OffsetRangesAsync(consumer, partitions, query, stop));
-        var told = environment.Time.GetTimestamp();
+        var reportedAt = environment.Time.GetTimestamp();
         while (search.NextStep(LargestStep) is { Count: > 0 } step)
         {
             consumer.Assign([.. step.Keys]);
@@ -70,10 +70,10 @@ internal sealed class RecordSearch(ConsumerOptions options, ClientEnvironment en
                     consumer.Pause(open[at]);
                     open.RemoveAt(at);
                 }
-                if (environment.Time.GetElapsedTime(told) < ProgressInterval)
+                if (environment.Time.GetElapsedTime(reportedAt) < ProgressInterval)
                     continue;
                 yield return search.TakeProgress(isLast: false);
-                told = environment.Time.GetTimestamp();
+                reportedAt = environment.Time.GetTimestamp();
             }
             search.EndStep();
         }
@@ -152,21 +152,21 @@ internal sealed class RecordSearch(ConsumerOptions options, ClientEnvironment en
             consumer.Seek(partition, offset);
         // Signal that tailing has started and no later record will be missed.
         yield return new FoundRecords([], 0, 0, null);
-        var (looked, told) = (0L, environment.Time.GetTimestamp());
+        var (scanned, reportedAt) = (0L, environment.Time.GetTimestamp());
         while (true)
         {
             var records = await consumer.PollAsync(PollTime, stop);
-            looked += records.Count;
+            scanned += records.Count;
             var found = records
                 .Select(ConnectRecords.Mask)
                 .Where(filter.Matches)
                 .TakeLast(MaxLiveBatch)
                 .Select(record => Row(record, PayloadFormatter.MaxListLength))
                 .ToList();
-            if (found.Count == 0 && environment.Time.GetElapsedTime(told) < KeepAliveInterval)
+            if (found.Count == 0 && environment.Time.GetElapsedTime(reportedAt) < KeepAliveInterval)
                 continue;
-            yield return new FoundRecords(found, looked, looked, null);
-            told = environment.Time.GetTimestamp();
+            yield return new FoundRecords(found, scanned, scanned, null);
+            reportedAt = environment.Time.GetTimestamp();
             var behind = partitions.Where(partition => consumer.CurrentLag(partition) > MaxLiveLag).ToList();
             if (behind.Count > 0)
                 consumer.SeekToEnd(behind);

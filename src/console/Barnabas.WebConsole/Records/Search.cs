@@ -91,11 +91,11 @@ internal sealed class Search
     /// <summary>Returns the matches found since the previous call.</summary>
     public FoundRecords TakeProgress(bool isLast)
     {
-        var news = _kept
+        var newMatches = _kept
             .Where(record => _reported.Add((record.Partition, record.Offset)))
             .Select(record => RecordSearch.Row(record, PayloadFormatter.MaxListLength))
             .ToList();
-        return new FoundRecords(news, _done + _passed.Values.Sum(), _total, isLast ? Next() : null);
+        return new FoundRecords(newMatches, _done + _passed.Values.Sum(), _total, isLast ? Next() : null);
     }
 
     private bool MayHaveMore(TopicPartition partition)

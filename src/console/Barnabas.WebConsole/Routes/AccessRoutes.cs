@@ -3,7 +3,7 @@ using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Web;
 using Barnabas.WebConsole.Contracts;
-using Barnabas.WebConsole.Visitors;
+using Barnabas.WebConsole.Sessions;
 
 namespace Barnabas.WebConsole.Routes;
 
@@ -15,24 +15,24 @@ internal sealed class AccessRoutes(SessionStore sessions)
 
     private static readonly ScramMechanismType[] Mechanisms = [ScramMechanismType.ScramSha256, ScramMechanismType.ScramSha512];
 
-    public static async Task<HttpAnswer?> ListAsync(Asked asked)
+    public static async Task<HttpAnswer?> ListAsync(RouteContext context)
     {
-        var admin = asked.Clients.Admin;
+        var admin = context.Clients.Admin;
         var (users, usersFailure) = await TryAsync<UserRow>(async () =>
-            (await admin.DescribeUserScramCredentialsAsync([], cancellationToken: asked.Stop))
+            (await admin.DescribeUserScramCredentialsAsync([], cancellationToken: context.Stop))
                 .Where(user => user.Value.IsSuccess)
                 .Select(user => new UserRow(user.Key, [.. user.Value.Value.Select(one => NameOf(one.Mechanism)).Order(StringComparer.Ordinal)]))
                 .OrderBy(user => user.Name, StringComparer.Ordinal)
         );
         var (acls, aclsFailure) = await TryAsync<AclRow>(async () =>
-            (await admin.DescribeAclsAsync(AclBindingFilter.Any, cancellationToken: asked.Stop))
+            (await admin.DescribeAclsAsync(AclBindingFilter.Any, cancellationToken: context.Stop))
                 .Select(RowOf)
                 .OrderBy(row => row.Principal, StringComparer.Ordinal)
                 .ThenBy(row => row.ResourceType, StringComparer.Ordinal)
                 .ThenBy(row => row.ResourceName, StringComparer.Ordinal)
         );
         var (quotas, quotasFailure) = await TryAsync<QuotaRow>(async () =>
-            (await admin.DescribeClientQuotasAsync([], cancellationToken: asked.Stop)).Select(quota => new QuotaRow(
+            (await admin.DescribeClientQuotasAsync([], cancellationToken: context.Stop)).Select(quota => new QuotaRow(
                 quota.Entity,
                 quota.Values.ToDictionary(value => value.Key, value => (double?)value.Value)
             ))
@@ -41,11 +41,11 @@ internal sealed class AccessRoutes(SessionStore sessions)
     }
 
     // Each list can fail separately: they require different ACLs, and a cluster may have no authorizer.
-    private static async Task<(IReadOnlyList<T> Rows, string? Failure)> TryAsync<T>(Func<Task<IEnumerable<T>>> ask)
+    private static async Task<(IReadOnlyList<T> Rows, string? Failure)> TryAsync<T>(Func<Task<IEnumerable<T>>> query)
     {
         try
         {
-            return ([.. await ask()], null);
+            return ([.. await query()], null);
         }
         catch (KafkaException error)
         {
@@ -53,29 +53,29 @@ internal sealed class AccessRoutes(SessionStore sessions)
         }
     }
 
-    public async Task<HttpAnswer?> PutUserAsync(Asked asked)
+    public async Task<HttpAnswer?> PutUserAsync(RouteContext context)
     {
-        var user = asked.Read(ConsoleJson.Default.NewUser);
+        var user = context.Read(ConsoleJson.Default.NewUser);
         if (string.IsNullOrWhiteSpace(user.Name) || string.IsNullOrEmpty(user.Password))
             throw new FormatException("A user needs a name and a password.");
         await AlterAsync(
-            asked,
+            context,
             user.Name,
             [.. Mechanisms.Select(mechanism => UserScramCredentialAlteration.Set(user.Name, mechanism, Iterations, user.Password))]
         );
         return ApiResults.Done(user.Name);
     }
 
-    public async Task<HttpAnswer?> DeleteUserAsync(Asked asked)
+    public async Task<HttpAnswer?> DeleteUserAsync(RouteContext context)
     {
-        var user = asked["user"];
+        var user = context["user"];
         string[] users = [user];
-        var known = (await asked.Clients.Admin.DescribeUserScramCredentialsAsync(users, cancellationToken: asked.Stop))[user].Value;
-        await AlterAsync(asked, user, [.. known.Select(one => UserScramCredentialAlteration.Delete(user, one.Mechanism))]);
+        var known = (await context.Clients.Admin.DescribeUserScramCredentialsAsync(users, cancellationToken: context.Stop))[user].Value;
+        await AlterAsync(context, user, [.. known.Select(one => UserScramCredentialAlteration.Delete(user, one.Mechanism))]);
         return ApiResults.Done(user);
     }
 
-    private async Task AlterAsync(Asked asked, string user, IReadOnlyCollection<UserScramCredentialAlteration> changes)
+    private async Task AlterAsync(RouteContext context, string user, IReadOnlyCollection<UserScramCredentialAlteration> changes)
     {
         var isChanged = false;
         try
@@ -84,7 +84,7 @@ internal sealed class AccessRoutes(SessionStore sessions)
             foreach (var change in changes)
             {
                 // Not canceled when the browser disconnects: the old password must not remain valid for one of the mechanisms.
-                _ = (await asked.Clients.Admin.AlterUserScramCredentialsAsync([change], cancellationToken: CancellationToken.None)).Values.Single().Value;
+                _ = (await context.Clients.Admin.AlterUserScramCredentialsAsync([change], cancellationToken: CancellationToken.None)).Values.Single().Value;
                 isChanged = true;
             }
         }
@@ -95,17 +95,17 @@ internal sealed class AccessRoutes(SessionStore sessions)
         }
     }
 
-    public async Task<HttpAnswer?> AddAclAsync(Asked asked)
+    public async Task<HttpAnswer?> AddAclAsync(RouteContext context)
     {
-        var binding = BindingOf(asked.Read(ConsoleJson.Default.AclRow));
-        _ = (await asked.Clients.Admin.CreateAclsAsync([binding], cancellationToken: asked.Stop))[binding].Value;
+        var binding = BindingOf(context.Read(ConsoleJson.Default.AclRow));
+        _ = (await context.Clients.Admin.CreateAclsAsync([binding], cancellationToken: context.Stop))[binding].Value;
         sessions.InvalidateViews();
         return ApiResults.Done(binding.Principal);
     }
 
-    public async Task<HttpAnswer?> DeleteAclAsync(Asked asked)
+    public async Task<HttpAnswer?> DeleteAclAsync(RouteContext context)
     {
-        var binding = BindingOf(asked.Read(ConsoleJson.Default.AclRow));
+        var binding = BindingOf(context.Read(ConsoleJson.Default.AclRow));
         var filter = new AclBindingFilter(
             binding.ResourceType,
             binding.ResourceName,
@@ -115,15 +115,15 @@ internal sealed class AccessRoutes(SessionStore sessions)
             binding.Operation,
             binding.PermissionType
         );
-        _ = (await asked.Clients.Admin.DeleteAclsAsync([filter], cancellationToken: asked.Stop))[filter].Value;
+        _ = (await context.Clients.Admin.DeleteAclsAsync([filter], cancellationToken: context.Stop))[filter].Value;
         sessions.InvalidateViews();
         return ApiResults.Done(binding.Principal);
     }
 
-    public static async Task<HttpAnswer?> SetQuotaAsync(Asked asked)
+    public static async Task<HttpAnswer?> SetQuotaAsync(RouteContext context)
     {
-        var quota = asked.Read(ConsoleJson.Default.QuotaRow);
-        await asked.Clients.Admin.AlterClientQuotasAsync(quota.Entity, quota.Values, cancellationToken: asked.Stop);
+        var quota = context.Read(ConsoleJson.Default.QuotaRow);
+        await context.Clients.Admin.AlterClientQuotasAsync(quota.Entity, quota.Values, cancellationToken: context.Stop);
         return ApiResults.Done(string.Join(", ", quota.Entity.Select(one => $"{one.Key} {one.Value}")));
     }
 

@@ -5,7 +5,7 @@ using Barnabas.Protocol.Threading;
 using Barnabas.Web;
 using Barnabas.WebConsole.Contracts;
 using Barnabas.WebConsole.Pages;
-using Barnabas.WebConsole.Visitors;
+using Barnabas.WebConsole.Sessions;
 
 namespace Barnabas.WebConsole.Routes;
 
@@ -33,11 +33,11 @@ internal sealed class ConsoleHandler(
 
     public async Task<HttpAnswer> AnswerAsync(HttpRequest request, CancellationToken stop)
     {
-        var answer = await ChooseAsync(request, stop);
-        answer.AddHeader("X-Content-Type-Options", "nosniff");
-        answer.AddHeader("Referrer-Policy", "no-referrer");
-        answer.AddHeader("Cross-Origin-Resource-Policy", "same-origin");
-        return answer;
+        var response = await ChooseAsync(request, stop);
+        response.AddHeader("X-Content-Type-Options", "nosniff");
+        response.AddHeader("Referrer-Policy", "no-referrer");
+        response.AddHeader("Cross-Origin-Resource-Policy", "same-origin");
+        return response;
     }
 
     // The message of an unexpected exception may quote a secret.
@@ -65,21 +65,21 @@ internal sealed class ConsoleHandler(
         // Another site cannot send this content type without a CORS preflight, which is rejected.
         if (!request.Body.IsEmpty && !(request.Header("Content-Type") ?? "").StartsWith("application/json", StringComparison.OrdinalIgnoreCase))
             return ApiResults.Failed(415, "The request body must be JSON. Send Content-Type: application/json.");
-        HttpAnswer answer;
+        HttpAnswer response;
         try
         {
-            answer = await DispatchAsync(request, stop) ?? ApiResults.Failed(404, "The requested resource was not found in this cluster.");
+            response = await DispatchAsync(request, stop) ?? ApiResults.Failed(404, "The requested resource was not found in this cluster.");
         }
         catch (FormatException error)
         {
-            answer = ApiResults.Failed(400, error.Message);
+            response = ApiResults.Failed(400, error.Message);
         }
         catch (KafkaException error)
         {
-            answer = ApiResults.Failed(StatusOf(error), error.Message);
+            response = ApiResults.Failed(StatusOf(error), error.Message);
         }
-        answer.AddHeader("Cache-Control", "no-store");
-        return answer;
+        response.AddHeader("Cache-Control", "no-store");
+        return response;
     }
 
     // Without a session, or if the cluster is slow, the browser gets the static page, which contains no data.
@@ -103,24 +103,24 @@ internal sealed class ConsoleHandler(
     {
         var (route, segments) = routes.Find(request.Method, request.Path) ?? (Unknown(request), []);
         if (route.Permission == RoutePermission.Public)
-            return await route.HandleAsync(new Asked(request, route, segments, null, stop));
+            return await route.HandleAsync(new RouteContext(request, route, segments, null, stop));
         if (await sessions.FindAsync(tokenOf(request), route.Effect != RouteEffect.Read, stop) is not { } session)
             return ApiResults.Failed(401, "Sign in first.");
         if (isReadOnly && route.IsWrite(request))
             return ApiResults.Failed(403, "This console is read-only (--read-only).");
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, session.Closed);
-        var asked = new Asked(request, route, segments, session, either.Token);
+        var context = new RouteContext(request, route, segments, session, either.Token);
         try
         {
-            var response = await AuthorizeAndHandleAsync(asked);
+            var response = await AuthorizeAndHandleAsync(context);
             if (response is { Stream: { } write } && sessions.RequiresSignIn)
-                response.Stream = (output, aborted) => StreamAsync(asked, write, response.ContentType == Events.ContentType, output, aborted);
+                response.Stream = (output, aborted) => StreamAsync(context, write, response.ContentType == Events.ContentType, output, aborted);
             return response;
         }
         catch (Exception error)
             when (session.Closed.IsCancellationRequested && error is OperationCanceledException or ObjectDisposedException or KafkaException)
         {
-            return ApiResults.Failed(401, Wording.Of(SessionClosed, asked.IsKorean));
+            return ApiResults.Failed(401, Wording.Of(SessionClosed, context.IsKorean));
         }
     }
 
@@ -130,35 +130,41 @@ internal sealed class ConsoleHandler(
             Task.FromResult<HttpAnswer?>(null)
         );
 
-    private static async Task<HttpAnswer?> AuthorizeAndHandleAsync(Asked asked)
+    private static async Task<HttpAnswer?> AuthorizeAndHandleAsync(RouteContext context)
     {
-        if (asked.Route.Permission == RoutePermission.SignedIn)
-            return await asked.Route.HandleAsync(asked);
-        var operation = asked.Route.Permission switch
+        if (context.Route.Permission == RoutePermission.SignedIn)
+            return await context.Route.HandleAsync(context);
+        var operation = context.Route.Permission switch
         {
             RoutePermission.DescribeClusterConfigs => AclOperation.DescribeConfigs,
             RoutePermission.AlterClusterConfigs => AclOperation.AlterConfigs,
-            _ => throw new InvalidOperationException($"The route {asked.Route.Pattern} declares no permission."),
+            _ => throw new InvalidOperationException($"The route {context.Route.Pattern} declares no permission."),
         };
         // Never cached, so that a changed ACL applies to the next request. Brokers report the operations only to a user with DESCRIBE.
-        var cluster = await asked.Clients.Admin.DescribeClusterAsync(includeAuthorizedOperations: true, cancellationToken: asked.Stop);
-        if (asked.Clients.IsAllowed(cluster, operation))
-            return await asked.Route.HandleAsync(asked with { ClusterId = cluster.ClusterId });
-        var reason = Wording.Of("This operation requires these ACLs on the cluster:", asked.IsKorean);
+        var cluster = await context.Clients.Admin.DescribeClusterAsync(includeAuthorizedOperations: true, cancellationToken: context.Stop);
+        if (context.Clients.IsAllowed(cluster, operation))
+            return await context.Route.HandleAsync(context with { ClusterId = cluster.ClusterId });
+        var reason = Wording.Of("This operation requires these ACLs on the cluster:", context.IsKorean);
         return ApiResults.Failed(403, $"{reason} DESCRIBE, {AclNames.Operation(operation)}");
     }
 
     // A stream must not outlive its session.
-    private async Task StreamAsync(Asked asked, Func<PipeWriter, CancellationToken, Task> write, bool isEvents, PipeWriter output, CancellationToken stop)
+    private async Task StreamAsync(
+        RouteContext context,
+        Func<PipeWriter, CancellationToken, Task> write,
+        bool isEvents,
+        PipeWriter output,
+        CancellationToken stop
+    )
     {
-        var session = asked.Session!;
+        var session = context.Session!;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, session.Closed);
         var invalid = sessions.WaitUntilInvalidAsync(session, either.Token);
         var writing = write(output, either.Token);
         await Task.WhenAny(writing, invalid);
         await either.CancelAsync();
         await Task.WhenAll(writing, invalid).Ended();
-        var reason = invalid.Exception?.InnerException is KafkaException error ? error.Message : Wording.Of(SessionClosed, asked.IsKorean);
+        var reason = invalid.Exception?.InnerException is KafkaException error ? error.Message : Wording.Of(SessionClosed, context.IsKorean);
         // A download is aborted by the exception, so that a truncated file does not look complete.
         if (!writing.IsCanceled || !isEvents || stop.IsCancellationRequested)
             await writing;

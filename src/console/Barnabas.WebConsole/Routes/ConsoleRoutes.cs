@@ -1,7 +1,7 @@
 using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Contracts;
 using Barnabas.WebConsole.Pages;
-using Barnabas.WebConsole.Visitors;
+using Barnabas.WebConsole.Sessions;
 using static Barnabas.WebConsole.Routes.RouteEffect;
 using static Barnabas.WebConsole.Routes.RoutePermission;
 
@@ -44,7 +44,7 @@ internal static class ConsoleRoutes
             new("DELETE", "/api/groups/{group}", SignedIn, Write, GroupRoutes.DeleteAsync),
             new("POST", "/api/groups/{group}/offsets", SignedIn, Write, GroupRoutes.ResetAsync)
             {
-                IsPreview = request => !request.Body.IsEmpty && Asked.Read(request, ConsoleJson.Default.GroupReset).IsPreview,
+                IsPreview = request => !request.Body.IsEmpty && RouteContext.Read(request, ConsoleJson.Default.GroupReset).IsPreview,
             },
             new("GET", "/api/access", SignedIn, Read, AccessRoutes.ListAsync),
             new("POST", "/api/access/users", SignedIn, Write, access.PutUserAsync),

@@ -16,10 +16,10 @@ internal static class Events
     /// <summary>Sends one event per item. An error is sent as a final event named <c>failure</c>.</summary>
     public static HttpAnswer Of<T>(IAsyncEnumerable<T> items, JsonTypeInfo<T> type)
     {
-        var answer = new HttpAnswer { ContentType = ContentType };
+        var response = new HttpAnswer { ContentType = ContentType };
         // Disable proxy buffering.
-        answer.AddHeader("X-Accel-Buffering", "no");
-        answer.Stream = async (output, stop) =>
+        response.AddHeader("X-Accel-Buffering", "no");
+        response.Stream = async (output, stop) =>
         {
             await using var stream = output.AsStream(leaveOpen: true);
             try
@@ -31,7 +31,7 @@ internal static class Events
                 await WriteFailureAsync(output, error.Message, stop);
             }
         };
-        return answer;
+        return response;
     }
 
     /// <summary>Writes the last event of a stream that failed.</summary>

@@ -12,39 +12,39 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
 {
     private const int Many = 100;
 
-    public static async Task<HttpAnswer?> ListAsync(Asked asked) =>
-        ApiResults.Json(List(await asked.GetViewAsync(), asked.Query), ConsoleJson.Default.GroupList);
+    public static async Task<HttpAnswer?> ListAsync(RouteContext context) =>
+        ApiResults.Json(List(await context.GetViewAsync(), context.Query), ConsoleJson.Default.GroupList);
 
-    public async Task<HttpAnswer?> DescribeAsync(Asked asked)
+    public async Task<HttpAnswer?> DescribeAsync(RouteContext context)
     {
-        if (await FindGroupAsync(asked) is not var (picture, group))
+        if (await FindGroupAsync(context) is not var (view, group))
             return null;
-        var detail = group.Type == "streams" ? await StreamsAsync(asked, picture, group) : await DetailAsync(asked, picture, group);
+        var detail = group.Type == "streams" ? await StreamsAsync(context, view, group) : await DetailAsync(context, view, group);
         return ApiResults.Json(detail, ConsoleJson.Default.GroupDetail);
     }
 
     /// <summary>Lists the members of a group. Empty for a streams group, whose members are assigned tasks instead of partitions.</summary>
-    public static async Task<IReadOnlyList<GroupMember>> MembersAsync(Asked asked, GroupRow group)
+    public static async Task<IReadOnlyList<GroupMember>> MembersAsync(RouteContext context, GroupRow group)
     {
         string[] ids = [group.Id];
         return group.Type switch
         {
             "streams" => [],
-            "share" => (await asked.Clients.Admin.DescribeShareGroupsAsync(ids, cancellationToken: asked.Stop))[group.Id] is { IsSuccess: true } shared
+            "share" => (await context.Clients.Admin.DescribeShareGroupsAsync(ids, cancellationToken: context.Stop))[group.Id] is { IsSuccess: true } shared
                 ? shared.Value.Members
                 : [],
-            _ => (await asked.Clients.Admin.DescribeConsumerGroupsAsync(ids, cancellationToken: asked.Stop))[group.Id] is { IsSuccess: true } found
+            _ => (await context.Clients.Admin.DescribeConsumerGroupsAsync(ids, cancellationToken: context.Stop))[group.Id] is { IsSuccess: true } found
                 ? found.Value.Members
                 : [],
         };
     }
 
-    public static Listed<GroupRow> List(ClusterView picture, Query query)
+    public static Listed<GroupRow> List(ClusterView view, Query query)
     {
-        var rows = picture
+        var rows = view
             .Sample.Groups.Keys.Where(id => id.Contains(query["text"].Trim(), StringComparison.OrdinalIgnoreCase))
             .Order(StringComparer.Ordinal)
-            .Select(picture.Group)
+            .Select(view.Group)
             .ToList();
         return query["sort"] switch
         {
@@ -59,27 +59,27 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
             new([.. Paging.Of(query, query["down"] == "true" ? rows.OrderByDescending(by) : rows.OrderBy(by))], rows.Count);
     }
 
-    private async Task<GroupDetail> DetailAsync(Asked asked, ClusterView picture, GroupRow group)
+    private async Task<GroupDetail> DetailAsync(RouteContext context, ClusterView view, GroupRow group)
     {
-        var members = await MembersAsync(asked, group);
+        var members = await MembersAsync(context, group);
         var readers = members
             .SelectMany(member => member.Assignment.Select(partition => (partition, member.ClientId)))
             .ToLookup(one => one.partition, one => one.ClientId);
-        var offsets = picture.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
+        var offsets = view.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
         if (group.Type == "share")
         {
             // Members can acquire records before the partition has any persisted share state.
             var begun = readers.Select(reader => reader.Key).Where(partition => !offsets.ContainsKey(partition));
             offsets = offsets
-                .Concat(begun.Select(partition => KeyValuePair.Create(partition, picture.Sample.FirstOffsets.GetValueOrDefault(partition))))
+                .Concat(begun.Select(partition => KeyValuePair.Create(partition, view.Sample.FirstOffsets.GetValueOrDefault(partition))))
                 .ToDictionary();
         }
-        var partitions = Partitions(asked, picture.Sample, offsets, partition => readers[partition].FirstOrDefault());
+        var partitions = Partitions(context, view.Sample, offsets, partition => readers[partition].FirstOrDefault());
         if (group.Type == "share")
-            partitions = await WithSharesAsync(asked, group.Id, partitions);
+            partitions = await WithSharesAsync(context, group.Id, partitions);
         return new GroupDetail(
             group,
-            picture.LagOverTime(group.Id),
+            view.LagOverTime(group.Id),
             [.. members.Select(member => new MemberRow(member.MemberId, member.ClientId, member.Host, member.Assignment.Count, null))],
             partitions,
             offsets.Count,
@@ -87,13 +87,13 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         );
     }
 
-    private async Task<IReadOnlyList<GroupPartition>> WithSharesAsync(Asked asked, string group, IReadOnlyList<GroupPartition> partitions)
+    private async Task<IReadOnlyList<GroupPartition>> WithSharesAsync(RouteContext context, string group, IReadOnlyList<GroupPartition> partitions)
     {
         var locked = lockedRecords?.Invoke(group);
-        var states = await asked.Clients.Admin.DescribeSharePartitionsAsync(
+        var states = await context.Clients.Admin.DescribeSharePartitionsAsync(
             group,
             [.. partitions.Select(row => new TopicPartition(row.Topic, row.Partition))],
-            cancellationToken: asked.Stop
+            cancellationToken: context.Stop
         );
         return
         [
@@ -117,10 +117,10 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         static long CountOf(SharedRecords records) => records.LastOffset - records.FirstOffset + 1;
     }
 
-    private static async Task<GroupDetail> StreamsAsync(Asked asked, ClusterView picture, GroupRow group)
+    private static async Task<GroupDetail> StreamsAsync(RouteContext context, ClusterView view, GroupRow group)
     {
         string[] ids = [group.Id];
-        var found = (await asked.Clients.Admin.DescribeStreamsGroupsAsync(ids, cancellationToken: asked.Stop))[group.Id].Value;
+        var found = (await context.Clients.Admin.DescribeStreamsGroupsAsync(ids, cancellationToken: context.Stop))[group.Id].Value;
         var runners = found
             .Members.SelectMany(member =>
                 member.Assignment.Active.SelectMany(tasks =>
@@ -132,7 +132,7 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
             .Subtopologies.Select(part =>
             {
                 IReadOnlyList<string> sources = [.. part.SourceTopics, .. part.RepartitionSourceTopics];
-                var tasks = sources.Select(topic => picture.Sample.Topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0).DefaultIfEmpty().Max();
+                var tasks = sources.Select(topic => view.Sample.Topics.GetValueOrDefault(topic)?.Partitions.Count ?? 0).DefaultIfEmpty().Max();
                 return new SubtopologyRow(
                     part.SubtopologyId,
                     sources,
@@ -141,10 +141,10 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
                 );
             })
             .ToList();
-        var offsets = picture.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
+        var offsets = view.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
         return new GroupDetail(
             group,
-            picture.LagOverTime(group.Id),
+            view.LagOverTime(group.Id),
             [
                 .. found.Members.Select(member => new MemberRow(
                     member.MemberId,
@@ -154,7 +154,7 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
                     TasksOf(member.Assignment)
                 )),
             ],
-            Partitions(asked, picture.Sample, offsets, partition =>
+            Partitions(context, view.Sample, offsets, partition =>
                 topology.FirstOrDefault(part => part.Sources.Contains(partition.Topic))?.Tasks.ElementAtOrDefault(partition.Partition)
             ),
             offsets.Count,
@@ -182,13 +182,13 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         );
 
     private static IReadOnlyList<GroupPartition> Partitions(
-        Asked asked,
-        ClusterSample look,
+        RouteContext context,
+        ClusterSample sample,
         IReadOnlyDictionary<TopicPartition, long> offsets,
         Func<TopicPartition, string?> readerOf
     )
     {
-        var sorted = offsets.Select(offset => (offset.Key, offset.Value, Next: look.NextOffsets.TryGetValue(offset.Key, out var next) ? next : (long?)null));
+        var sorted = offsets.Select(offset => (offset.Key, offset.Value, Next: sample.NextOffsets.TryGetValue(offset.Key, out var next) ? next : (long?)null));
         // If there are many partitions, show those with the highest lag first.
         sorted =
             offsets.Count > Many
@@ -196,27 +196,29 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
                 : sorted.OrderBy(one => one.Key.Topic, StringComparer.Ordinal).ThenBy(one => one.Key.Partition);
         return
         [
-            .. Paging.Of(asked.Query, sorted).Select(one => new GroupPartition(one.Key.Topic, one.Key.Partition, one.Value, one.Next, readerOf(one.Key), null)),
+            .. Paging
+                .Of(context.Query, sorted)
+                .Select(one => new GroupPartition(one.Key.Topic, one.Key.Partition, one.Value, one.Next, readerOf(one.Key), null)),
         ];
     }
 
-    public static async Task<HttpAnswer?> ResetAsync(Asked asked)
+    public static async Task<HttpAnswer?> ResetAsync(RouteContext context)
     {
-        if (await FindGroupAsync(asked) is not var (picture, group))
+        if (await FindGroupAsync(context) is not var (view, group))
             return null;
-        var reset = asked.Read(ConsoleJson.Default.GroupReset);
-        var committed = picture.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
+        var reset = context.Read(ConsoleJson.Default.GroupReset);
+        var committed = view.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
         var wanted =
             reset.Topic is null ? committed.Keys
-            : picture.Sample.Topics.TryGetValue(reset.Topic, out var topic)
+            : view.Sample.Topics.TryGetValue(reset.Topic, out var topic)
                 ? topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.Partition))
             : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic {reset.Topic} not found.");
-        var planner = new OffsetPlanner(asked.Clients.Admin, asked.Clients.Time);
+        var planner = new OffsetPlanner(context.Clients.Admin, context.Clients.Time);
         var plan = await planner.PlanAsync(
             reset,
             [.. wanted.Where(partition => reset.Partition is null || partition.Partition == reset.Partition)],
             committed,
-            asked.Stop
+            context.Stop
         );
         if (!reset.IsPreview)
         {
@@ -227,19 +229,19 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
                 );
             var outcomes =
                 group.Type == "share"
-                    ? await asked.Clients.Admin.AlterShareGroupOffsetsAsync(
+                    ? await context.Clients.Admin.AlterShareGroupOffsetsAsync(
                         group.Id,
                         plan.ToDictionary(one => one.Key, one => one.Value),
-                        cancellationToken: asked.Stop
+                        cancellationToken: context.Stop
                     )
-                    : await asked.Clients.Admin.AlterGroupOffsetsAsync(
+                    : await context.Clients.Admin.AlterGroupOffsetsAsync(
                         group.Id,
                         plan.ToDictionary(one => one.Key, one => new OffsetAndMetadata(one.Value)),
-                        cancellationToken: asked.Stop
+                        cancellationToken: context.Stop
                     );
             foreach (var outcome in outcomes.Values)
                 _ = outcome.Value;
-            await asked.Clients.Watch.RefreshAsync(asked.Stop);
+            await context.Clients.Watch.RefreshAsync(context.Stop);
         }
         return ApiResults.Json<IReadOnlyList<ResetRow>>(
             [
@@ -251,19 +253,19 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         );
     }
 
-    public static async Task<HttpAnswer?> DeleteAsync(Asked asked)
+    public static async Task<HttpAnswer?> DeleteAsync(RouteContext context)
     {
-        if (await FindGroupAsync(asked) is not (_, { Id: var group }))
+        if (await FindGroupAsync(context) is not (_, { Id: var group }))
             return null;
         string[] groups = [group];
-        _ = (await asked.Clients.Admin.DeleteGroupsAsync(groups, cancellationToken: asked.Stop))[group].Value;
-        await asked.Clients.Watch.RefreshAsync(asked.Stop);
+        _ = (await context.Clients.Admin.DeleteGroupsAsync(groups, cancellationToken: context.Stop))[group].Value;
+        await context.Clients.Watch.RefreshAsync(context.Stop);
         return ApiResults.Done(group);
     }
 
-    private static async Task<(ClusterView Picture, GroupRow Group)?> FindGroupAsync(Asked asked)
+    private static async Task<(ClusterView View, GroupRow Group)?> FindGroupAsync(RouteContext context)
     {
-        var picture = await asked.GetViewAsync();
-        return picture.Sample.Groups.ContainsKey(asked["group"]) ? (picture, picture.Group(asked["group"])) : null;
+        var view = await context.GetViewAsync();
+        return view.Sample.Groups.ContainsKey(context["group"]) ? (view, view.Group(context["group"])) : null;
     }
 }

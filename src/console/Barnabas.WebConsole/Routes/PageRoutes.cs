@@ -11,13 +11,13 @@ internal sealed class PageRoutes(PageFolder pages, ConnectWorker? worker)
     // The page size of a list.
     private const int MaxRows = 100;
 
-    public async Task<HttpAnswer?> PrerenderAsync(Asked asked)
+    public async Task<HttpAnswer?> PrerenderAsync(RouteContext context)
     {
-        var picture = await asked.GetViewAsync();
-        var hasConnect = worker is { IsAvailable: true } && ClusterRoutes.MaySeeConnectors(asked, picture);
-        var query = new Query($"{asked.Request.Query}&most={MaxRows}");
-        var page = pages.First(PrerenderedPage.Write("/" + string.Join('/', asked.Segments), query, picture, hasConnect, asked.IsKorean));
-        if (asked.Clients.User is not null)
+        var view = await context.GetViewAsync();
+        var hasConnect = worker is { IsAvailable: true } && ClusterRoutes.MaySeeConnectors(context, view);
+        var query = new Query($"{context.Request.Query}&most={MaxRows}");
+        var page = pages.First(PrerenderedPage.Write("/" + string.Join('/', context.Segments), query, view, hasConnect, context.IsKorean));
+        if (context.Clients.User is not null)
             page?.AddHeader("Cache-Control", "no-store", replaces: true);
         return page;
     }

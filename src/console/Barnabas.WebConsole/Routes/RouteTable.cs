@@ -31,7 +31,7 @@ internal enum RouteEffect
 /// <param name="Permission">The permission that it requires.</param>
 /// <param name="Effect">Whether a read-only console rejects it.</param>
 /// <param name="HandleAsync">Returns the response, or null if the resource does not exist.</param>
-internal sealed record Route(string Method, string Pattern, RoutePermission Permission, RouteEffect Effect, Func<Asked, Task<HttpAnswer?>> HandleAsync)
+internal sealed record Route(string Method, string Pattern, RoutePermission Permission, RouteEffect Effect, Func<RouteContext, Task<HttpAnswer?>> HandleAsync)
 {
     public string[] Segments { get; } = Pattern.Split('/', StringSplitOptions.RemoveEmptyEntries);
 

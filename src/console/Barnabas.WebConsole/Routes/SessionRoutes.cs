@@ -1,6 +1,6 @@
 using Barnabas.Web;
 using Barnabas.WebConsole.Contracts;
-using Barnabas.WebConsole.Visitors;
+using Barnabas.WebConsole.Sessions;
 
 namespace Barnabas.WebConsole.Routes;
 
@@ -14,35 +14,35 @@ internal sealed class SessionRoutes(SessionStore sessions, SignInThrottle thrott
     private const int MaxUserLength = 1024;
     private const int MaxPasswordLength = 16 * 1024;
 
-    public string? TokenOf(HttpRequest request) => Asked.CookieOf(request, cookie);
+    public string? TokenOf(HttpRequest request) => RouteContext.CookieOf(request, cookie);
 
-    public async Task<HttpAnswer?> DescribeAsync(Asked asked) =>
-        Describe((await sessions.FindAsync(TokenOf(asked.Request), isWrite: false, asked.Stop))?.Cluster.User);
+    public async Task<HttpAnswer?> DescribeAsync(RouteContext context) =>
+        Describe((await sessions.FindAsync(TokenOf(context.Request), isWrite: false, context.Stop))?.Cluster.User);
 
-    public async Task<HttpAnswer?> SignInAsync(Asked asked)
+    public async Task<HttpAnswer?> SignInAsync(RouteContext context)
     {
         if (!sessions.RequiresSignIn)
             return ApiResults.Failed(400, "This console does not use sign-in.");
-        var login = asked.Read(ConsoleJson.Default.Login);
+        var login = context.Read(ConsoleJson.Default.Login);
         if (login.User.Length is 0 or > MaxUserLength || login.Password.Length is 0 or > MaxPasswordLength)
             return ApiResults.Failed(400, "Enter a user name and a password.");
-        if (throttle.TryBegin(asked.Request.Remote, login.User) is not { } attempt)
+        if (throttle.TryBegin(context.Request.Remote, login.User) is not { } attempt)
         {
             var throttled = ApiResults.Failed(429, "Too many sign-in attempts. Try again in a minute.");
             throttled.AddHeader("Retry-After", "60");
             return throttled;
         }
-        if (await sessions.SignInAsync(login, asked.Stop) is not { } token)
+        if (await sessions.SignInAsync(login, context.Stop) is not { } token)
             return ApiResults.Failed(401, "Incorrect user name or password.");
         throttle.Succeed(attempt);
-        await sessions.SignOutAsync(TokenOf(asked.Request));
-        return WithCookie(Describe(login.User), asked.Request, token);
+        await sessions.SignOutAsync(TokenOf(context.Request));
+        return WithCookie(Describe(login.User), context.Request, token);
     }
 
-    public async Task<HttpAnswer?> SignOutAsync(Asked asked)
+    public async Task<HttpAnswer?> SignOutAsync(RouteContext context)
     {
-        await sessions.SignOutAsync(TokenOf(asked.Request));
-        return WithCookie(ApiResults.Done(""), asked.Request, "; Max-Age=0");
+        await sessions.SignOutAsync(TokenOf(context.Request));
+        return WithCookie(ApiResults.Done(""), context.Request, "; Max-Age=0");
     }
 
     // The console serves plain HTTP behind a TLS proxy. A forged header only restricts the sender's own cookie.

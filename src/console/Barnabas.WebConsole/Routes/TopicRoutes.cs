@@ -9,18 +9,18 @@ namespace Barnabas.WebConsole.Routes;
 /// <summary>The routes that list, create, alter and delete topics.</summary>
 internal static class TopicRoutes
 {
-    public static async Task<HttpAnswer?> ListAsync(Asked asked) =>
-        ApiResults.Json(List(await asked.GetViewAsync(), asked.Query), ConsoleJson.Default.TopicList);
+    public static async Task<HttpAnswer?> ListAsync(RouteContext context) =>
+        ApiResults.Json(List(await context.GetViewAsync(), context.Query), ConsoleJson.Default.TopicList);
 
-    public static async Task<HttpAnswer?> DescribeAsync(Asked asked)
+    public static async Task<HttpAnswer?> DescribeAsync(RouteContext context)
     {
-        var (picture, topic) = (await asked.GetViewAsync(), asked["topic"]);
-        return picture.Sample.Topics.ContainsKey(topic) ? ApiResults.Json(Detail(picture, topic, asked.Query), ConsoleJson.Default.TopicDetail) : null;
+        var (view, topic) = (await context.GetViewAsync(), context["topic"]);
+        return view.Sample.Topics.ContainsKey(topic) ? ApiResults.Json(Detail(view, topic, context.Query), ConsoleJson.Default.TopicDetail) : null;
     }
 
-    public static Listed<TopicRow> List(ClusterView picture, Query query)
+    public static Listed<TopicRow> List(ClusterView view, Query query)
     {
-        var found = picture
+        var found = view
             .Sample.Topics.Values.Where(topic =>
                 (query["internal"] == "true" || !topic.IsInternal) && topic.Name.Contains(query["text"].Trim(), StringComparison.OrdinalIgnoreCase)
             )
@@ -29,27 +29,27 @@ internal static class TopicRoutes
             .ToList();
         return query["sort"] switch
         {
-            "partitions" => Page(found.Select(picture.Topic), topic => topic.Partitions),
-            "records" => Page(found.Select(picture.Topic), topic => topic.Records),
-            "size" => Page(found.Select(picture.Topic), topic => topic.Bytes ?? 0),
-            "written" => Page(found.Select(picture.Topic), topic => topic.WrittenPerSecond),
-            "behind" => Page(found.Select(picture.Topic), topic => topic.Lag ?? -1),
+            "partitions" => Page(found.Select(view.Topic), topic => topic.Partitions),
+            "records" => Page(found.Select(view.Topic), topic => topic.Records),
+            "size" => Page(found.Select(view.Topic), topic => topic.Bytes ?? 0),
+            "written" => Page(found.Select(view.Topic), topic => topic.WrittenPerSecond),
+            "behind" => Page(found.Select(view.Topic), topic => topic.Lag ?? -1),
             // Compute rows only for the requested page.
-            _ => new Listed<TopicRow>([.. Paging.Of(query, query["down"] == "true" ? Enumerable.Reverse(found) : found).Select(picture.Topic)], found.Count),
+            _ => new Listed<TopicRow>([.. Paging.Of(query, query["down"] == "true" ? Enumerable.Reverse(found) : found).Select(view.Topic)], found.Count),
         };
 
         Listed<TopicRow> Page<TKey>(IEnumerable<TopicRow> rows, Func<TopicRow, TKey> by) =>
             new([.. Paging.Of(query, query["down"] == "true" ? rows.OrderByDescending(by) : rows.OrderBy(by))], found.Count);
     }
 
-    private static TopicDetail Detail(ClusterView picture, string name, Query query)
+    private static TopicDetail Detail(ClusterView view, string name, Query query)
     {
-        var look = picture.Sample;
-        var partitions = Paging.Of(query, look.Topics[name].Partitions).Select(partition => RowOf(look, name, partition));
-        return new TopicDetail(picture.Topic(name), [.. partitions], [.. picture.ReadersOf(name).Select(picture.Group)]);
+        var sample = view.Sample;
+        var partitions = Paging.Of(query, sample.Topics[name].Partitions).Select(partition => RowOf(sample, name, partition));
+        return new TopicDetail(view.Topic(name), [.. partitions], [.. view.ReadersOf(name).Select(view.Group)]);
     }
 
-    public static PartitionRow RowOf(ClusterSample look, string topic, PartitionDescription partition)
+    public static PartitionRow RowOf(ClusterSample sample, string topic, PartitionDescription partition)
     {
         var key = new TopicPartition(topic, partition.Partition);
         return new PartitionRow(
@@ -57,16 +57,18 @@ internal static class TopicRoutes
             partition.Leader?.Id,
             [.. partition.Replicas.Select(node => node.Id)],
             [.. partition.InSyncReplicas.Select(node => node.Id)],
-            look.FirstOffsets.GetValueOrDefault(key),
-            look.NextOffsets.GetValueOrDefault(key),
-            look.SizeOf(topic, partition)
+            sample.FirstOffsets.GetValueOrDefault(key),
+            sample.NextOffsets.GetValueOrDefault(key),
+            sample.SizeOf(topic, partition)
         );
     }
 
-    public static async Task<HttpAnswer?> ConfigsAsync(Asked asked)
+    public static async Task<HttpAnswer?> ConfigsAsync(RouteContext context)
     {
-        var resource = new ConfigResource(ConfigResourceType.Topic, asked["topic"]);
-        var configs = (await asked.Clients.Admin.DescribeConfigsAsync([resource], includeDocumentation: true, cancellationToken: asked.Stop))[resource].Value;
+        var resource = new ConfigResource(ConfigResourceType.Topic, context["topic"]);
+        var configs = (await context.Clients.Admin.DescribeConfigsAsync([resource], includeDocumentation: true, cancellationToken: context.Stop))[
+            resource
+        ].Value;
         IReadOnlyList<ConfigRow> rows =
         [
             .. configs
@@ -77,9 +79,9 @@ internal static class TopicRoutes
         return ApiResults.Json(rows, ConsoleJson.Default.Configs);
     }
 
-    public static async Task<HttpAnswer?> CreateAsync(Asked asked)
+    public static async Task<HttpAnswer?> CreateAsync(RouteContext context)
     {
-        var form = asked.Read(ConsoleJson.Default.NewTopicForm);
+        var form = context.Read(ConsoleJson.Default.NewTopicForm);
         var topic = new NewTopic
         {
             Name = form.Name.Trim(),
@@ -87,20 +89,20 @@ internal static class TopicRoutes
             ReplicationFactor = form.Replicas ?? -1,
             Configs = form.Configs?.ToDictionary(config => config.Key, config => (string?)config.Value) ?? [],
         };
-        _ = (await asked.Clients.Admin.CreateTopicsAsync([topic], cancellationToken: asked.Stop))[topic.Name].Value;
-        await asked.Clients.Watch.RefreshAsync(asked.Stop);
+        _ = (await context.Clients.Admin.CreateTopicsAsync([topic], cancellationToken: context.Stop))[topic.Name].Value;
+        await context.Clients.Watch.RefreshAsync(context.Stop);
         return ApiResults.Done(topic.Name);
     }
 
-    public static async Task<HttpAnswer?> ChangeAsync(Asked asked)
+    public static async Task<HttpAnswer?> ChangeAsync(RouteContext context)
     {
-        var topic = asked["topic"];
-        var change = asked.Read(ConsoleJson.Default.TopicChange);
+        var topic = context["topic"];
+        var change = context.Read(ConsoleJson.Default.TopicChange);
         if (change.Partitions is { } partitions)
             _ = (
-                await asked.Clients.Admin.CreatePartitionsAsync(
+                await context.Clients.Admin.CreatePartitionsAsync(
                     new Dictionary<string, NewPartitions> { [topic] = new(partitions) },
-                    cancellationToken: asked.Stop
+                    cancellationToken: context.Stop
                 )
             )[topic].Value;
         if (change.Configs is { Count: > 0 } configs)
@@ -115,22 +117,22 @@ internal static class TopicRoutes
                 )),
             ];
             _ = (
-                await asked.Clients.Admin.IncrementalAlterConfigsAsync(
+                await context.Clients.Admin.IncrementalAlterConfigsAsync(
                     new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>> { [resource] = changes },
-                    cancellationToken: asked.Stop
+                    cancellationToken: context.Stop
                 )
             )[resource].Value;
         }
-        await asked.Clients.Watch.RefreshAsync(asked.Stop);
+        await context.Clients.Watch.RefreshAsync(context.Stop);
         return ApiResults.Done(topic);
     }
 
-    public static async Task<HttpAnswer?> DeleteAsync(Asked asked)
+    public static async Task<HttpAnswer?> DeleteAsync(RouteContext context)
     {
-        var topic = asked["topic"];
+        var topic = context["topic"];
         string[] topics = [topic];
-        _ = (await asked.Clients.Admin.DeleteTopicsAsync(topics, cancellationToken: asked.Stop))[topic].Value;
-        await asked.Clients.Watch.RefreshAsync(asked.Stop);
+        _ = (await context.Clients.Admin.DeleteTopicsAsync(topics, cancellationToken: context.Stop))[topic].Value;
+        await context.Clients.Watch.RefreshAsync(context.Stop);
         return ApiResults.Done(topic);
     }
 }

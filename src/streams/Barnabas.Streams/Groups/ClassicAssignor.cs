@@ -3,8 +3,8 @@ using Barnabas.Client.Consumer.Membership;
 using Barnabas.Client.Consumer.Membership.ServerSide;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
-using Answer = Barnabas.Protocol.Messages.StreamsGroupHeartbeatResponse;
-using Wish = Barnabas.Protocol.Messages.StreamsGroupHeartbeatRequest;
+using Request = Barnabas.Protocol.Messages.StreamsGroupHeartbeatRequest;
+using Response = Barnabas.Protocol.Messages.StreamsGroupHeartbeatResponse;
 
 namespace Barnabas.Streams.Groups;
 
@@ -26,7 +26,7 @@ internal sealed class ClassicAssignor(TaskLayout layout, GroupView group, int st
 
     public ReadOnlyMemory<byte>? UserData(IReadOnlyCollection<string> topics) =>
         Write(
-            new Wish
+            new Request
             {
                 ProcessId = group.Member.ProcessId,
                 ClientTags = Tags(),
@@ -44,26 +44,30 @@ internal sealed class ClassicAssignor(TaskLayout layout, GroupView group, int st
         IReadOnlyDictionary<string, MemberSubscription> members
     )
     {
-        var all = members.ToDictionary(member => member.Key, member => Read<Wish>(member.Value.UserData));
+        var all = members.ToDictionary(member => member.Key, member => Read<Request>(member.Value.UserData));
         var ids = Assignments.SortedMembers(members, _ => true).FindAll(id => HasSameTasks(all[id], members[id]));
-        var wishes = ids.ConvertAll(id => all[id]);
+        var requests = ids.ConvertAll(id => all[id]);
         var status = StatusOf([.. all.Values], partitionCounts);
         var partitions = partitionCounts
             .Where(topic => status.Count == 0 && layout.Reads(topic.Key))
             .SelectMany(topic => Enumerable.Range(0, topic.Value).Select(number => new TopicPartition(topic.Key, number)))
             .ToLookup(layout.TaskOf);
-        var shares = wishes.ConvertAll(wish => new MemberTaskAssignment(wish.ProcessId ?? "", TasksOf(wish.ActiveTasks), TasksOf(wish.StandbyTasks))
+        var shares = requests.ConvertAll(request => new MemberTaskAssignment(
+            request.ProcessId ?? "",
+            TasksOf(request.ActiveTasks),
+            TasksOf(request.StandbyTasks)
+        )
         {
-            OnDisk = (wish.TaskOffsets ?? [])
+            OnDisk = (request.TaskOffsets ?? [])
                 .Select(one => (TaskId.Of(one.SubtopologyId, [one.Partition]).Single(), one.Offset))
                 .DistinctBy(one => one.Item1)
                 .ToDictionary(),
         });
         StickyTaskAssignor.Assign([.. partitions.Select(task => task.Key)], shares, StandbysOf);
-        var hosts = wishes
+        var hosts = requests
             .Zip(shares)
             .Where(member => member.First.UserEndpoint is not null)
-            .Select(member => new Answer.EndpointToPartitions
+            .Select(member => new Response.EndpointToPartitions
             {
                 UserEndpoint = new() { Host = member.First.UserEndpoint!.Host, Port = member.First.UserEndpoint.Port },
                 ActivePartitions = TopicsOf(member.Second.Active),
@@ -81,13 +85,13 @@ internal sealed class ClassicAssignor(TaskLayout layout, GroupView group, int st
             assignments[id] = AssignmentOf(new("", new HashSet<TaskId>(), new HashSet<TaskId>()), idle);
         return assignments;
 
-        ConsumerProtocolAssignment AssignmentOf(MemberTaskAssignment share, List<Answer.StatusData> told)
+        ConsumerProtocolAssignment AssignmentOf(MemberTaskAssignment share, List<Response.StatusData> statuses)
         {
             var assignment = Assignments.ToMessage([.. share.Active.SelectMany(task => partitions[task])]);
             assignment.UserData = Write(
-                new Answer
+                new Response
                 {
-                    Status = told,
+                    Status = statuses,
                     ActiveTasks = OnWire(share.Active),
                     StandbyTasks = OnWire(share.Standby),
                     PartitionsByUserEndpoint = hosts,
@@ -96,55 +100,55 @@ internal sealed class ClassicAssignor(TaskLayout layout, GroupView group, int st
             return assignment;
         }
 
-        List<Answer.TopicPartition> TopicsOf(IEnumerable<TaskId> tasks) =>
+        List<Response.TopicPartition> TopicsOf(IEnumerable<TaskId> tasks) =>
             [
                 .. tasks
                     .SelectMany(task => partitions[task])
                     .GroupBy(one => one.Topic, one => one.Partition)
-                    .Select(topic => new Answer.TopicPartition { Topic = topic.Key, Partitions = [.. topic] }),
+                    .Select(topic => new Response.TopicPartition { Topic = topic.Key, Partitions = [.. topic] }),
             ];
     }
 
-    public void OnAssignment(ConsumerProtocolAssignment assignment, int generation) => group.Member.OnHeartbeatResponse(Read<Answer>(assignment.UserData));
+    public void OnAssignment(ConsumerProtocolAssignment assignment, int generation) => group.Member.OnHeartbeatResponse(Read<Response>(assignment.UserData));
 
     /// <summary>Whether the assignment that the coordinator has stored for a subscription is also valid for this member.</summary>
     public bool IsCurrent(ReadOnlyMemory<byte> subscription, ReadOnlyMemory<byte> assignment)
     {
         if (subscription.IsEmpty || assignment.IsEmpty || group.Member.ShutdownRequested)
             return false;
-        var (before, endpoint) = (Read<Wish>(ConsumerProtocol.ReadSubscription(subscription).UserData), group.Member.Endpoint);
+        var (before, endpoint) = (Read<Request>(ConsumerProtocol.ReadSubscription(subscription).UserData), group.Member.Endpoint);
         return (before.ClientTags ?? []).Select(tag => (tag.Key, tag.Value)).SequenceEqual(Tags().Select(tag => (tag.Key, tag.Value)))
             && before.UserEndpoint?.Host == endpoint?.Host
             && before.UserEndpoint?.Port == endpoint?.Port
-            && Read<Answer>(ConsumerProtocol.ReadWholeAssignment(assignment).UserData).Status is not { Count: > 0 };
+            && Read<Response>(ConsumerProtocol.ReadWholeAssignment(assignment).UserData).Status is not { Count: > 0 };
     }
 
     private int StandbysOf(int part) => layout.IsStateful(part) ? standbyReplicas : 0;
 
-    private List<Wish.KeyValue> Tags() =>
+    private List<Request.KeyValue> Tags() =>
         [
-            .. layout.Sources.Select(source => new Wish.KeyValue { Key = SourceTag, Value = source }),
+            .. layout.Sources.Select(source => new Request.KeyValue { Key = SourceTag, Value = source }),
             new() { Key = StandbysTag, Value = string.Join(',', layout.Parts.Where(part => !part.IsGlobal).Select(part => StandbysOf(part.Id))) },
         ];
 
     // Returns the statuses that prevent assigning tasks. A task with a missing source topic would produce incomplete join results.
-    private List<Answer.StatusData> StatusOf(List<Wish> wishes, IReadOnlyDictionary<string, int> partitionCounts)
+    private List<Response.StatusData> StatusOf(List<Request> requests, IReadOnlyDictionary<string, int> partitionCounts)
     {
-        if (wishes.Find(wish => wish.ShutdownApplication) is { } failed)
+        if (requests.Find(request => request.ShutdownApplication) is { } failed)
             return Status(GroupStatus.ShutdownApplication, $"Instance {failed.ProcessId} failed and requested a shutdown of the whole application.");
         var missing = layout.NamedTopics.Where(topic => !partitionCounts.ContainsKey(topic)).ToList();
         return missing.Count == 0 ? [] : Status(GroupStatus.MissingSourceTopics, $"Source topics {string.Join(", ", missing)} are missing.");
     }
 
-    private static List<Answer.StatusData> Status(GroupStatus code, string detail) => [new() { StatusCode = (sbyte)code, StatusDetail = detail }];
+    private static List<Response.StatusData> Status(GroupStatus code, string detail) => [new() { StatusCode = (sbyte)code, StatusDetail = detail }];
 
     // Earlier releases send no tags, only their subscription.
-    private bool HasSameTasks(Wish wish, MemberSubscription subscription) =>
-        wish.ClientTags is { } tags
+    private bool HasSameTasks(Request request, MemberSubscription subscription) =>
+        request.ClientTags is { } tags
             ? tags.Where(tag => tag.Key == SourceTag).Select(tag => tag.Value).SequenceEqual(layout.Sources)
             : subscription.Topics.All(layout.Reads) && !layout.NamedTopics.Except(subscription.Topics).Any();
 
-    private static Wish.TaskOffset OffsetOf((TaskId Task, long Offsets) state) =>
+    private static Request.TaskOffset OffsetOf((TaskId Task, long Offsets) state) =>
         new()
         {
             SubtopologyId = state.Task.OnWire.Subtopology,
@@ -152,12 +156,13 @@ internal sealed class ClassicAssignor(TaskLayout layout, GroupView group, int st
             Offset = state.Offsets,
         };
 
-    private static HashSet<TaskId> TasksOf(List<Wish.TaskIds>? tasks) => [.. (tasks ?? []).SelectMany(part => TaskId.Of(part.SubtopologyId, part.Partitions))];
+    private static HashSet<TaskId> TasksOf(List<Request.TaskIds>? tasks) =>
+        [.. (tasks ?? []).SelectMany(part => TaskId.Of(part.SubtopologyId, part.Partitions))];
 
-    private static List<Answer.TaskIds> OnWire(IEnumerable<TaskId> tasks) =>
+    private static List<Response.TaskIds> OnWire(IEnumerable<TaskId> tasks) =>
         StreamsHeartbeats
             .TasksOf(tasks.Select(task => task.OnWire))
-            .ConvertAll(part => new Answer.TaskIds { SubtopologyId = part.SubtopologyId, Partitions = part.Partitions });
+            .ConvertAll(part => new Response.TaskIds { SubtopologyId = part.SubtopologyId, Partitions = part.Partitions });
 
     private static byte[] Write(IMessage message)
     {

@@ -41,7 +41,7 @@ internal sealed class GroupView
     private List<StreamsGroupHeartbeatResponse.StatusData> _status = [];
     private long? _topicsMissingSince;
 
-    public GroupView(StreamsInstance instance, bool isClassic, bool asksForShutdown)
+    public GroupView(StreamsInstance instance, bool isClassic, bool requestsShutdown)
     {
         (_instance, IsClassic) = (instance, isClassic);
         Member = new()
@@ -49,7 +49,7 @@ internal sealed class GroupView
             Topology = GroupTopology.Of(instance.Topology, instance.Options),
             ProcessId = instance.ProcessId,
             Endpoint = instance.Options.Endpoint,
-            ShutdownRequested = asksForShutdown,
+            ShutdownRequested = requestsShutdown,
             OnHeartbeatResponse = OnHeartbeatResponse,
         };
     }
@@ -72,16 +72,16 @@ internal sealed class GroupView
             Member.Standbys = standbys;
     }
 
-    private void OnHeartbeatResponse(StreamsGroupHeartbeatResponse answer)
+    private void OnHeartbeatResponse(StreamsGroupHeartbeatResponse response)
     {
         if (!IsClassic && _instance.Options.StandbyReplicas > 0 && ReferenceEquals(_assignment, GroupAssignment.None))
             StreamsLogMessages.StandbysAreTheGroups(_instance.Logger, _instance.Options.ApplicationId);
-        foreach (var status in answer.Status ?? [])
+        foreach (var status in response.Status ?? [])
             if (!_status.Exists(known => known.StatusDetail == status.StatusDetail))
                 HandleStatus((GroupStatus)status.StatusCode, status.StatusDetail);
-        _status = answer.Status ?? _status;
+        _status = response.Status ?? _status;
         FailIfTopicsStayMissing();
-        if (answer.PartitionsByUserEndpoint is { } hosts)
+        if (response.PartitionsByUserEndpoint is { } hosts)
         {
             // Each thread of an instance is a member, and has an entry.
             _instance.Instances =
@@ -97,7 +97,7 @@ internal sealed class GroupView
         }
         // A member with another topology is idle, like one for which no task is left. Otherwise a rolling deployment would wait for it to become ready.
         var isPending = _status.Exists(status => status.StatusCode != (sbyte)GroupStatus.StaleTopology);
-        _assignment = new(TasksOf(answer.ActiveTasks) ?? _assignment.Active, TasksOf(answer.StandbyTasks) ?? _assignment.Standby, isPending)
+        _assignment = new(TasksOf(response.ActiveTasks) ?? _assignment.Active, TasksOf(response.StandbyTasks) ?? _assignment.Standby, isPending)
         {
             HasOtherTopology = IsClassic && _status.Exists(status => status.StatusCode == (sbyte)GroupStatus.StaleTopology),
         };

@@ -10,16 +10,16 @@ namespace Barnabas.Streams.Nodes;
 internal enum Instruction : byte
 {
     /// <summary>Delete the subscription without responding.</summary>
-    Forget = 0,
+    Unsubscribe = 0,
 
     /// <summary>Delete the subscription and respond with null.</summary>
-    ForgetAndAnswer = 1,
+    UnsubscribeAndRespond = 1,
 
     /// <summary>Respond, even if the right row is missing.</summary>
-    Answer = 2,
+    Respond = 2,
 
     /// <summary>Respond only if the right row exists.</summary>
-    AnswerIfThere = 3,
+    RespondIfPresent = 3,
 }
 
 /// <summary>The message that a left row sends to the partition of its foreign key.</summary>
@@ -77,13 +77,13 @@ internal sealed class SubscriptionSendNode<TKey, TValue, TForeignKey>(
         if (isLeft || newKey.HasValue)
         {
             if (isElsewhere)
-                Send(record, oldKey, Instruction.Forget);
+                Send(record, oldKey, Instruction.Unsubscribe);
             // If the foreign key changed, a response is always needed, because downstream nodes may still hold the previous result.
-            Send(record, newKey, isLeft || isElsewhere ? Instruction.Answer : Instruction.AnswerIfThere);
+            Send(record, newKey, isLeft || isElsewhere ? Instruction.Respond : Instruction.RespondIfPresent);
         }
         else if (oldKey.HasValue)
         {
-            Send(record, oldKey, Instruction.ForgetAndAnswer);
+            Send(record, oldKey, Instruction.UnsubscribeAndRespond);
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class SubscriptionSendNode<TKey, TValue, TForeignKey>(
         var key = KeyOf(record.Key, record.Value.New);
         if (!record.Value.New.HasValue || !isLeft && !key.HasValue)
             return false;
-        Send(record, key, Instruction.Answer);
+        Send(record, key, Instruction.Respond);
         return true;
     }
 
@@ -125,12 +125,12 @@ internal sealed class SubscriptionReceiveNode<TKey, TValue, TForeignKey>(string 
     public void Receive(in Record<TForeignKey, Subscription<TKey>> record)
     {
         var subscription = record.Value;
-        if (!record.HasKey && subscription.Instruction != Instruction.Answer)
+        if (!record.HasKey && subscription.Instruction != Instruction.Respond)
             return;
         if (record.HasKey)
         {
             var place = record.WithKey<byte[]?>(bytes.NameOf(record.Key, subscription.PrimaryKey));
-            var isOver = subscription.Instruction is Instruction.Forget or Instruction.ForgetAndAnswer;
+            var isOver = subscription.Instruction is Instruction.Unsubscribe or Instruction.UnsubscribeAndRespond;
             _subscriptions.Change(isOver ? place.WithoutValue<Subscription<TKey>>() : place, record.Timestamp, default);
         }
         Forward(record);
@@ -150,15 +150,15 @@ internal sealed class SubscriptionJoinNode<TKey, TForeignKey, TForeign>(string n
     {
         var subscription = record.Value;
         var row = record.HasKey ? _foreign.FindForwarded(record.Key, Task) : default;
-        if (subscription.Instruction == Instruction.Forget || subscription.Instruction == Instruction.AnswerIfThere && !row.HasValue)
+        if (subscription.Instruction == Instruction.Unsubscribe || subscription.Instruction == Instruction.RespondIfPresent && !row.HasValue)
             return;
-        var answer = new SubscriptionResponse<TForeign>(
+        var response = new SubscriptionResponse<TForeign>(
             subscription.Hash,
-            subscription.Instruction == Instruction.ForgetAndAnswer ? default : row.WithoutTime(),
+            subscription.Instruction == Instruction.UnsubscribeAndRespond ? default : row.WithoutTime(),
             subscription.PrimaryPartition
         );
         Forward(
-            record.WithKey(subscription.PrimaryKey).WithValue(answer).At(row.HasValue ? Math.Max(record.Timestamp, row.Value.Timestamp) : record.Timestamp)
+            record.WithKey(subscription.PrimaryKey).WithValue(response).At(row.HasValue ? Math.Max(record.Timestamp, row.Value.Timestamp) : record.Timestamp)
         );
     }
 }

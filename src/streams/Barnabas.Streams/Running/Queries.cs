@@ -13,11 +13,11 @@ internal sealed class StoreTasks(string name, bool allowStale, Func<ThreadTasks[
     /// <exception cref="InvalidStateStoreException">
     /// Partitions are missing. Thrown only at the end of the enumeration, so a successful key lookup does not throw.
     /// </exception>
-    public IEnumerable<T> RunQuery<TStore, T>(Func<TStore, T> question) => QueryInPages<TStore, T>(store => [question(store)]);
+    public IEnumerable<T> RunQuery<TStore, T>(Func<TStore, T> query) => QueryInPages<TStore, T>(store => [query(store)]);
 
     /// <summary>Runs a paged query on each local partition. The task continues processing between pages.</summary>
     /// <inheritdoc cref="RunQuery" path="/exception"/>
-    public IEnumerable<T> QueryInPages<TStore, T>(Func<TStore, IEnumerable<T>> question)
+    public IEnumerable<T> QueryInPages<TStore, T>(Func<TStore, IEnumerable<T>> query)
     {
         var all = threads();
         if (!allowStale && all.All(thread => thread.HasOtherTopology))
@@ -34,7 +34,7 @@ internal sealed class StoreTasks(string name, bool allowStale, Func<ThreadTasks[
                     isComplete &= !task.IsDisposed;
                     if (task.IsDisposed)
                         break;
-                    pages ??= question(task.Store(name) is TStore store ? store : throw WrongKind(typeof(TStore))).GetEnumerator();
+                    pages ??= query(task.Store(name) is TStore store ? store : throw WrongKind(typeof(TStore))).GetEnumerator();
                     if (!pages.MoveNext())
                         break;
                 }
@@ -65,8 +65,8 @@ internal sealed class StoreTasks(string name, bool allowStale, Func<ThreadTasks[
         return [.. released];
     }
 
-    private TopologyException WrongKind(Type asked) =>
-        new($"Store {name} is not a store of the requested kind with types {string.Join(" and ", asked.GenericTypeArguments.Select(type => type.Name))}.");
+    private TopologyException WrongKind(Type requested) =>
+        new($"Store {name} is not a store of the requested kind with types {string.Join(" and ", requested.GenericTypeArguments.Select(type => type.Name))}.");
 }
 
 /// <summary>A thread-safe, read-only view of a key-value store for interactive queries.</summary>
@@ -114,11 +114,11 @@ internal sealed class SharedWindowStore<TKey, TValue>(StoreTasks tasks) : IReadO
     public IReadOnlyList<KeyValuePair<Windowed<TKey>, TValue>> FetchAll(DateTimeOffset from, DateTimeOffset to) =>
         [.. RunQuery(store => store.FetchAll(from, to))];
 
-    private IEnumerable<T> RunQuery<T>(Func<IReadOnlyWindowStore<TKey, TValue>, IReadOnlyList<T>> question) =>
+    private IEnumerable<T> RunQuery<T>(Func<IReadOnlyWindowStore<TKey, TValue>, IReadOnlyList<T>> query) =>
         tasks
             .RunQuery(
                 (KeyValueStore<Windowed<TKey>, TValue> store) =>
-                    question(
+                    query(
                         store.View as IReadOnlyWindowStore<TKey, TValue>
                             ?? throw new TopologyException("This is a key-value store, not a window store. Query it with Store().")
                     )
@@ -136,5 +136,5 @@ internal sealed class SharedVersionedStore<TKey, TValue>(StoreTasks tasks) : IRe
     public IReadOnlyList<VersionedRecord<TValue>> History(TKey key, long from, long to) =>
         [.. RunQuery(store => store.History(key, from, to)).SelectMany(found => found)];
 
-    private IEnumerable<T> RunQuery<T>(Func<IReadOnlyVersionedKeyValueStore<TKey, TValue>, T> question) => tasks.RunQuery(question);
+    private IEnumerable<T> RunQuery<T>(Func<IReadOnlyVersionedKeyValueStore<TKey, TValue>, T> query) => tasks.RunQuery(query);
 }

@@ -35,7 +35,7 @@ internal sealed class StreamTask : IDisposable
     private RecordOrigin? _origin;
 
     // Whether _origin is the current record's, and still lacks the copy of the record that a failure handler needs.
-    private bool _isSourceLent;
+    private bool _isSourceBorrowed;
     private (long Total, int Largest) _copiedSourceBytes;
 
     /// <param name="topology">The topology.</param>
@@ -177,7 +177,7 @@ internal sealed class StreamTask : IDisposable
     public long EmitInterval { get; }
 
     /// <summary>The origin of the current record, or of the earlier record that caused the current work.</summary>
-    public RecordOrigin? Origin => _isSourceLent ? CopySource() : _origin;
+    public RecordOrigin? Origin => _isSourceBorrowed ? CopySource() : _origin;
 
     /// <summary>The calls of its asynchronous operators; null if it has no such operator.</summary>
     public AsyncCalls? AsyncCalls { get; }
@@ -275,9 +275,9 @@ internal sealed class StreamTask : IDisposable
         lock (Gate)
         {
             _currentRecord = (record.Key, record.Value, record.Headers);
-            (_origin, _isSourceLent) = (new RecordOrigin(record.Topic, record.Partition, record.Offset), _keepsSources);
+            (_origin, _isSourceBorrowed) = (new RecordOrigin(record.Topic, record.Partition, record.Offset), _keepsSources);
             var time = _lastRead.Source!.Receive(record);
-            (_origin, _isSourceLent, _currentRecord) = (null, false, default);
+            (_origin, _isSourceBorrowed, _currentRecord) = (null, false, default);
             if (!HasAsyncCalls)
                 Punctuate(PunctuationType.StreamTime, StreamTime);
             return time;
@@ -438,7 +438,7 @@ internal sealed class StreamTask : IDisposable
     private RecordOrigin? CopySource()
     {
         var size = _currentRecord.Key.Span.Length + _currentRecord.Value.Span.Length;
-        (_isSourceLent, _copiedSourceBytes) = (false, (_copiedSourceBytes.Total + size, Math.Max(_copiedSourceBytes.Largest, size)));
+        (_isSourceBorrowed, _copiedSourceBytes) = (false, (_copiedSourceBytes.Total + size, Math.Max(_copiedSourceBytes.Largest, size)));
         return _origin = _origin!.Value with { Source = new(_currentRecord.Key.ToArray(), _currentRecord.Value.ToArray(), _currentRecord.Headers!) };
     }
 
@@ -490,7 +490,7 @@ internal sealed class StreamTask : IDisposable
                 return;
             IsDisposed = true;
             // After a failure, the current record's buffer has been released.
-            (_origin, _isSourceLent) = (null, false);
+            (_origin, _isSourceBorrowed) = (null, false);
             try
             {
                 AsyncCalls?.Dispose();

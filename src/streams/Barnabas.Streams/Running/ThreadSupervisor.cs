@@ -43,7 +43,7 @@ internal sealed class ThreadSupervisor(StreamsInstance instance, int number, Act
             var began = instance.Time.GetTimestamp();
             try
             {
-                await RunThreadAsync(asksForShutdown: false, stop, abort);
+                await RunThreadAsync(requestsShutdown: false, stop, abort);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
@@ -68,7 +68,7 @@ internal sealed class ThreadSupervisor(StreamsInstance instance, int number, Act
         }
     }
 
-    private async Task RunThreadAsync(bool asksForShutdown, CancellationToken stop, CancellationToken abort)
+    private async Task RunThreadAsync(bool requestsShutdown, CancellationToken stop, CancellationToken abort)
     {
         _thread = null;
         _pacer.OnThreadStarted();
@@ -76,7 +76,7 @@ internal sealed class ThreadSupervisor(StreamsInstance instance, int number, Act
             await InternalTopics.CreateMissingAsync(instance, stop);
         try
         {
-            var group = new GroupView(instance, _protocol.IsClassic, asksForShutdown);
+            var group = new GroupView(instance, _protocol.IsClassic, requestsShutdown);
             await using var thread = _thread = new StreamThread(instance, number, group, _pacer, _unwritable);
             await thread.RunAsync(changed, stop, abort);
         }
@@ -190,9 +190,9 @@ internal sealed class ThreadSupervisor(StreamsInstance instance, int number, Act
     private async Task RequestApplicationShutdownAsync()
     {
         using var limit = new CancellationTokenSource(Options.CloseTimeout, instance.Time);
-        var asking = RunThreadAsync(asksForShutdown: true, limit.Token, limit.Token);
-        await asking.Ended();
-        if (asking.Exception?.InnerException is var error and not ApplicationShutdownException)
+        var shutdownRequest = RunThreadAsync(requestsShutdown: true, limit.Token, limit.Token);
+        await shutdownRequest.Ended();
+        if (shutdownRequest.Exception?.InnerException is var error and not ApplicationShutdownException)
             StreamsLogMessages.OthersNotStopped(instance.Logger, Options.ApplicationId, error);
     }
 }

@@ -82,9 +82,9 @@ internal sealed class KeyValueStore<TKey, TValue>(ByteStore bytes, Serde<TKey> k
     public bool Delete(TKey key)
     {
         task.CheckStoreWrite();
-        var wasThere = Find(key).HasValue;
+        var existed = Find(key).HasValue;
         Put(new Record<TKey, TValue>(key, default!, task.RecordTime).WithoutValue<TValue>(), task.RecordTime);
-        return wasThere;
+        return existed;
     }
 
     public void Change(in Record<TKey, TValue> row, long received, Maybe<TValue> before)

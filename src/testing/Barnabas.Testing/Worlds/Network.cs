@@ -96,7 +96,7 @@ internal sealed class Network
         internal void EndProcess()
         {
             foreach (var connection in _connections)
-                connection.Vanish(isTold: IsUp);
+                connection.Vanish(notifyPeer: IsUp);
             _connections.Clear();
             _listeners.Clear();
         }
@@ -119,23 +119,23 @@ internal sealed class Network
             cancellationToken.ThrowIfCancellationRequested();
             if (network.Find(host) is not { } target)
                 throw new TransportException($"Cannot connect to {host}:{port}: no such host") { UnresolvedHost = host };
-            var answered = new TaskCompletionSource<ITransportConnection>();
-            AttemptConnect(target, port, answered);
-            return await answered.Task.WaitAsync(cancellationToken);
+            var completion = new TaskCompletionSource<ITransportConnection>();
+            AttemptConnect(target, port, completion);
+            return await completion.Task.WaitAsync(cancellationToken);
         }
 
-        private void AttemptConnect(Machine target, int port, TaskCompletionSource<ITransportConnection> answered) =>
+        private void AttemptConnect(Machine target, int port, TaskCompletionSource<ITransportConnection> completion) =>
             network.After(network.NextLatency() * 2, () =>
             {
-                if (answered.Task.IsCompleted)
+                if (completion.Task.IsCompleted)
                     return;
                 if (!target.IsUp || network.IsCut(this, target) || network.IsCut(target, this))
                 {
-                    network.After(TimeSpan.FromSeconds(1), () => AttemptConnect(target, port, answered));
+                    network.After(TimeSpan.FromSeconds(1), () => AttemptConnect(target, port, completion));
                 }
                 else if (!target._listeners.TryGetValue(port, out var listener))
                 {
-                    answered.TrySetException(new TransportException($"Cannot connect to {target.Host}:{port}: connection refused") { IsRefused = true });
+                    completion.TrySetException(new TransportException($"Cannot connect to {target.Host}:{port}: connection refused") { IsRefused = true });
                 }
                 else
                 {
@@ -145,7 +145,7 @@ internal sealed class Network
                     var theirs = new Connection(target, listener.LocalEndPoint, local, there, back);
                     _connections.Add(mine);
                     target._connections.Add(theirs);
-                    if (answered.TrySetResult(mine))
+                    if (completion.TrySetResult(mine))
                         listener.Offer(theirs);
                 }
             });
@@ -240,9 +240,9 @@ internal sealed class Network
             return ValueTask.CompletedTask;
         }
 
-        internal void Vanish(bool isTold)
+        internal void Vanish(bool notifyPeer)
         {
-            if (isTold)
+            if (notifyPeer)
                 outgoing.Break("reset by peer");
             incoming.LoseReader(outgoing);
         }

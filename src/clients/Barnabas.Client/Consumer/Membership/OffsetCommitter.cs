@@ -179,9 +179,9 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
     }
 
     // Ignore errors that refer to an earlier generation.
-    private void OnMembershipError(Generation asked, ErrorCode error)
+    private void OnMembershipError(Generation sentGeneration, ErrorCode error)
     {
-        if (generation() == asked)
+        if (generation() == sentGeneration)
             outOfGroup(error);
     }
 
@@ -217,11 +217,11 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         }
     }
 
-    private async Task<T> AtCoordinatorAsync<T>(Func<NodeConnection, Task<T>> ask, CancellationToken cancellationToken)
+    private async Task<T> AtCoordinatorAsync<T>(Func<NodeConnection, Task<T>> send, CancellationToken cancellationToken)
     {
         try
         {
-            return await ask(await context.Cluster.ConnectToCoordinatorAsync(CoordinatorKind.Group, _group, cancellationToken));
+            return await send(await context.Cluster.ConnectToCoordinatorAsync(CoordinatorKind.Group, _group, cancellationToken));
         }
         catch (KafkaException error) when (ErrorClassification.NeedsCoordinatorLookup(error.ErrorCode))
         {

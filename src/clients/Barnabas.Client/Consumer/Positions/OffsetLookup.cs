@@ -17,16 +17,16 @@ internal sealed class OffsetLookup(ConsumerContext context)
     {
         var snapshot = context.Cluster.Metadata.Current;
         var found = new Dictionary<TopicPartition, ListedOffset>();
-        var asks = new List<Task>();
+        var lookups = new List<Task>();
         foreach (var group in timestamps.GroupBy(entry => snapshot.LeaderOf(entry.Key)))
         {
             if (group.Key is null)
                 context.Cluster.Metadata.RequestUpdate();
             else
-                asks.Add(AskAsync(group.Key, [.. group], found, cancellationToken));
+                lookups.Add(ListOffsetsAsync(group.Key, [.. group], found, cancellationToken));
         }
 
-        await Task.WhenAll(asks);
+        await Task.WhenAll(lookups);
         return found;
     }
 
@@ -55,7 +55,7 @@ internal sealed class OffsetLookup(ConsumerContext context)
         );
     }
 
-    private async Task AskAsync(
+    private async Task ListOffsetsAsync(
         Node leader,
         List<KeyValuePair<TopicPartition, long>> partitions,
         Dictionary<TopicPartition, ListedOffset> found,

@@ -161,20 +161,20 @@ internal sealed class PositionUpdater(
 
     private async Task ResetAsync(CancellationToken cancellationToken)
     {
-        var asked = new Dictionary<TopicPartition, (PartitionState State, int Jumps, OffsetReset Reset)>();
+        var requested = new Dictionary<TopicPartition, (PartitionState State, int Jumps, OffsetReset Reset)>();
         lock (context.Subscription.Gate)
         {
             foreach (var state in context.Subscription.Assigned)
             {
                 if (state is { Phase: PositionPhase.NeedsReset, Reset: { } reset })
-                    asked[state.Partition] = (state, state.PositionVersion, reset);
+                    requested[state.Partition] = (state, state.PositionVersion, reset);
             }
         }
 
-        if (asked.Count == 0)
+        if (requested.Count == 0)
             return;
         var now = context.Time.GetUtcNow();
-        var found = await lookup.TryFindAsync(asked.ToDictionary(entry => entry.Key, entry => entry.Value.Reset.Timestamp(now)), cancellationToken);
+        var found = await lookup.TryFindAsync(requested.ToDictionary(entry => entry.Key, entry => entry.Value.Reset.Timestamp(now)), cancellationToken);
 
         // No record is recent enough for the by_duration policy, so start at the log end.
         var tooYoung = found.Where(entry => entry.Value.Offset < 0).Select(entry => entry.Key).ToList();
@@ -190,7 +190,7 @@ internal sealed class PositionUpdater(
         {
             foreach (var (partition, offset) in found)
             {
-                var (state, jumps, reset) = asked[partition];
+                var (state, jumps, reset) = requested[partition];
                 if (state.PositionVersion != jumps)
                     continue;
                 state.SeekTo(offset.Offset, offset.LeaderEpoch);

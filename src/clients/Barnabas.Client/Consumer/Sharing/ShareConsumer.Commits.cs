@@ -24,9 +24,9 @@ public sealed partial class ShareConsumer<TKey, TValue>
                 continue;
             var before = session.LastRequest;
             var (taken, request) = session.Commit(_options, MemberId);
-            var answer = AcknowledgeAfterAsync(before, session.Node, request);
-            session.Commits.Enqueue(new ShareCommit(taken, answer));
-            _ = WakeAsync(answer);
+            var response = AcknowledgeAfterAsync(before, session.Node, request);
+            session.Commits.Enqueue(new ShareCommit(taken, response));
+            _ = WakeAsync(response);
         }
     }
 
@@ -49,17 +49,17 @@ public sealed partial class ShareConsumer<TKey, TValue>
     /// <summary>Processes the responses of completed commits.</summary>
     private void ReceiveCommits(ShareSession session)
     {
-        while (session.InFlight is null && session.Commits.TryPeek(out var commit) && commit.Answer.IsCompleted)
+        while (session.InFlight is null && session.Commits.TryPeek(out var commit) && commit.Response.IsCompleted)
         {
             session.Commits.Dequeue();
-            var response = commit.Answer.IsCompletedSuccessfully ? commit.Answer.Result : null;
+            var response = commit.Response.IsCompletedSuccessfully ? commit.Response.Result : null;
             var refused =
                 response is null
-                    ? commit.Answer.Exception?.InnerException as KafkaException
-                        ?? ErrorCode.NetworkException.ToException(commit.Answer.Exception?.InnerException?.Message)
+                    ? commit.Response.Exception?.InnerException as KafkaException
+                        ?? ErrorCode.NetworkException.ToException(commit.Response.Exception?.InnerException?.Message)
                 : response.ErrorCode == ErrorCode.None ? null
                 : response.ErrorCode.ToException(response.ErrorMessage);
-            TellAnswer(commit.Acknowledgements, response, refused, []);
+            ReportAcknowledgeResponse(commit.Acknowledgements, response, refused, []);
             if (refused is null)
                 session.Succeeded();
             else
@@ -67,7 +67,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
         }
     }
 
-    private void TellAnswer(
+    private void ReportAcknowledgeResponse(
         Acknowledgements acknowledgements,
         ShareAcknowledgeResponse? response,
         KafkaException? refused,
@@ -83,7 +83,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
             if (error is not null && ErrorClassification.NeedsMetadataRefresh(error.ErrorCode))
                 _cluster.Metadata.RequestUpdate();
             results[partition.Partition] = error;
-            Tell(acknowledgements, partition, error);
+            ReportAcknowledgements(acknowledgements, partition, error);
         }
     }
 }

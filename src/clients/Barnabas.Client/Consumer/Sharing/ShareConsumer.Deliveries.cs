@@ -79,13 +79,13 @@ public sealed partial class ShareConsumer<TKey, TValue>
         }
     }
 
-    private void Tell(Acknowledgements acknowledgements, KafkaException? error)
+    private void ReportAcknowledgements(Acknowledgements acknowledgements, KafkaException? error)
     {
         foreach (var partition in acknowledgements.Partitions)
-            Tell(acknowledgements, partition, error);
+            ReportAcknowledgements(acknowledgements, partition, error);
     }
 
-    private void Tell(Acknowledgements acknowledgements, SharedPartition partition, KafkaException? error)
+    private void ReportAcknowledgements(Acknowledgements acknowledgements, SharedPartition partition, KafkaException? error)
     {
         if (acknowledgements.Offsets(partition) is not { Count: > 0 } offsets)
             return;

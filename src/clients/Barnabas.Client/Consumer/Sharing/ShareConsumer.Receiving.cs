@@ -43,7 +43,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
                 if (session.Find(topic.TopicId, data.PartitionIndex) is not { } partition)
                     continue;
                 var error = (ErrorCode)data.AcknowledgeErrorCode;
-                Tell(session.Sent, partition, error == ErrorCode.None ? null : error.ToException(data.AcknowledgeErrorMessage));
+                ReportAcknowledgements(session.Sent, partition, error == ErrorCode.None ? null : error.ToException(data.AcknowledgeErrorMessage));
                 if (data.ErrorCode == ErrorCode.None)
                     Accept(session, partition, data);
                 else
@@ -57,8 +57,8 @@ public sealed partial class ShareConsumer<TKey, TValue>
     private void Failed(ShareSession session, KafkaException error)
     {
         ConsumerLogMessages.FetchFailed(_logger, session.Node, error.Message);
-        Tell(session.Sent, error);
-        Tell(session.Pending, error);
+        ReportAcknowledgements(session.Sent, error);
+        ReportAcknowledgements(session.Pending, error);
         session.Reset();
         var isSession = error.ErrorCode is ErrorCode.ShareSessionNotFound or ErrorCode.InvalidShareSessionEpoch or ErrorCode.ShareSessionLimitReached;
         if (!isSession && !ErrorClassification.IsRetriable(error))

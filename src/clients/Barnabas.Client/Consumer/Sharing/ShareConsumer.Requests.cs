@@ -101,7 +101,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
             refused = error;
         }
 
-        TellAnswer(session.Sent, response, refused, results);
+        ReportAcknowledgeResponse(session.Sent, response, refused, results);
 
         if (refused is null)
             session.Succeeded();
@@ -117,7 +117,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
         var error = ErrorCode.ShareSessionNotFound.ToException();
         foreach (var partition in session.Pending.Partitions)
             results[partition.Partition] = error;
-        Tell(session.Pending, error);
+        ReportAcknowledgements(session.Pending, error);
         session.Reset();
     }
 }

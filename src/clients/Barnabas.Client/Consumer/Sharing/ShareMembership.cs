@@ -174,10 +174,10 @@ internal sealed class ShareMembership(ClusterClient cluster, ConsumerOptions opt
             _topicsAreNew = false;
         }
 
-        return Answered(await connection.SendAsync(request, cancellationToken));
+        return HandleHeartbeatResponse(await connection.SendAsync(request, cancellationToken));
     }
 
-    private TimeSpan Answered(ShareGroupHeartbeatResponse response)
+    private TimeSpan HandleHeartbeatResponse(ShareGroupHeartbeatResponse response)
     {
         switch (response.ErrorCode)
         {

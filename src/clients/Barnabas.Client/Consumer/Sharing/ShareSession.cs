@@ -24,7 +24,7 @@ internal sealed class ShareSession(Node node)
     public Queue<ShareCommit> Commits { get; } = new();
 
     /// <summary>Completes when all outstanding requests have completed.</summary>
-    public Task LastRequest => Commits.Count > 0 ? Commits.Last().Answer : InFlight ?? Task.CompletedTask;
+    public Task LastRequest => Commits.Count > 0 ? Commits.Last().Response : InFlight ?? Task.CompletedTask;
 
     public long NotBeforeTimestamp { get; set; }
 

@@ -209,7 +209,7 @@ internal sealed partial class TransactionManager
         CoordinatorKind kind,
         string key,
         string call,
-        Func<NodeConnection, CancellationToken, Task<T>> ask,
+        Func<NodeConnection, CancellationToken, Task<T>> send,
         CancellationToken cancellationToken
     )
     {
@@ -222,7 +222,7 @@ internal sealed partial class TransactionManager
                 {
                     try
                     {
-                        return await ask(await cluster.ConnectToCoordinatorAsync(kind, key, token), token);
+                        return await send(await cluster.ConnectToCoordinatorAsync(kind, key, token), token);
                     }
                     catch (KafkaException error) when (ErrorClassification.NeedsCoordinatorLookup(error.ErrorCode))
                     {

@@ -224,8 +224,8 @@ internal sealed partial class TransactionManager
                     ProducerEpoch = producer.Epoch,
                     Committed = isCommit,
                 };
-                var answer = await connection.SendAsync(request, version, token);
-                return answer.ErrorCode == ErrorCode.None ? answer : throw ToCoordinatorException(answer.ErrorCode);
+                var reply = await connection.SendAsync(request, version, token);
+                return reply.ErrorCode == ErrorCode.None ? reply : throw ToCoordinatorException(reply.ErrorCode);
             },
             cancellationToken
         );
@@ -254,8 +254,8 @@ internal sealed partial class TransactionManager
                 if (expected is { } producer)
                     (request.ProducerId, request.ProducerEpoch) = producer;
                 var version = connection.Versions.Choose(ApiKey.InitProducerId, expected is null ? (short)0 : FirstVersionOfInitWithEpoch);
-                var answer = await connection.SendAsync(request, version, token);
-                return answer.ErrorCode == ErrorCode.None ? answer : throw ToCoordinatorException(answer.ErrorCode);
+                var reply = await connection.SendAsync(request, version, token);
+                return reply.ErrorCode == ErrorCode.None ? reply : throw ToCoordinatorException(reply.ErrorCode);
             },
             cancellationToken
         );

@@ -48,25 +48,24 @@ internal readonly partial record struct FileStat(ulong Device, ulong Inode, long
 
     private static unsafe FileStat? QueryStatX(int directory, string path, int flags)
     {
-        Span<byte> answer = stackalloc byte[256];
-        fixed (byte* buffer = answer)
+        Span<byte> stat = stackalloc byte[256];
+        fixed (byte* buffer = stat)
             if (StatX(directory, path, flags, BasicAndBirth, buffer) != 0)
                 return null;
-        var born = (Number32(answer, 0) & Birth) != 0 ? Time(answer, 80) : 0;
+        var born = (Number32(stat, 0) & Birth) != 0 ? Time(stat, 80) : 0;
         return new FileStat(
-            ((ulong)Number32(answer, 136) << 32) | Number32(answer, 140),
-            MemoryMarshal.Read<ulong>(answer[32..]),
+            ((ulong)Number32(stat, 136) << 32) | Number32(stat, 140),
+            MemoryMarshal.Read<ulong>(stat[32..]),
             born,
-            Time(answer, 112) / 1_000 * 1_000,
-            MemoryMarshal.Read<long>(answer[40..]),
-            MemoryMarshal.Read<ushort>(answer[28..]) & 0xF000
+            Time(stat, 112) / 1_000 * 1_000,
+            MemoryMarshal.Read<long>(stat[40..]),
+            MemoryMarshal.Read<ushort>(stat[28..]) & 0xF000
         );
     }
 
-    private static uint Number32(ReadOnlySpan<byte> answer, int at) => MemoryMarshal.Read<uint>(answer[at..]);
+    private static uint Number32(ReadOnlySpan<byte> stat, int at) => MemoryMarshal.Read<uint>(stat[at..]);
 
-    private static long Time(ReadOnlySpan<byte> answer, int at) =>
-        unchecked((MemoryMarshal.Read<long>(answer[at..]) * 1_000_000_000) + Number32(answer, at + 8));
+    private static long Time(ReadOnlySpan<byte> stat, int at) => unchecked((MemoryMarshal.Read<long>(stat[at..]) * 1_000_000_000) + Number32(stat, at + 8));
 
     // statx is the only stat call whose struct layout is the same on every architecture.
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]

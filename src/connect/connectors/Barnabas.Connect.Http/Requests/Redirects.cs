@@ -10,10 +10,10 @@ internal static class Redirects
 
     /// <summary>Returns the redirected request, or null if the response is not a redirect.</summary>
     /// <exception cref="HttpFailureException">The redirect is not allowed.</exception>
-    public static HttpCall? Next(HttpCall call, HttpResponseMessage answer)
+    public static HttpCall? Next(HttpCall call, HttpResponseMessage response)
     {
         if (
-            answer.StatusCode
+            response.StatusCode
                 is not (
                     HttpStatusCode.MovedPermanently
                     or HttpStatusCode.Found
@@ -21,15 +21,15 @@ internal static class Redirects
                     or HttpStatusCode.TemporaryRedirect
                     or HttpStatusCode.PermanentRedirect
                 )
-            || answer.Headers.Location is not { } location
+            || response.Headers.Location is not { } location
         )
             return null;
         var target = new Uri(call.Url, location);
-        var how = $"the response was {(int)answer.StatusCode} {answer.ReasonPhrase}, which redirects to {DisplayUrl(target)}";
+        var how = $"the response was {(int)response.StatusCode} {response.ReasonPhrase}, which redirects to {DisplayUrl(target)}";
         if (target.Scheme != Uri.UriSchemeHttps && target.Scheme != call.Url.Scheme)
             throw new HttpFailureException($"{how}: a redirect from https must also use https", isRetriable: false);
         var next = call with { Url = target, IsCrossOrigin = call.IsCrossOrigin || !IsSameServer(call.Url, target) };
-        if (call.Method == HttpMethod.Get || answer.StatusCode is HttpStatusCode.TemporaryRedirect or HttpStatusCode.PermanentRedirect)
+        if (call.Method == HttpMethod.Get || response.StatusCode is HttpStatusCode.TemporaryRedirect or HttpStatusCode.PermanentRedirect)
             return next;
         // The other redirects switch to GET, which can still read a response but does not deliver the body.
         return call.ReadsResponseBody

@@ -13,26 +13,26 @@ internal sealed class RetryDelays(ConfigValues values)
     private readonly TimeSpan _longest = values.GetMilliseconds(RequestKeys.BackoffMax);
 
     /// <summary>Returns a capped exponential backoff. The cap does not apply to the server's Retry-After.</summary>
-    public TimeSpan After(int attempt, TimeSpan? asked)
+    public TimeSpan After(int attempt, TimeSpan? retryAfter)
     {
         var delay = _first * Math.Pow(2, Math.Min(attempt - 1, 30));
         if (delay > _longest)
             delay = _longest;
-        return asked > delay
-            ? asked < Longest
-                ? asked.Value
+        return retryAfter > delay
+            ? retryAfter < Longest
+                ? retryAfter.Value
                 : Longest
             : delay;
     }
 
     /// <summary>Returns the Retry-After delay, or null. A date is relative to the server's Date header, if present.</summary>
-    public static TimeSpan? ParseRetryAfter(HttpResponseMessage answer, DateTimeOffset now)
+    public static TimeSpan? ParseRetryAfter(HttpResponseMessage response, DateTimeOffset now)
     {
-        if (answer.Headers.RetryAfter is { } after)
-            return after.Delta ?? after.Date - (answer.Headers.Date ?? now);
+        if (response.Headers.RetryAfter is { } after)
+            return after.Delta ?? after.Date - (response.Headers.Date ?? now);
         // Some servers send fractional or out-of-range seconds.
         return
-            answer.Headers.NonValidated.TryGetValues("Retry-After", out var texts)
+            response.Headers.NonValidated.TryGetValues("Retry-After", out var texts)
             && double.TryParse(texts.ToString(), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
             ? TimeSpan.FromSeconds(Math.Min(Math.Ceiling(seconds), Longest.TotalSeconds))
             : null;

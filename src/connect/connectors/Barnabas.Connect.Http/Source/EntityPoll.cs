@@ -66,8 +66,8 @@ internal sealed class EntityPoll
         var call = CallNow();
         try
         {
-            var answer = await _endpoint.SendAsync(call, _slots, reason => WaitsFor = reason, cancellationToken);
-            return answer.IsUnchanged ? [] : Take(call.Url, answer);
+            var response = await _endpoint.SendAsync(call, _slots, reason => WaitsFor = reason, cancellationToken);
+            return response.IsUnchanged ? [] : Take(call.Url, response);
         }
         catch (Exception error) when (error is HttpFailureException or DataException)
         {
@@ -99,17 +99,21 @@ internal sealed class EntityPoll
         };
     }
 
-    private List<SourceRecord> Take(Uri asked, HttpCallResult answer)
+    private List<SourceRecord> Take(Uri requestUri, HttpCallResult response)
     {
         string? next = null;
         var taken =
-            answer.Body.Length == 0
+            response.Body.Length == 0
                 ? []
-                : _values.Read(ResponseEncoding.ToUtf8(answer.Body, answer.Charset), _config.Mode == OffsetMode.Increasing ? _offset.Value : null, out next);
+                : _values.Read(
+                    ResponseEncoding.ToUtf8(response.Body, response.Charset),
+                    _config.Mode == OffsetMode.Increasing ? _offset.Value : null,
+                    out next
+                );
         var isEmpty = taken.Count == 0;
         if (_config.Mode is OffsetMode.Chaining or OffsetMode.CursorPagination)
             taken = WithoutRepeated(taken);
-        var following = _config.Mode == OffsetMode.CursorPagination ? PageAfter(asked, _config.Next is null ? answer.Next : next) : null;
+        var following = _config.Mode == OffsetMode.CursorPagination ? PageAfter(requestUri, _config.Next is null ? response.Next : next) : null;
         if (following is not null)
         {
             // Only the last page is polled repeatedly. Earlier pages are requested once, without delay.
@@ -125,7 +129,7 @@ internal sealed class EntityPoll
             // A tag marks the whole response as read, so only its last record may carry it.
             _offset = _config.Mode switch
             {
-                OffsetMode.ETag when i == taken.Count - 1 => new RecordOffset(null, answer.Tag),
+                OffsetMode.ETag when i == taken.Count - 1 => new RecordOffset(null, response.Tag),
                 OffsetMode.Increasing or OffsetMode.Chaining => new RecordOffset(taken[i].Offset, null),
                 OffsetMode.CursorPagination when i == taken.Count - 1 => following ?? _offset,
                 OffsetMode.SimpleIncrementing => new RecordOffset(Count() + 1, null),
@@ -146,25 +150,25 @@ internal sealed class EntityPoll
             );
         }
 
-        if (taken.Count == 0 && _config.Mode == OffsetMode.ETag && answer.Tag is not null)
-            _offset = new RecordOffset(null, answer.Tag);
+        if (taken.Count == 0 && _config.Mode == OffsetMode.ETag && response.Tag is not null)
+            _offset = new RecordOffset(null, response.Tag);
         if (taken.Count == 0 && following is not null)
             _offset = following;
         return records;
     }
 
     // Returns null if there is no next page or it is the current page.
-    private RecordOffset? PageAfter(Uri asked, string? next)
+    private RecordOffset? PageAfter(Uri requestUri, string? next)
     {
         if (string.IsNullOrEmpty(next))
             return null;
         if (!_config.SendsOffset)
         {
-            if (!Uri.TryCreate(asked, next, out var page) || page.Scheme is not ("http" or "https"))
+            if (!Uri.TryCreate(requestUri, next, out var page) || page.Scheme is not ("http" or "https"))
                 throw new DataException($"the next page is '{next}', which is not a URL; to send it as a cursor, add a parameter with ${{offset}}");
             // Many servers behind a proxy assume that the request used http.
-            if (page.Scheme != asked.Scheme && page.Host == asked.Host)
-                page = new UriBuilder(page) { Scheme = asked.Scheme, Port = asked.Port }.Uri;
+            if (page.Scheme != requestUri.Scheme && page.Host == requestUri.Host)
+                page = new UriBuilder(page) { Scheme = requestUri.Scheme, Port = requestUri.Port }.Uri;
             next = page.AbsoluteUri;
         }
 

@@ -124,8 +124,8 @@ internal sealed class PostgreSqlParameters(NpgsqlConnectionStringBuilder builder
         // Npgsql has a single timeout for both, so the smaller one applies.
         ["connectTimeout"] = (to, value) => to.LimitLogin(Number(value)),
         ["loginTimeout"] = (to, value) => to.LimitLogin(Number(value)),
-        ["socketTimeout"] = (to, value) => to.LimitAnswers(Number(value)),
-        ["queryTimeout"] = (to, value) => to.LimitAnswers(Number(value)),
+        ["socketTimeout"] = (to, value) => to.SetSocketTimeout(Number(value)),
+        ["queryTimeout"] = (to, value) => to.SetSocketTimeout(Number(value)),
         ["tcpKeepAlive"] = (to, value) => to.Builder.TcpKeepAlive = IsTrue(value),
         ["receiveBufferSize"] = (to, value) => to.Builder.SocketReceiveBufferSize = Math.Max(0, Number(value)),
         ["sendBufferSize"] = (to, value) => to.Builder.SocketSendBufferSize = Math.Max(0, Number(value)),
@@ -232,7 +232,7 @@ internal sealed class PostgreSqlParameters(NpgsqlConnectionStringBuilder builder
         Builder.Timeout = Builder.ShouldSerialize("Timeout") ? Math.Min(limit, Builder.Timeout) : limit;
     }
 
-    private void LimitAnswers(int seconds)
+    private void SetSocketTimeout(int seconds)
     {
         if (seconds > 0)
             Builder.CommandTimeout =

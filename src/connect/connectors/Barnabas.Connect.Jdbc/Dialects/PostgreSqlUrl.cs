@@ -94,8 +94,8 @@ internal static class PostgreSqlUrl
 
     private static void ReadUrl(string rest, PostgreSqlParameters parameters)
     {
-        var question = rest.IndexOf('?', StringComparison.Ordinal);
-        var path = question < 0 ? rest : rest[..question];
+        var queryStart = rest.IndexOf('?', StringComparison.Ordinal);
+        var path = queryStart < 0 ? rest : rest[..queryStart];
 
         // Messages show the host and the database name.
         if (path.Contains("password=", StringComparison.OrdinalIgnoreCase))
@@ -110,9 +110,9 @@ internal static class PostgreSqlUrl
         path = WebUtility.UrlDecode(path).TrimStart('/');
         if (path.Length > 0)
             parameters.Builder.Database = path;
-        if (question < 0)
+        if (queryStart < 0)
             return;
-        foreach (var pair in rest[(question + 1)..].Split('&', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var pair in rest[(queryStart + 1)..].Split('&', StringSplitOptions.RemoveEmptyEntries))
         {
             var equals = pair.IndexOf('=', StringComparison.Ordinal);
             if (equals < 0)

@@ -47,7 +47,7 @@ public sealed class JdbcSinkTask : SinkTask
         try
         {
             _connection ??= await _connections!.OpenAsync(cancellationToken);
-            if (!await IsThereAsync(_connection, records, cancellationToken))
+            if (!await IsAlreadyCommittedAsync(_connection, records, cancellationToken))
                 await WriteAsync(_connection, records, cancellationToken);
             _uncertain = null;
             _retriesLeft = _config!.Values.GetInt("max.retries");
@@ -110,7 +110,7 @@ public sealed class JdbcSinkTask : SinkTask
             await _context!.Errants!.ReportAsync(row.Record, row.Error);
     }
 
-    private async Task<bool> IsThereAsync(DbConnection connection, IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    private async Task<bool> IsAlreadyCommittedAsync(DbConnection connection, IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
         if (_uncertain is not { } commit || commit.Count != records.Count || !ReferenceEquals(commit.First, records[0]))
             return false;

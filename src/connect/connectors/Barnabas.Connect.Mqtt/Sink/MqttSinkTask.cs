@@ -144,7 +144,7 @@ public sealed class MqttSinkTask : SinkTask
 
     private async Task PublishAsync(IReadOnlyList<SinkRecord> records, Action settled, CancellationToken cancellationToken)
     {
-        var underWay = new Queue<(SinkRecord Record, Task<MqttClientPublishResult> Answer)>();
+        var inFlight = new Queue<(SinkRecord Record, Task<MqttClientPublishResult> Response)>();
         // Publishing one at a time isolates the record that the server rejects. QoS 2 also needs it: servers forward messages as their handshakes complete, and
         // MQTTnet does not complete them in order.
         var limit = _connection!.ConnectResult.ReceiveMaximum is > 0 and var given ? Math.Min(given, MqttOptions.MaxInFlight) : MqttOptions.MaxInFlight;
@@ -166,23 +166,23 @@ public sealed class MqttSinkTask : SinkTask
                     continue;
                 }
 
-                if (underWay.Count == most)
-                    await SettleAsync(underWay, settled);
-                underWay.Enqueue((record, SendAsync(_connection.Client, message, cancellationToken)));
+                if (inFlight.Count == most)
+                    await SettleAsync(inFlight, settled);
+                inFlight.Enqueue((record, SendAsync(_connection.Client, message, cancellationToken)));
             }
 
-            while (underWay.Count > 0)
-                await SettleAsync(underWay, settled);
+            while (inFlight.Count > 0)
+                await SettleAsync(inFlight, settled);
         }
         finally
         {
-            if (underWay.Count > 0)
+            if (inFlight.Count > 0)
             {
                 // Dropping the connection ends the in-flight publishes. Those already acknowledged are complete.
                 Drop();
-                await ((Task)Task.WhenAll(underWay.Select(sent => sent.Answer))).Ended();
-                foreach (var (record, answer) in underWay)
-                    if (answer.IsCompletedSuccessfully && answer.Result.IsSuccess)
+                await ((Task)Task.WhenAll(inFlight.Select(sent => sent.Response))).Ended();
+                foreach (var (record, response) in inFlight)
+                    if (response.IsCompletedSuccessfully && response.Result.IsSuccess)
                         _done.Add(IdOf(record));
             }
         }
@@ -193,13 +193,13 @@ public sealed class MqttSinkTask : SinkTask
         await client.PublishAsync(message, cancellationToken);
 
     // Waits for the acknowledgement of the oldest message.
-    private async Task SettleAsync(Queue<(SinkRecord Record, Task<MqttClientPublishResult> Answer)> underWay, Action settled)
+    private async Task SettleAsync(Queue<(SinkRecord Record, Task<MqttClientPublishResult> Response)> inFlight, Action settled)
     {
-        var (record, sent) = underWay.Peek();
-        MqttClientPublishResult answer;
+        var (record, sent) = inFlight.Peek();
+        MqttClientPublishResult response;
         try
         {
-            answer = await sent;
+            response = await sent;
         }
         catch (Exception error) when (error is not OperationCanceledException)
         {
@@ -207,7 +207,7 @@ public sealed class MqttSinkTask : SinkTask
             if (!_failures!.Add(IdOf(record)))
                 throw new MqttException(reason);
             // In each failed attempt, it was the only message on an accepted connection.
-            answer = new MqttClientPublishResult(
+            response = new MqttClientPublishResult(
                 null,
                 MqttClientPublishReasonCode.UnspecifiedError,
                 $"the server ends the connection when it gets this message: {reason}",
@@ -216,10 +216,10 @@ public sealed class MqttSinkTask : SinkTask
             Drop();
         }
 
-        var rejection = answer.IsSuccess ? null : $"{MqttText.DescribeCode(answer.ReasonCode)} {answer.ReasonString}".TrimEnd();
+        var rejection = response.IsSuccess ? null : $"{MqttText.DescribeCode(response.ReasonCode)} {response.ReasonString}".TrimEnd();
         if (rejection is not null && _connection is not null)
-            RequireCausedByRecord(record, answer.ReasonCode, rejection);
-        underWay.Dequeue();
+            RequireCausedByRecord(record, response.ReasonCode, rejection);
+        inFlight.Dequeue();
         settled();
         _failures!.RecordEnded();
         if (rejection is null)

@@ -142,17 +142,17 @@ internal sealed class MqttReceiver(MqttOptions options, MqttSession session, boo
                 }),
             ],
         };
-        MqttClientSubscribeResult answer;
+        MqttClientSubscribeResult response;
         try
         {
-            answer = await connection.Client.SubscribeAsync(subscription, cancellationToken);
+            response = await connection.Client.SubscribeAsync(subscription, cancellationToken);
         }
         catch (Exception error) when (!cancellationToken.IsCancellationRequested)
         {
             throw new MqttException($"{connection.Server}: the subscription was not acknowledged: {MqttConnection.ReasonOf(error)}");
         }
 
-        foreach (var item in answer.Items)
+        foreach (var item in response.Items)
         {
             if ((int)item.ResultCode >= 128)
                 throw new ConnectException($"The MQTT server refused the subscription to {item.TopicFilter.Topic}: {MqttText.DescribeCode(item.ResultCode)}.");

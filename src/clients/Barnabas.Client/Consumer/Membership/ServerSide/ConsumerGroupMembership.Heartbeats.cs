@@ -85,13 +85,13 @@ internal sealed partial class ConsumerGroupMembership
                     return;
                 incarnation = _member.Incarnation;
                 heartbeat = _heartbeatState.Build(_member, Subscription());
-                _isReportingOwnedPartitions = heartbeat.TellsWhatIsOwned;
+                _isReportingOwnedPartitions = heartbeat.IncludesOwnedPartitions;
                 _member.HeartbeatGenerated();
                 _isDue = false;
                 _lastTimestamp = _context.Time.GetTimestamp();
             }
 
-            Answered(incarnation, await heartbeat.SendAsync(connection, cancellationToken));
+            HandleHeartbeatResponse(incarnation, await heartbeat.SendAsync(connection, cancellationToken));
         }
         catch (KafkaException error)
         {
@@ -105,15 +105,15 @@ internal sealed partial class ConsumerGroupMembership
         }
         finally
         {
-            bool mayGoOn;
+            bool canContinue;
             lock (_gate)
-                (mayGoOn, _isReportingOwnedPartitions) = (_isReportingOwnedPartitions && _member.State == MemberState.Reconciling, false);
-            if (mayGoOn)
+                (canContinue, _isReportingOwnedPartitions) = (_isReportingOwnedPartitions && _member.State == MemberState.Reconciling, false);
+            if (canContinue)
                 _context.Signal.Set();
         }
     }
 
-    private void Answered(int incarnation, HeartbeatResult response)
+    private void HandleHeartbeatResponse(int incarnation, HeartbeatResult response)
     {
         if (response.ErrorCode == ErrorCode.None)
         {

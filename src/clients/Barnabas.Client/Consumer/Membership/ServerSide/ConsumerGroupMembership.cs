@@ -79,10 +79,10 @@ internal sealed partial class ConsumerGroupMembership : IGroupMembership
             return;
         MemberState state;
         bool joins,
-            hasNews;
+            hasChanges;
         lock (_gate)
         {
-            hasNews = _heartbeatState.HasPendingChanges;
+            hasChanges = _heartbeatState.HasPendingChanges;
             joins = _member.State == MemberState.Unsubscribed;
             if (joins)
                 _member.Join();
@@ -90,7 +90,7 @@ internal sealed partial class ConsumerGroupMembership : IGroupMembership
         }
 
         StartHeartbeats();
-        if (joins || hasNews)
+        if (joins || hasChanges)
             HeartbeatSoon();
         switch (state)
         {

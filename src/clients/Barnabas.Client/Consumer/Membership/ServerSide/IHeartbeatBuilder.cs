@@ -17,9 +17,9 @@ internal interface IHeartbeatBuilder
 }
 
 /// <summary>A heartbeat request that is ready to send.</summary>
-/// <param name="TellsWhatIsOwned">Whether the request includes the owned partitions.</param>
+/// <param name="IncludesOwnedPartitions">Whether the request includes the owned partitions.</param>
 /// <param name="SendAsync">Sends the request.</param>
-internal sealed record Heartbeat(bool TellsWhatIsOwned, Func<NodeConnection, CancellationToken, Task<HeartbeatResult>> SendAsync);
+internal sealed record Heartbeat(bool IncludesOwnedPartitions, Func<NodeConnection, CancellationToken, Task<HeartbeatResult>> SendAsync);
 
 /// <summary>The protocol-independent fields of a heartbeat response.</summary>
 /// <param name="ErrorCode">The error code.</param>

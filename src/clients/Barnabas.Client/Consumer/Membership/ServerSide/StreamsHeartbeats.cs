@@ -39,7 +39,7 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
     private int _endpointEpoch;
     private bool _mayHaveMissedTasks;
 
-    public bool HasPendingChanges => _standbys is { } told && !told.Equals(member.Standbys);
+    public bool HasPendingChanges => _standbys is { } reported && !reported.Equals(member.Standbys);
 
     public void Reset() => (_active, _standbys, _endpointEpoch, _mayHaveMissedTasks) = (null, null, -1, true);
 
@@ -67,8 +67,8 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
                 request.UserEndpoint = new() { Host = endpoint.Host, Port = endpoint.Port };
         }
         var standbys = member.Standbys;
-        var tells = !manager.Current.Equals(_active) || !standbys.Equals(_standbys) || request.Topology is not null;
-        if (tells)
+        var reportsTasks = !manager.Current.Equals(_active) || !standbys.Equals(_standbys) || request.Topology is not null;
+        if (reportsTasks)
         {
             request.ActiveTasks = TasksOf(
                 request.Topology is not null
@@ -79,7 +79,7 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
             request.WarmupTasks = [];
             (_active, _standbys) = (manager.Current, standbys);
         }
-        return new Heartbeat(tells, (connection, stop) => SendAsync(connection, request, stop));
+        return new Heartbeat(reportsTasks, (connection, stop) => SendAsync(connection, request, stop));
     }
 
     public static List<StreamsGroupHeartbeatRequest.TaskIds> TasksOf(IEnumerable<(string Subtopology, int Partition)> tasks) =>
@@ -141,10 +141,10 @@ internal sealed class StreamsHeartbeats(ConsumerContext context, StreamsMember m
             )
             .ToList();
         var snapshot = context.Cluster.Metadata.Current;
-        for (var looks = 0; !topics.GroupBy(one => one.Task, one => one.Topic).All(task => IsKnown(task.Key, task)); looks++)
+        for (var attempts = 0; !topics.GroupBy(one => one.Task, one => one.Topic).All(task => IsKnown(task.Key, task)); attempts++)
         {
             // The heartbeat is retried, which requests the tasks again.
-            if (looks == MaxMetadataAttempts)
+            if (attempts == MaxMetadataAttempts)
                 throw ErrorCode.UnknownTopicOrPartition.ToException("The cluster's metadata lacks partitions of the assigned tasks.");
             await Task.Delay(context.Options.RetryBackoff, context.Time, stop);
             snapshot = await context.Cluster.Metadata.RefreshAsync(stop);

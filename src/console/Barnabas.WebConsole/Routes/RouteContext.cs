@@ -3,7 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Barnabas.Web;
 using Barnabas.WebConsole.Cluster;
 using Barnabas.WebConsole.Contracts;
-using Barnabas.WebConsole.Visitors;
+using Barnabas.WebConsole.Sessions;
 
 namespace Barnabas.WebConsole.Routes;
 
@@ -13,7 +13,7 @@ namespace Barnabas.WebConsole.Routes;
 /// <param name="Segments">The decoded path segments.</param>
 /// <param name="Session">The user's session, or null for a public route.</param>
 /// <param name="Stop">Canceled when the client disconnects or the session is closed.</param>
-internal sealed record Asked(HttpRequest Request, Route Route, string[] Segments, ConsoleSession? Session, CancellationToken Stop)
+internal sealed record RouteContext(HttpRequest Request, Route Route, string[] Segments, ConsoleSession? Session, CancellationToken Stop)
 {
     public Query Query { get; } = new(Request.Query);
 
@@ -70,8 +70,8 @@ internal static class ApiResults
 
     public static HttpAnswer Failed(int status, string message)
     {
-        var answer = Json(new Failure(message), ConsoleJson.Default.Failure);
-        answer.Status = status;
-        return answer;
+        var response = Json(new Failure(message), ConsoleJson.Default.Failure);
+        response.Status = status;
+        return response;
     }
 }

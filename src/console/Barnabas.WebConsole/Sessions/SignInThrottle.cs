@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Barnabas.WebConsole.Visitors;
+namespace Barnabas.WebConsole.Sessions;
 
 /// <summary>
 /// Limits password guessing. An attempt counts from its start, so that parallel requests cannot exceed the limits, and is removed if it succeeds. There is no

@@ -4,7 +4,7 @@ using Barnabas.WebConsole.Contracts;
 namespace Barnabas.WebConsole.Pages;
 
 /// <summary>Localizes labels and formats numbers for the pages.</summary>
-internal static class Words
+internal static class Localizer
 {
     public static bool IsKorean { get; set; }
 

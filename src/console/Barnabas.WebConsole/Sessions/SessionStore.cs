@@ -4,7 +4,7 @@ using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Barnabas.WebConsole.Contracts;
 
-namespace Barnabas.WebConsole.Visitors;
+namespace Barnabas.WebConsole.Sessions;
 
 /// <summary>
 /// The console's sessions, by cookie. Either every user signs in with a Kafka user's password, or all users share the identity in the console's client

@@ -4,7 +4,7 @@ using MudBlazor;
 namespace Barnabas.WebConsole.Pages;
 
 /// <summary>The current user's session and permissions.</summary>
-internal sealed class Visit(Api api, ISnackbar messages)
+internal sealed class SessionState(Api api, ISnackbar messages)
 {
     public Session Session { get; set; } = new(null, false, false);
 

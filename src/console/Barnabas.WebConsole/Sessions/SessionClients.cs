@@ -6,7 +6,7 @@ using Barnabas.Protocol.Acls;
 using Barnabas.WebConsole.Cluster;
 using Barnabas.WebConsole.Records;
 
-namespace Barnabas.WebConsole.Visitors;
+namespace Barnabas.WebConsole.Sessions;
 
 /// <summary>The Kafka clients and cluster views of one Kafka identity, shared by all requests of its session. Thread-safe.</summary>
 internal sealed class SessionClients : IAsyncDisposable

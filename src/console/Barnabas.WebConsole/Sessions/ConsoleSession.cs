@@ -1,6 +1,6 @@
 using Barnabas.Protocol;
 
-namespace Barnabas.WebConsole.Visitors;
+namespace Barnabas.WebConsole.Sessions;
 
 /// <summary>The clients of one browser session, and the time of the last check of its credentials. Owned by the session store. Thread-safe.</summary>
 /// <param name="cluster">The clients, which authenticate as the session's user.</param>

@@ -7,7 +7,7 @@ using Barnabas.Configuration.Security;
 using Barnabas.Protocol;
 using Barnabas.WebConsole.Contracts;
 
-namespace Barnabas.WebConsole.Visitors;
+namespace Barnabas.WebConsole.Sessions;
 
 /// <summary>Checks user names and passwords by authenticating to the cluster with SCRAM or PLAIN. Immutable.</summary>
 internal sealed class PasswordAuthenticator
