@@ -32,6 +32,8 @@ internal readonly record struct PartitionOffsets(
 /// <summary>One assigned partition. Guarded by the lock of <see cref="SubscriptionState"/>.</summary>
 internal sealed class PartitionState(TopicPartition partition)
 {
+    private static int _lastPositionVersion;
+
     public TopicPartition Partition { get; } = partition;
 
     public PositionPhase Phase { get; private set; }
@@ -62,7 +64,10 @@ internal sealed class PartitionState(TopicPartition partition)
     /// <summary>Bytes fetched and not polled yet.</summary>
     public int BufferedBytes { get; set; }
 
-    /// <summary>Incremented on every seek or reset, which invalidates buffered data and in-flight requests.</summary>
+    /// <summary>
+    /// Changes on every seek or reset, which invalidates buffered data and in-flight requests. Versions are unique across instances, so a fetch that was
+    /// sent before the partition was revoked cannot match the state of its next assignment.
+    /// </summary>
     public int PositionVersion { get; private set; }
 
     public long HighWatermark { get; set; } = -1;
@@ -168,7 +173,7 @@ internal sealed class PartitionState(TopicPartition partition)
 
     private void InvalidateFetches()
     {
-        PositionVersion++;
+        PositionVersion = Interlocked.Increment(ref _lastPositionVersion);
         HasAdvanced = false;
         IsPositionConfirmed = false;
         BufferedBytes = 0;

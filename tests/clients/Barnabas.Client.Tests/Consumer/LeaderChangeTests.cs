@@ -12,6 +12,35 @@ public sealed class LeaderChangeTests
 {
     private static readonly TopicPartition Partition = new("t", 0);
 
+    // Accepting the old response could advance a position during its validation, which would then detect a false truncation and repeat records.
+    [Fact]
+    public async Task A_fetch_response_from_a_previous_assignment_is_discarded()
+    {
+        await using var mock = await MockBroker.StartAsync();
+        using var reassigned = new ManualResetEventSlim();
+        var fetches = 0;
+        mock.WithTopic("t", 1)
+            .On<FetchRequest>(
+                (_, _) =>
+                {
+                    var isFirst = Interlocked.Increment(ref fetches) == 1;
+                    reassigned.Wait(TestTimeout.Token);
+                    return new FetchResponse { Responses = [Answer(Batches.Of(0, isFirst ? "stale" : "current"))] };
+                }
+            );
+        await using var consumer = NewConsumer(mock, OffsetReset.None);
+        consumer.Seek(Partition, 0);
+        while (Volatile.Read(ref fetches) == 0)
+            await consumer.PollAsync(TimeSpan.FromMilliseconds(10), TestTimeout.Token);
+
+        consumer.Assign([]);
+        consumer.Assign([Partition]);
+        consumer.Seek(Partition, 0);
+        reassigned.Set();
+
+        Assert.Equal(["current"], await ReadAsync(consumer, 1));
+    }
+
     [Fact]
     public async Task Consumer_resumes_at_the_truncation_offset_after_a_leader_change()
     {

@@ -5,7 +5,7 @@ using Barnabas.Protocol.Messages;
 namespace Barnabas.Client.Consumer.Fetching;
 
 /// <summary>The fetch parameters of one partition, and its state when the request was built.</summary>
-internal readonly record struct FetchTarget(TopicPartition Partition, Uuid TopicId, long Offset, int LeaderEpoch, int Jumps, bool IsEndKnown);
+internal readonly record struct FetchTarget(TopicPartition Partition, Uuid TopicId, long Offset, int LeaderEpoch, int PositionVersion, bool IsEndKnown);
 
 /// <summary>
 /// An incremental fetch session with one broker (KIP-227). After the first full request, only changes are sent. Guarded by the subscription lock.

@@ -49,7 +49,11 @@ internal sealed partial class Fetcher
                     var key = new TopicPartition(name, partition.PartitionIndex);
                     if (!session.RequestedPartitions.TryGetValue(key, out var target))
                         continue;
-                    if (context.Subscription.Find(key) is not { } state || state.PositionVersion != target.Jumps || state.FetchOffset != target.Offset)
+                    if (
+                        context.Subscription.Find(key) is not { } state
+                        || state.PositionVersion != target.PositionVersion
+                        || state.FetchOffset != target.Offset
+                    )
                         continue;
                     Handle(state, target, partition, response, frame);
                 }
@@ -68,7 +72,11 @@ internal sealed partial class Fetcher
     {
         foreach (var target in session.RequestedPartitions.Values)
         {
-            if (context.Subscription.Find(target.Partition) is { } state && state.PositionVersion == target.Jumps && state.FetchOffset == target.Offset)
+            if (
+                context.Subscription.Find(target.Partition) is { } state
+                && state.PositionVersion == target.PositionVersion
+                && state.FetchOffset == target.Offset
+            )
                 state.IsPositionConfirmed = true;
         }
     }

@@ -16,7 +16,7 @@ internal sealed class PositionUpdater(
 )
 {
     // Lookups that failed in a background pass with a non-retriable error. Used by the running pass, or by the caller if none runs.
-    private readonly HashSet<(PartitionState State, PositionPhase Phase, int Jumps)> _failed = [];
+    private readonly HashSet<(PartitionState State, PositionPhase Phase, int PositionVersion)> _failed = [];
     private Task _pass = Task.CompletedTask;
 
     /// <summary>Starts a pass if one is needed and none is running. Returns the running pass.</summary>
@@ -47,10 +47,10 @@ internal sealed class PositionUpdater(
 
     public Task StopAsync() => _pass;
 
-    private List<(PartitionState State, PositionPhase Phase, int Jumps)>? FindUnresolved()
+    private List<(PartitionState State, PositionPhase Phase, int PositionVersion)>? FindUnresolved()
     {
         // Called on every poll, usually with nothing to do.
-        List<(PartitionState State, PositionPhase Phase, int Jumps)>? open = null;
+        List<(PartitionState State, PositionPhase Phase, int PositionVersion)>? open = null;
         lock (context.Subscription.Gate)
         {
             foreach (var state in context.Subscription.Assigned)
@@ -64,7 +64,7 @@ internal sealed class PositionUpdater(
     }
 
     // Never faults. Errors are reported through the consumer context.
-    private async Task RunAsync(List<(PartitionState State, PositionPhase Phase, int Jumps)> open, bool isBackground)
+    private async Task RunAsync(List<(PartitionState State, PositionPhase Phase, int PositionVersion)> open, bool isBackground)
     {
         var stopping = context.Stopping.Token;
         try
@@ -72,7 +72,7 @@ internal sealed class PositionUpdater(
             var needCommitted = open.FindAll(one => one.Phase == PositionPhase.NeedsCommitted);
             try
             {
-                await ToCommittedAsync([.. needCommitted.Select(one => (one.State, one.Jumps))], stopping);
+                await ToCommittedAsync([.. needCommitted.Select(one => (one.State, one.PositionVersion))], stopping);
             }
             catch (KafkaException error) when (!ErrorClassification.IsRetriable(error))
             {
@@ -81,7 +81,7 @@ internal sealed class PositionUpdater(
             }
 
             await ResetAsync(stopping);
-            await ValidateAsync([.. open.Where(one => one.Phase == PositionPhase.NeedsValidation).Select(one => (one.State, one.Jumps))], stopping);
+            await ValidateAsync([.. open.Where(one => one.Phase == PositionPhase.NeedsValidation).Select(one => (one.State, one.PositionVersion))], stopping);
             var done = false;
             lock (context.Subscription.Gate)
                 done = context.Subscription.Assigned.All(state => state.Phase == PositionPhase.Known);
@@ -108,7 +108,7 @@ internal sealed class PositionUpdater(
         context.Signal.Set();
     }
 
-    private void Fail(KafkaException error, List<(PartitionState State, PositionPhase Phase, int Jumps)> lookups, bool isBackground)
+    private void Fail(KafkaException error, List<(PartitionState State, PositionPhase Phase, int PositionVersion)> lookups, bool isBackground)
     {
         if (isBackground)
         {
@@ -134,7 +134,7 @@ internal sealed class PositionUpdater(
         }
     }
 
-    private async Task ToCommittedAsync(List<(PartitionState State, int Jumps)> states, CancellationToken cancellationToken)
+    private async Task ToCommittedAsync(List<(PartitionState State, int PositionVersion)> states, CancellationToken cancellationToken)
     {
         if (states.Count == 0)
             return;
@@ -142,9 +142,9 @@ internal sealed class PositionUpdater(
         var undefined = new List<TopicPartition>();
         lock (context.Subscription.Gate)
         {
-            foreach (var (state, jumps) in states)
+            foreach (var (state, positionVersion) in states)
             {
-                if (state.PositionVersion != jumps)
+                if (state.PositionVersion != positionVersion)
                     continue;
                 if (committed.GetValueOrDefault(state.Partition) is { } offset)
                     state.SeekTo(offset.Offset, offset.LeaderEpoch);
@@ -161,7 +161,7 @@ internal sealed class PositionUpdater(
 
     private async Task ResetAsync(CancellationToken cancellationToken)
     {
-        var requested = new Dictionary<TopicPartition, (PartitionState State, int Jumps, OffsetReset Reset)>();
+        var requested = new Dictionary<TopicPartition, (PartitionState State, int PositionVersion, OffsetReset Reset)>();
         lock (context.Subscription.Gate)
         {
             foreach (var state in context.Subscription.Assigned)
@@ -190,8 +190,8 @@ internal sealed class PositionUpdater(
         {
             foreach (var (partition, offset) in found)
             {
-                var (state, jumps, reset) = requested[partition];
-                if (state.PositionVersion != jumps)
+                var (state, positionVersion, reset) = requested[partition];
+                if (state.PositionVersion != positionVersion)
                     continue;
                 state.SeekTo(offset.Offset, offset.LeaderEpoch);
                 ConsumerLogMessages.OffsetReset(context.Logger, partition, offset.Offset, reset.Name);
@@ -199,7 +199,7 @@ internal sealed class PositionUpdater(
         }
     }
 
-    private async Task ValidateAsync(List<(PartitionState State, int Jumps)> states, CancellationToken cancellationToken)
+    private async Task ValidateAsync(List<(PartitionState State, int PositionVersion)> states, CancellationToken cancellationToken)
     {
         var snapshot = context.Cluster.Metadata.Current;
         foreach (var group in states.GroupBy(one => snapshot.LeaderOf(one.State.Partition)))
@@ -217,9 +217,9 @@ internal sealed class PositionUpdater(
                 // Brokers older than 2.3 do not support validation, so skip it.
                 lock (context.Subscription.Gate)
                 {
-                    foreach (var (state, jumps) in group)
+                    foreach (var (state, positionVersion) in group)
                     {
-                        if (state.PositionVersion == jumps)
+                        if (state.PositionVersion == positionVersion)
                             state.CompleteValidation(snapshot.Find(state.Partition)!.LeaderEpoch);
                     }
                 }
@@ -253,13 +253,13 @@ internal sealed class PositionUpdater(
                 foreach (var result in topic.Partitions)
                 {
                     if (byPartition.TryGetValue(new TopicPartition(topic.Topic, result.Partition), out var one))
-                        Validated(one.State, one.Jumps, result, snapshot.Find(one.State.Partition)!.LeaderEpoch);
+                        Validated(one.State, one.PositionVersion, result, snapshot.Find(one.State.Partition)!.LeaderEpoch);
                 }
             }
         }
     }
 
-    private void Validated(PartitionState state, int jumps, OffsetForLeaderEpochResponse.EpochEndOffset result, int leaderEpoch)
+    private void Validated(PartitionState state, int positionVersion, OffsetForLeaderEpochResponse.EpochEndOffset result, int leaderEpoch)
     {
         if (result.ErrorCode != ErrorCode.None)
         {
@@ -271,7 +271,7 @@ internal sealed class PositionUpdater(
 
         lock (context.Subscription.Gate)
         {
-            if (state.PositionVersion != jumps)
+            if (state.PositionVersion != positionVersion)
                 return;
             if (result.EndOffset < 0 || result.LeaderEpoch < 0)
             {
