@@ -20,7 +20,7 @@ public sealed class ConfigurationSectionTests
     [InlineData("KAFKA:GROUP_ID")]
     [InlineData("Kafka:Group.Id")]
     [InlineData("Kafka:Group:Id")]
-    public void Keys_match_in_any_case_and_a_later_provider_overrides_another_spelling(string variable)
+    public void Keys_are_case_insensitive_and_a_later_provider_wins_even_if_it_spells_the_key_differently(string variable)
     {
         var section = Section(""" "GroupId": "file" """, (variable, "variable"));
         Assert.Equal("variable", ConsumerOptions.Read(section).GroupId);
@@ -35,7 +35,7 @@ public sealed class ConfigurationSectionTests
     }
 
     [Fact]
-    public void Subsection_overrides_the_common_settings_of_any_provider() =>
+    public void A_Consumer_subsection_setting_overrides_a_common_setting_even_from_a_later_provider() =>
         Assert.Equal("own", ConsumerOptions.Read(Section(""" "Consumer": { "ClientId": "own" } """, ("Kafka:ClientId", "common"))).ClientId);
 
     [Fact]

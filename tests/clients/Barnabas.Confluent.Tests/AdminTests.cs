@@ -71,7 +71,7 @@ public sealed class AdminTests
     [Theory]
     [InlineData(ResourceType.Group, "readers", ErrorCode.GroupAuthorizationFailed)]
     [InlineData(ResourceType.Topic, "words", ErrorCode.TopicAuthorizationFailed)]
-    public async Task Consume_does_not_repeat_an_authorization_error_and_resumes_after_the_grant(ResourceType type, string name, ErrorCode code)
+    public async Task Consume_does_not_repeat_an_authorization_error_and_resumes_once_access_is_allowed(ResourceType type, string name, ErrorCode code)
     {
         await using var broker = await StartAsync(
             ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),

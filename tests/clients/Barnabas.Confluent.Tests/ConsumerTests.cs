@@ -99,7 +99,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task Other_threads_seek_pause_and_close_while_one_waits_for_messages()
+    public async Task Seek_and_Pause_and_Close_work_while_another_thread_is_blocked_in_Consume()
     {
         await using var broker = await StartAsync(partitions: 1);
         Fill(broker, 0, 2);
@@ -207,7 +207,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task Statistics_report_the_lag_of_a_paused_partition_from_an_offset_committed_by_an_earlier_consumer()
+    public async Task Statistics_compute_the_lag_of_a_paused_partition_using_the_offset_that_an_earlier_consumer_committed()
     {
         await using var broker = await StartAsync(partitions: 1);
         Fill(broker, 0, 5);
@@ -301,7 +301,7 @@ public sealed class ConsumerTests
     [Theory]
     [InlineData(AutoOffsetReset.Earliest)]
     [InlineData(AutoOffsetReset.Latest)]
-    public async Task Assign_and_Seek_find_the_end_offset_without_Consume(AutoOffsetReset reset)
+    public async Task Assign_and_Seek_resolve_the_end_offset_before_Consume_is_called(AutoOffsetReset reset)
     {
         await using var broker = await StartAsync(partitions: 1);
         Fill(broker, 0, 3);
@@ -368,7 +368,7 @@ public sealed class ConsumerTests
     }
 
     [Fact]
-    public async Task Seek_to_the_stored_offset_fails_without_a_commit_if_auto_offset_reset_is_error()
+    public async Task Seek_to_the_stored_offset_fails_if_no_offset_is_committed_and_AutoOffsetReset_is_Error()
     {
         await using var broker = await StartAsync(partitions: 1);
         Fill(broker, 0, 1);
@@ -460,7 +460,7 @@ public sealed class ConsumerTests
     [Theory]
     [InlineData(-2, 0)]
     [InlineData(2, 2)]
-    public async Task Assign_after_Subscribe_sets_the_offsets_of_the_first_assignment_only(long offset, long expected)
+    public async Task Offsets_passed_to_Assign_after_Subscribe_apply_only_to_the_first_group_assignment(long offset, long expected)
     {
         await using var broker = await StartAsync(partitions: 1);
         Fill(broker, 0, 5);

@@ -15,7 +15,7 @@ public sealed class ProducerTests
     private static readonly TimeSpan CallTimeout = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public void A_transaction_call_waits_for_its_own_timeout_if_the_message_timeout_is_shorter()
+    public void InitTransactions_uses_its_timeout_argument_even_if_the_message_timeout_is_shorter()
     {
         // Bound but not listening, so connections are refused.
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -78,7 +78,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
-    public async Task A_constructor_exception_dead_letters_the_record_and_dead_lettering_it_again_replaces_the_error_headers()
+    public async Task A_record_whose_value_constructor_throws_is_dead_lettered_and_gets_new_error_headers_if_dead_lettered_again()
     {
         await using var application = await CreateAsync();
         await application.CreateTopicAsync("failed");
@@ -104,7 +104,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
-    public async Task Health_names_a_dead_letter_topic_that_does_not_accept_the_record_yet()
+    public async Task The_health_check_reports_a_pending_write_to_a_missing_dead_letter_topic()
     {
         await using var application = await CreateAsync(autoCreatesTopics: false);
         await application.ProduceAsync("orders", 0, "{}");

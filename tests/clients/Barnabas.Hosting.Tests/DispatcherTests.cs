@@ -16,7 +16,7 @@ public sealed class DispatcherTests
     [Theory]
     [InlineData(null, true)]
     [InlineData(1, false)]
-    public void A_slow_call_holds_up_other_partitions_only_if_concurrency_is_explicit(int? concurrency, bool othersProceed)
+    public void A_slow_handler_call_blocks_other_partitions_only_if_Concurrency_is_set_explicitly(int? concurrency, bool othersProceed)
     {
         Create(new() { Concurrency = concurrency });
         Add(First, "ab");
@@ -208,7 +208,7 @@ public sealed class DispatcherTests
     }
 
     [Fact]
-    public void Completed_records_behind_a_stuck_one_count_toward_the_limit()
+    public void Completed_records_that_follow_a_stuck_record_count_toward_MaxBufferedRecords()
     {
         Create(new() { Concurrency = 2, MaxBufferedRecords = 4 });
         Add(First, "abcd");
@@ -221,7 +221,7 @@ public sealed class DispatcherTests
     }
 
     [Fact]
-    public void A_full_partition_buffer_that_drains_quickly_delays_polling_before_pausing_the_partition()
+    public void Polling_is_delayed_before_a_partition_is_paused_if_its_buffer_is_full_but_drains_quickly()
     {
         Create(new() { MaxBufferedRecords = 2 });
         Add(First, "ab");
@@ -255,7 +255,7 @@ public sealed class DispatcherTests
     }
 
     [Fact]
-    public void A_batch_is_split_after_its_last_attempt_and_later_records_are_batched_again()
+    public void A_batch_that_exhausts_its_attempts_is_split_into_single_records_and_batching_then_resumes()
     {
         Create(new() { MaxBatchSize = 2, Attempts = 1 }, isBatched: true);
         Add(First, "abcd");

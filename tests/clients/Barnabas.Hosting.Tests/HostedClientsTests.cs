@@ -17,7 +17,7 @@ public sealed class HostedClientsTests
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task A_handler_receives_a_produced_record_and_resumes_after_it_on_restart()
+    public async Task A_handler_receives_a_produced_record_and_does_not_receive_it_again_after_a_restart()
     {
         await using var broker = await TestBroker.StartAsync();
         for (var run = 1; run <= 2; run++)

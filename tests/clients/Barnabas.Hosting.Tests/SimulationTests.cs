@@ -41,7 +41,7 @@ public sealed class SimulationTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public Task Scale_out_and_redeployment_handle_each_record_once_and_in_key_order(int seed) =>
+    public Task Each_record_is_handled_once_and_in_per_key_order_during_scale_out_and_redeployment(int seed) =>
         Simulation.RunAsync(seed, Cluster with { HasFaults = false, Nodes = 1 }, async simulation =>
         {
             var service = new Service(simulation, hasFaults: false);

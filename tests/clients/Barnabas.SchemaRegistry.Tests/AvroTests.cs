@@ -181,7 +181,7 @@ public sealed class AvroTests
     }
 
     [Fact]
-    public async Task Schema_lookup_names_the_subject_and_falls_back_to_the_id_alone()
+    public async Task Schema_lookup_by_id_includes_the_subject_and_is_retried_without_the_subject_after_a_404()
     {
         await using var registry = await TestRegistry.StartAsync();
         using var client = registry.Client();

@@ -138,7 +138,7 @@ public sealed class ProtobufTests
     [Theory]
     [InlineData("repeated LabelsEntry labels = 4; message LabelsEntry { option map_entry = true; }", "040202")]
     [InlineData("map<string, string> labels = 4;", "040200")]
-    public async Task Message_nested_after_a_map_is_written_with_its_indexes_in_the_registered_schema(string labels, string indexes)
+    public async Task A_message_type_declared_after_a_map_field_is_written_with_message_indexes_from_the_registered_schema(string labels, string indexes)
     {
         await using var registry = await TestRegistry.StartAsync();
         using var client = registry.Client();

@@ -24,7 +24,7 @@ public sealed class SchemaSerializerTests
     }
 
     [Fact]
-    public async Task Prepared_deserializer_needs_no_request_for_the_latest_schema()
+    public async Task Deserializing_the_latest_schema_needs_no_registry_request_after_PrepareAsync()
     {
         await using var registry = await TestRegistry.StartAsync();
         using var client = registry.Client();
@@ -89,7 +89,7 @@ public sealed class SchemaSerializerTests
     }
 
     [Fact]
-    public async Task Records_of_a_known_schema_allocate_no_more_than_their_data()
+    public async Task Serializing_with_a_cached_schema_adds_no_allocations_per_record()
     {
         await using var registry = await TestRegistry.StartAsync();
         using var client = registry.Client();

@@ -89,7 +89,7 @@ public class MessageWriterTests
     }
 
     [Fact]
-    public void A_splice_shifts_when_the_size_prefix_of_its_tag_grows()
+    public void Zero_copy_records_in_a_tagged_field_stay_intact_when_the_size_prefix_of_the_field_grows()
     {
         using var writer = new MessageWriter();
         var mark = writer.BeginTag(1);

@@ -44,7 +44,7 @@ public sealed class DaylightSavingTests(MySqlServer server)
     [Theory]
     [InlineData("batch.max.rows=10")]
     [InlineData("db.timezone=Europe/Berlin")]
-    public async Task The_delay_applies_when_an_hour_is_skipped(string setting)
+    public async Task The_timestamp_delay_interval_still_applies_when_daylight_saving_time_skips_an_hour(string setting)
     {
         var database = await server.CreateDatabaseAsync(
             $"""

@@ -53,7 +53,7 @@ public sealed class MySqlSourceTests(MySqlServer server)
     [Theory]
     [InlineData("timestamp", "from_unixtime(1700000000)", "from_unixtime(1700000001)")]
     [InlineData("datetime", "'2023-11-14 22:13:20'", "'2023-11-14 22:13:21'")]
-    public async Task An_offset_in_epoch_milliseconds_is_resumed(string type, string read, string unread)
+    public async Task The_source_resumes_from_an_offset_in_epoch_milliseconds(string type, string read, string unread)
     {
         var database = await server.CreateDatabaseAsync($"create table t (id int, at {type} not null); insert into t values (1, {read}), (2, {unread})");
         var offset = new Dictionary<string, object?> { ["timestamp"] = 1700000000000L };

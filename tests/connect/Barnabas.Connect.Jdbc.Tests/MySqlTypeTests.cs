@@ -72,7 +72,7 @@ public sealed class MySqlTypeTests(MySqlServer server)
     [InlineData("", "0000-00-00", "2024-01-01T00:00:00", "5")]
     [InlineData("zeroDateTimeBehavior=convertToNull&yearIsDateType=false&tinyInt1isBit=false", "null", "2024", "5")]
     [InlineData("zeroDateTimeBehavior=ROUND&transformedBitIsBoolean=true", "0001-01-01T00:00:00", "2024-01-01T00:00:00", "True")]
-    public async Task URL_parameters_select_the_mapping(string parameters, string date, string year, string flag)
+    public async Task URL_parameters_control_how_zero_dates_and_YEAR_and_TINYINT_columns_are_mapped(string parameters, string date, string year, string flag)
     {
         var database = await server.CreateDatabaseAsync("create table t (d date not null, y year, b tinyint(1)); insert into t values (0, 2024, 5)");
         await using var source = await TestSource.StartAsync(database, $"connection.url={database.Url}?{parameters}");

@@ -53,7 +53,7 @@ public sealed class SharedOffsetTests(MySqlServer server)
     [InlineData("FETCH FIRST ROW ONLY", "FETCH FIRST 2 ROW ONLY")]
     [InlineData(", `limit` LIMIT ALL", ", `limit` LIMIT ALL")]
     [InlineData("LIMIT 18446744073709551615", "LIMIT 18446744073709551615")]
-    public void A_limit_requests_one_extra_row(string suffix, string expected)
+    public void The_row_limit_in_a_query_suffix_is_increased_by_one(string suffix, string expected)
     {
         var limit = new RowLimit(new JdbcSourceConfig(SuffixConfig("incrementing", suffix)));
         Assert.Equal(expected.Split(' '), limit.Suffix.Split(' ', StringSplitOptions.RemoveEmptyEntries));

@@ -142,7 +142,7 @@ public sealed class ChangeStreamReaderTests(MongoServer server)
     }
 
     [Fact]
-    public async Task The_stream_and_the_copy_read_every_document_that_the_server_stores()
+    public async Task ChangeStreamReader_and_CollectionCopier_read_all_BSON_types_and_nonstandard_documents()
     {
         var database = await server.NewDatabaseAsync();
         var config = new SourceConfig(server.SourceConfig(database));

@@ -9,7 +9,7 @@ public sealed class LateWriteTests(MongoServer server)
     private const string First = "{_id: 1, v: 'first', at: {$date: 5}}";
 
     [Fact]
-    public async Task A_late_upsert_does_not_overwrite_a_newer_value()
+    public async Task A_delayed_upsert_request_from_a_failed_attempt_does_not_overwrite_a_newer_value()
     {
         var database = await server.NewDatabaseAsync();
         byte[]? late = null;

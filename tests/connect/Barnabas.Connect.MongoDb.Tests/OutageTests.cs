@@ -15,7 +15,7 @@ public sealed class OutageTests(MongoServer server)
     [InlineData("", "failCommands: ['insert'], closeConnection: true")]
     [InlineData("", NotReplicated)]
     [InlineData("timeseries.timefield=at|timeseries.metafield=m|timeseries.timefield.auto.convert=true", NotReplicated)]
-    public async Task A_sink_outage_is_shown_and_neither_loses_duplicates_nor_dead_letters_records(string settings, string failure)
+    public async Task A_sink_outage_is_reported_and_no_record_is_lost_or_duplicated_or_dead_lettered(string settings, string failure)
     {
         var database = await server.NewDatabaseAsync();
         await using var connect = await server.StartSinkAsync(database, DeadLetters, settings);
@@ -156,7 +156,7 @@ public sealed class OutageTests(MongoServer server)
     }
 
     [Fact]
-    public async Task An_interrupted_copy_continues_after_its_last_document_and_a_finished_copy_is_not_repeated()
+    public async Task An_interrupted_collection_copy_resumes_after_the_last_copied_document_and_is_not_repeated_once_finished()
     {
         var database = await server.NewDatabaseAsync();
         string[] ids = ["1", "2", "3", "4", "\"a\"", "\"b\"", "{\"x\": 1}", "{\"$oid\": \"636d399b732dbb998fa8d67e\"}"];

@@ -11,7 +11,7 @@ public sealed class ReplicationTests(MongoServer server)
     [Theory]
     [InlineData("insert")]
     [InlineData("replace")]
-    public async Task An_event_is_applied_to_a_document_whose_shard_key_has_changed_since(string operation)
+    public async Task A_change_event_is_applied_even_if_the_target_document_now_has_a_different_shard_key(string operation)
     {
         var database = await server.NewDatabaseAsync();
         await database.InsertAsync("{_id: 1, k: 3}");

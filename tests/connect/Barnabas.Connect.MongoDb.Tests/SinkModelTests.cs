@@ -112,8 +112,12 @@ public sealed class SinkModelTests
     [InlineData(Series + "|timeseries.timefield.auto.convert.date.format=dd/MM/yyyy HH:mm", null, "{_id: 1, at: '22/04/2024 05:25'}", SeriesInsert)]
     [InlineData("topic.override.t." + Writes + "InsertOneDefaultStrategy", null, "{_id: 1}", "insert {'_id': 1}")]
     [InlineData("topic.override.t.x." + Writes + "InsertOneDefaultStrategy", null, "{_id: 1}", "upsert {'_id': 1} {'_id': 1}")]
-    public void Handlers_time_series_and_overrides_build_the_expected_writes(string settings, string? key, string? value, string expected) =>
-        Assert.Equal(expected, Describe(settings, key, value));
+    public void The_expected_writes_are_built_for_CDC_handlers_and_time_series_and_topic_overrides(
+        string settings,
+        string? key,
+        string? value,
+        string expected
+    ) => Assert.Equal(expected, Describe(settings, key, value));
 
     [Fact]
     public void A_plain_text_key_is_not_parsed_unless_it_is_used()
@@ -146,7 +150,7 @@ public sealed class SinkModelTests
     [InlineData("{'$regex': '^a'}")]
     [InlineData("{'$date': 'today', 'at': {'$date': '2024-04-22T05:25:00Z'}}")]
     [InlineData("[{'$oid': 'x'}, {'$oid': '636d399b732dbb998fa8d67e'}, '{$regex: 1}']")]
-    public void A_change_event_keeps_stored_documents_that_resemble_type_wrappers(string value)
+    public void Subdocuments_of_a_change_event_that_resemble_Extended_JSON_type_wrappers_are_written_unchanged(string value)
     {
         var change = $"{{'operationType': 'insert', 'documentKey': {{'_id': 1}}, 'fullDocument': {{'q': {value}}}}}".Replace('\'', '"');
         Assert.Equal($"upsert {{'_id': 1}} {{'q': {value}}}", Describe(ChangeStream, null, change));

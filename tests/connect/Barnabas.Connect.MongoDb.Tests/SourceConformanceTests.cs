@@ -6,7 +6,7 @@ namespace Barnabas.Connect.MongoDb.Tests;
 public sealed class SourceConformanceTests(MongoServer server)
 {
     [Fact]
-    public async Task The_source_passes_the_conformance_checks_exactly_once()
+    public async Task The_source_passes_the_conformance_checks_in_exactly_once_mode()
     {
         var database = await server.NewDatabaseAsync();
         var now = (await database.RunCommandAsync<BsonDocument>(new BsonDocument("ping", 1)))["operationTime"].AsBsonTimestamp.Timestamp;

@@ -85,7 +85,7 @@ public sealed class SourceFormatTests
     [InlineData("NumberLong(5)")]
     [InlineData("'text'")]
     [InlineData("{a: 1.0, b: {$date: 5}}")]
-    public void The_offset_of_a_copy_preserves_the_type_of_the_id(string id)
+    public void The_source_offset_of_a_collection_copy_preserves_the_BSON_type_of_the_document_id(string id)
     {
         var position = new SourcePosition(new("_data", "82"), new(new("d", "a.b"), BsonParser.ParseJson(id)));
         Assert.Equal(position, SourcePosition.Parse(position.ToOffset()));

@@ -5,7 +5,7 @@ namespace Barnabas.Connect.MongoDb.Tests;
 public sealed class SourceTests(MongoServer server)
 {
     [Fact]
-    public async Task Tombstones_have_the_key_of_their_document_and_the_stream_survives_a_drop()
+    public async Task Tombstones_have_the_key_of_the_deleted_document_and_the_change_stream_survives_a_collection_drop()
     {
         var database = await server.NewDatabaseAsync();
         await using var connect = await server.StartSourceAsync(
@@ -50,7 +50,7 @@ public sealed class SourceTests(MongoServer server)
     [Theory]
     [InlineData("offset.partition.name=stable", 1)]
     [InlineData("", 2)]
-    public async Task Changing_the_hosts_loses_the_offset_and_logs_it_unless_offset_partition_name_is_set(string settings, int firstId)
+    public async Task Changing_the_hosts_loses_the_offset_and_logs_the_new_source_partition_unless_a_partition_name_is_configured(string settings, int firstId)
     {
         var database = await server.NewDatabaseAsync();
         await using var connect = await server.StartSourceAsync(database, settings);

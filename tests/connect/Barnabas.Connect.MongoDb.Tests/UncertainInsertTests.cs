@@ -8,7 +8,7 @@ namespace Barnabas.Connect.MongoDb.Tests;
 public sealed class UncertainInsertTests(MongoServer server)
 {
     [Fact]
-    public async Task A_time_series_insert_is_neither_repeated_nor_completed_until_it_is_replicated()
+    public async Task An_unreplicated_time_series_insert_stays_pending_and_is_not_duplicated_by_retries()
     {
         var database = await server.NewDatabaseAsync();
         await database.CreateCollectionAsync("t", new CreateCollectionOptions { TimeSeriesOptions = new TimeSeriesOptions("at") });

@@ -172,7 +172,7 @@ public sealed class LayoutTests
     }
 
     [Fact]
-    public async Task Many_tiny_spills_cause_a_commit_instead_of_an_unbounded_index()
+    public async Task Many_tiny_spills_trigger_a_commit_that_bounds_the_number_of_spilled_chunks()
     {
         var task = await TaskDriver.StartAsync(_store, ["partitioner.class=FieldPartitioner", "partition.field.name=k", "buffer.memory.bytes=1024"]);
         var values = Enumerable.Range(0, 5).Select(key => TaskDriver.Json($$"""{"k":{{key}}}""")).ToList();

@@ -86,7 +86,7 @@ public sealed class RecoveryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_recreated_topic_that_has_grown_past_the_position_is_stored_from_its_start_despite_a_fault()
+    public async Task A_recreated_topic_that_is_longer_than_the_old_position_is_stored_from_its_start_despite_a_fault_at_any_step()
     {
         for (var failingStep = 0; ; failingStep++)
         {

@@ -135,7 +135,7 @@ public sealed class SchemaTests : IDisposable
     }
 
     [Fact]
-    public async Task A_struct_without_fields_is_a_bad_record_for_Parquet_whose_error_names_the_field()
+    public async Task Parquet_rejects_a_record_with_an_empty_struct_and_the_error_names_the_field()
     {
         var outer = SchemaBuilder.Struct().Optional().Field("empty", SchemaBuilder.Struct().Optional().Build()).Build();
         var task = await TaskDriver.StartAsync(_store, ["format.class=ParquetFormat"], isTolerant: true);

@@ -60,7 +60,7 @@ public sealed class SharedStoreTests
     [InlineData("DefaultPartitioner", true)]
     [InlineData("DailyPartitioner", true)]
     [InlineData("TimeBasedPartitioner", false)]
-    public void The_path_format_identifies_a_dataset_only_if_the_partitioner_uses_it(string partitioner, bool isSame)
+    public void The_path_format_affects_the_dataset_id_only_if_the_partitioner_uses_that_format(string partitioner, bool isSame)
     {
         Assert.Equal(isSame, DatasetOf("YYYY") == DatasetOf("MM"));
 
@@ -151,7 +151,7 @@ public sealed class SharedStoreTests
     }
 
     [Fact]
-    public async Task A_returning_HDFS_connector_adopts_the_offset_of_the_connectors_that_replaced_it_only_once()
+    public async Task A_redeployed_HDFS_connector_resumes_at_the_offset_of_its_successors_on_its_first_start_but_not_on_later_starts()
     {
         string[] names = ["first", "second", "third", "first", "second"];
         foreach (var (index, name) in names.Index())

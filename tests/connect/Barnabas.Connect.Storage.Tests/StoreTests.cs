@@ -21,7 +21,7 @@ public sealed class StoreTests(Servers servers) : IDisposable
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task A_store_creates_atomically_and_moves_idempotently(string kind)
+    public async Task TryCreateAsync_is_atomic_and_MoveAsync_is_idempotent_in_every_store(string kind)
     {
         var (flavor, settings) = await SettingsAsync(kind);
         using var store = Servers.Open(flavor, settings);
@@ -51,7 +51,7 @@ public sealed class StoreTests(Servers servers) : IDisposable
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Concurrent_publications_to_one_name_keep_each_content_once(string kind)
+    public async Task Different_files_published_concurrently_under_the_same_name_are_each_stored_once(string kind)
     {
         var (flavor, settings) = await SettingsAsync(kind);
         using var store = Servers.Open(flavor, settings);

@@ -26,7 +26,7 @@ public sealed class WorkerTests : IDisposable
         );
 
     [Fact]
-    public async Task An_outage_is_shown_and_retried_and_an_offset_reset_writes_the_records_again()
+    public async Task A_store_outage_is_reported_until_writes_succeed_and_an_offset_reset_stores_the_records_again()
     {
         var obstacle = Path.Join(_datasets.Root, "topics");
         await File.WriteAllTextAsync(obstacle, "");
@@ -57,7 +57,7 @@ public sealed class WorkerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_stop_commits_the_offsets_of_the_open_files_and_a_recreated_topic_with_old_timestamps_is_stored()
+    public async Task Stopping_the_sink_commits_its_open_files_and_resuming_it_stores_a_recreated_topic_despite_old_timestamps()
     {
         await using var connect = await ConnectorHarness.StartAsync(() => new StorageSinkConnector(SinkFlavor.S3, TimeProvider.System));
         await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [connect.BootstrapServers] });

@@ -50,7 +50,7 @@ public sealed class ConfigCompactionTests
     }
 
     [Fact]
-    public void A_connector_config_record_without_a_task_link_marks_the_task_configs_as_outdated()
+    public void A_connector_config_record_with_an_unknown_TaskLink_marks_the_task_configs_as_outdated()
     {
         var configs = Configs("same");
         Append(_live.PlanConnector("c", configs, null));

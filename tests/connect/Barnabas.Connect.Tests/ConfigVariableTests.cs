@@ -104,7 +104,7 @@ public sealed class ConfigVariableTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Source_offset_is_kept_when_its_partition_changes_between_literal_and_variable(bool isExactlyOnce)
+    public async Task The_source_offset_is_kept_when_the_file_setting_switches_between_a_literal_and_a_config_variable(bool isExactlyOnce)
     {
         var properties = new Dictionary<string, string>(_secrets.Provider) { ["exactly.once.source.support"] = "enabled" };
         await using var worker = await TestWorker.StartAsync(isDistributed: isExactlyOnce, properties);
@@ -190,7 +190,7 @@ public sealed class ConfigVariableTests : IDisposable
     [Theory]
     [InlineData("shop")]
     [InlineData("b2b-shop")]
-    public void Restore_replaces_a_password_with_its_variable_only_in_credentials_and_not_in_identical_names(string password)
+    public void Restore_replaces_a_password_with_its_variable_in_credentials_but_not_in_names_that_equal_the_password(string password)
     {
         var variable = _secrets.Set("key", password);
         var config = new Dictionary<string, string> { ["password"] = variable, ["schema"] = password };

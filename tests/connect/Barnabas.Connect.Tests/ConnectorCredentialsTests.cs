@@ -56,7 +56,7 @@ public sealed class ConnectorCredentialsTests : IDisposable
     [Theory]
     [InlineData(WorkerLogin, false)]
     [InlineData(TeamLogin, true)]
-    public void Prefixed_login_is_used_with_overridden_bootstrap_servers_unless_it_is_the_worker_login(string login, bool isUsed)
+    public void The_producer_login_is_used_with_overridden_bootstrap_servers_only_if_it_differs_from_the_worker_login(string login, bool isUsed)
     {
         var settings = Settings(("producer.sasl.jaas.config", login));
 
@@ -81,7 +81,7 @@ public sealed class ConnectorCredentialsTests : IDisposable
     }
 
     [Fact]
-    public void Prefixed_providers_do_not_resolve_connector_overrides()
+    public void Config_providers_declared_under_a_client_prefix_do_not_resolve_variables_in_connector_overrides()
     {
         var variable = _secrets.Set("id", "resolved");
         var settings = Settings([.. _secrets.Provider.Select(pair => ("consumer." + pair.Key, pair.Value)), ("consumer.client.rack", variable)]);

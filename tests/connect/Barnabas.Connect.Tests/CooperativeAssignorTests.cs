@@ -85,7 +85,7 @@ public sealed class CooperativeAssignorTests
     }
 
     [Fact]
-    public void A_worker_that_leaves_without_work_after_a_revocation_causes_no_delay()
+    public void A_new_worker_that_leaves_before_receiving_any_tasks_causes_no_rebalance_delay()
     {
         Join("a");
         Round();

@@ -143,7 +143,7 @@ public sealed class HerderStateMachineTests
     [InlineData(2, true)]
     [InlineData(3, true)]
     [InlineData(4, false)]
-    public void The_owning_worker_rewrites_its_status_unless_a_later_generation_overwrote_it(int generation, bool isRestored)
+    public void The_owning_worker_restores_an_overwritten_connector_status_unless_the_stored_status_has_a_later_generation(int generation, bool isRestored)
     {
         RunConnector();
         var stored = new Dictionary<StatusKey, Status> { [new StatusKey("c")] = new(RunState.Unassigned, "other:8083", generation, null) };

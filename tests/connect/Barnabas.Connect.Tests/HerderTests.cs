@@ -114,7 +114,7 @@ public sealed class HerderTests : IAsyncLifetime
     [Theory]
     [InlineData(nameof(Connector.StartAsync))]
     [InlineData(nameof(Connector.TaskConfigs))]
-    public async Task Blocked_connector_reports_the_call_and_can_be_deleted(string method)
+    public async Task A_blocked_connector_shows_the_blocking_method_in_its_status_and_can_be_deleted(string method)
     {
         BlockIn(method);
         await PutAsync("c");
@@ -219,7 +219,7 @@ public sealed class HerderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reverted_configuration_restarts_the_tasks_although_the_connector_missed_the_change()
+    public async Task Changing_and_reverting_the_config_of_an_unassigned_connector_still_republishes_its_task_configs()
     {
         await PutAsync("c");
         await AwaitAsync(() => _configs.State.Connectors["c"].Tasks.Count == 1);
@@ -242,7 +242,7 @@ public sealed class HerderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Health_check_reports_problems_of_the_group_and_of_the_loop()
+    public async Task The_health_check_reports_group_problems_and_herder_failures()
     {
         _group.Problem = "The group coordinator is unreachable.";
         Assert.Equal(_group.Problem, await _herder.FindProblemAsync());

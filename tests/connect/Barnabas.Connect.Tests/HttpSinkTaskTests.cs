@@ -63,7 +63,7 @@ public sealed class HttpSinkTaskTests : IErrantRecordReporter, IAsyncDisposable
     }
 
     [Fact]
-    public async Task Retry_After_sets_the_retry_delay_and_accepted_records_are_not_resent()
+    public async Task The_RetryAfter_header_sets_the_retry_delay_and_accepted_records_are_not_resent()
     {
         var busy = 2;
         await using var hook = await HttpPeer.StartAsync(request =>
@@ -259,7 +259,7 @@ public sealed class HttpSinkTaskTests : IErrantRecordReporter, IAsyncDisposable
     }
 
     [Fact]
-    public async Task Records_are_resent_in_order_and_none_is_skipped_if_the_server_recovers_at_the_probe_request()
+    public async Task Records_are_resent_in_order_and_none_is_skipped_if_a_server_error_turns_out_to_be_transient()
     {
         var requests = 0;
         await using var hook = await HttpPeer.StartAsync(_ => new(++requests == 1 ? 500 : 200, ""));

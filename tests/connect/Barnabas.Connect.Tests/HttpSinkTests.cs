@@ -70,7 +70,7 @@ public sealed class HttpSinkTests
     }
 
     [Fact]
-    public async Task A_restart_does_not_repeat_the_records_before_a_failure()
+    public async Task A_restarted_task_does_not_resend_the_records_that_were_accepted_before_it_failed()
     {
         var status = 400;
         await using var hook = await HttpPeer.StartAsync(request => new(request.Body == "c" ? Interlocked.Exchange(ref status, 200) : 200, ""));

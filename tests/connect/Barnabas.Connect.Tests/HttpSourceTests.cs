@@ -11,7 +11,7 @@ public sealed class HttpSourceTests
     private const string ClassName = "io.confluent.connect.http.HttpSourceConnector";
 
     [Fact]
-    public async Task Each_entity_in_a_range_is_polled_and_its_responses_become_records()
+    public async Task Entity_name_ranges_are_expanded_and_the_responses_for_each_entity_become_records()
     {
         await using var api = await HttpPeer.StartAsync(request =>
             new(200, $$"""{"DeviceId":{{request.Path.Trim('/')}},"sensor1":1,"isFail":false,"time":"t"}""")

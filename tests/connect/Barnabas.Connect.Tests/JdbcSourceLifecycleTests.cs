@@ -22,7 +22,13 @@ public sealed class JdbcSourceLifecycleTests(PostgreSql server)
     [InlineData("timestamp", "primary key", "1,2,2,2,2,2,2,3", 3, "4,5,6,7,8")]
     [InlineData("timestamp", "", "1,2,2,2,3,3,3,3,4,4", 4, "5,6,7,8,9,10")]
     [InlineData("bulk", "", "1,2,3,4,5,6,7", 3, "1,2,3,4,5,6,7")]
-    public async Task Pause_within_a_result_releases_the_table_and_loses_no_row(string mode, string key, string groups, int polled, string expected)
+    public async Task Pausing_in_the_middle_of_a_result_set_releases_the_table_lock_and_loses_no_rows(
+        string mode,
+        string key,
+        string groups,
+        int polled,
+        string expected
+    )
     {
         var (url, database) = await server.CreateDatabaseAsync();
         await PostgreSql.ExecuteAsync(
@@ -133,7 +139,7 @@ public sealed class JdbcSourceLifecycleTests(PostgreSql server)
     }
 
     [Fact]
-    public void TableChoice_keeps_the_current_table_when_a_copy_appears()
+    public void TableChoice_keeps_the_current_table_when_a_table_with_the_same_name_appears_in_another_schema()
     {
         TableId original = new("shop", "orders"),
             copy = new("bak", "orders");

@@ -339,7 +339,7 @@ public sealed class JdbcSourceTests(PostgreSql server)
     }
 
     [Fact]
-    public void Legacy_and_masked_keys_apply_if_the_standard_keys_are_unset()
+    public void The_masked_query_and_legacy_numeric_mapping_settings_apply_if_the_standard_settings_are_unset()
     {
         var configs = new Dictionary<string, string>
         {

@@ -78,7 +78,7 @@ public sealed class KafkaStoreTests
         });
 
     [Fact]
-    public Task An_offline_partition_honors_cancellation_and_is_reported_until_it_returns() =>
+    public Task Reading_an_offline_partition_can_be_cancelled_and_a_problem_is_reported_until_the_partition_is_online() =>
         RunAsync(async simulation =>
         {
             var log = await StartLogAsync(simulation, (_, _, _) => { });
@@ -294,7 +294,7 @@ public sealed class KafkaStoreTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public Task A_cancelled_write_of_task_configs_is_completed(bool isTransactional) =>
+    public Task Task_configs_are_written_completely_even_if_the_caller_cancels_the_write(bool isTransactional) =>
         RunAsync(async simulation =>
         {
             var store = await StartConfigsAsync(simulation, isTransactional);

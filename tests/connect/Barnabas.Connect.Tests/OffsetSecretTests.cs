@@ -139,7 +139,7 @@ public sealed class OffsetSecretTests : IDisposable
     }
 
     [Fact]
-    public void Variable_that_is_not_a_credential_is_replaced_only_for_display()
+    public void The_value_of_a_non_credential_variable_is_stored_unchanged_in_an_offset_but_hidden_when_displayed()
     {
         var secrets = SecretsOf($"http://host/{_secrets.Set("path", Old)}");
         var offset = $"http://host/{Old}?p=2";

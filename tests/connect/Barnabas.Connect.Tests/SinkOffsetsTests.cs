@@ -54,7 +54,7 @@ public sealed class SinkOffsetsTests
     }
 
     [Fact]
-    public void Rewind_follows_a_consumer_that_was_reset_to_an_earlier_offset()
+    public void Rewind_returns_the_earlier_offset_after_the_consumer_position_was_reset_backwards()
     {
         _offsets.MarkDurable(Partition, 30);
         _offsets.Consumed(Partition, 0, leaderEpoch: 0);

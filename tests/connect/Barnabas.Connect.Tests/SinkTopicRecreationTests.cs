@@ -16,7 +16,7 @@ public sealed class SinkTopicRecreationTests
     [InlineData(GroupProtocol.Classic, 10)]
     [InlineData(GroupProtocol.Consumer, 0)]
     [InlineData(GroupProtocol.Consumer, 10)]
-    public Task Stop_commits_only_the_offsets_of_the_other_topics(GroupProtocol protocol, int secondsUntilStop) =>
+    public Task Stop_commits_offsets_only_for_topics_that_were_not_recreated(GroupProtocol protocol, int secondsUntilStop) =>
         RunAsync(async rig =>
         {
             await rig.WriteAsync(U0, 3);

@@ -216,7 +216,7 @@ public sealed class SourceTaskTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Partition_with_another_field_order_reads_and_replaces_the_stored_offset()
+    public async Task A_source_partition_maps_to_the_same_stored_offset_regardless_of_its_field_order()
     {
         await using var rig = new SourceTaskRig(_broker.BootstrapServers) { AllowsScans = true };
         const string Key = """["c",{"table":"t","db":"d"}]""";
@@ -275,7 +275,7 @@ public sealed class SourceTaskTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_unacknowledged_record_is_reported_while_the_next_poll_waits()
+    public async Task A_wait_for_a_single_unacknowledged_record_is_reported_even_if_polls_return_no_more_records()
     {
         var broker = await TestBroker.StartAsync();
         await using var rig = new SourceTaskRig(broker.BootstrapServers, ("offset.flush.timeout.ms", "50"));
@@ -401,7 +401,7 @@ public sealed class SourceTaskTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Abandoned_task_commits_and_reports_nothing()
+    public async Task An_abandoned_task_neither_commits_offsets_nor_reports_a_state_change()
     {
         await using var rig = new SourceTaskRig(_broker.BootstrapServers, ("offset.flush.interval.ms", "600000"), ("task.shutdown.graceful.timeout.ms", "50"));
         var gate = new TaskCompletionSource();
@@ -428,7 +428,7 @@ public sealed class SourceTaskTests : IAsyncLifetime
     [InlineData(null, false)]
     [InlineData("own", false)]
     [InlineData("own", true)]
-    public async Task Exactly_once_offsets_are_read_from_the_cluster_of_the_producer_and_mirrored(string? topic, bool redirectsAllClients)
+    public async Task Exactly_once_offsets_are_read_from_the_target_cluster_and_mirrored_to_the_worker_offset_store(string? topic, bool redirectsAllClients)
     {
         await using var target = await TestBroker.StartAsync(TestBrokerOptions.Default with { Seed = TestBrokerOptions.Default.Seed + 1 });
         await using var admin = new AdminClient(AdminClientOptions.Parse(new Dictionary<string, string> { ["bootstrap.servers"] = _broker.BootstrapServers }));

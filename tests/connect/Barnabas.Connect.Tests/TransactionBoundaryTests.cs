@@ -93,7 +93,7 @@ public sealed class TransactionBoundaryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Preparing_mode_rejects_exactly_once_connectors_but_writes_the_config_topic_in_transactions()
+    public async Task A_worker_with_exactly_once_support_set_to_preparing_writes_configs_transactionally_but_rejects_exactly_once_connectors()
     {
         await using var worker = await JoinAsync("preparing");
         var (status, body) = await worker.SendAsync(

@@ -71,7 +71,7 @@ public sealed class WorkerCoordinatorTests
         });
 
     [Fact]
-    public Task A_worker_that_was_paused_past_its_session_gets_its_work_back_without_the_delay() => RunAsync(3, async group =>
+    public Task A_worker_paused_beyond_its_session_timeout_regains_its_assignment_without_the_rebalance_delay() => RunAsync(3, async group =>
         {
             group.Workers[1].Process.Pause();
             await group.ExpectAsync(20, () => !group.Workers[0].Group.Assignment.Lost.IsEmpty);
@@ -95,7 +95,7 @@ public sealed class WorkerCoordinatorTests
         });
 
     [Fact]
-    public Task A_worker_that_exhausts_its_retries_stops_its_work_and_stays_out_for_the_backoff() => RunAsync(5, async group =>
+    public Task A_worker_that_exhausts_its_config_read_retries_stops_its_work_and_rejoins_after_the_unsync_backoff() => RunAsync(5, async group =>
         {
             var follower = group.Workers[1];
             follower.Configs.Stall();

@@ -64,7 +64,7 @@ public sealed class WorkerSinkTaskTests
         });
 
     [Fact]
-    public Task Put_that_a_stop_cancels_commits_no_buffered_records() =>
+    public Task Offsets_of_buffered_records_are_not_committed_if_stopping_the_task_cancels_PutAsync() =>
         RunAsync(async rig =>
         {
             await rig.WriteAsync(T0, 2);
@@ -243,7 +243,7 @@ public sealed class WorkerSinkTaskTests
         });
 
     [Fact]
-    public Task Batch_that_waits_for_a_retry_loses_only_its_revoked_partitions() =>
+    public Task A_batch_awaiting_retry_drops_only_the_records_of_revoked_partitions() =>
         RunAsync(async rig =>
         {
             static ConsumerOptions Cooperative(ConsumerOptions options) => options with { AssignmentStrategies = ["cooperative-sticky"] };
@@ -298,7 +298,7 @@ public sealed class WorkerSinkTaskTests
         });
 
     [Fact]
-    public Task Seek_before_a_retry_replaces_the_waiting_records() =>
+    public Task Seek_discards_the_records_awaiting_retry_and_redelivers_from_the_requested_offset() =>
         RunAsync(async rig =>
         {
             await rig.WriteAsync(T0, 2);
@@ -379,7 +379,7 @@ public sealed class WorkerSinkTaskTests
     [Theory]
     [InlineData("put")]
     [InlineData("flush")]
-    public Task Offsets_wait_for_errant_record_reports(string method) =>
+    public Task Offsets_are_not_committed_until_errant_records_are_stored_in_the_dead_letter_topic(string method) =>
         RunAsync(
             async rig =>
             {

@@ -24,7 +24,7 @@ public sealed class SessionTests
     [Theory]
     [InlineData(null)]
     [InlineData("new")]
-    public async Task Changing_a_user_elsewhere_stops_writes_at_once_and_reads_after_revalidation(string? password)
+    public async Task After_an_external_credential_change_a_session_loses_write_access_immediately_and_read_access_at_revalidation(string? password)
     {
         await using var console = await StartWithBobAsync();
         var (writer, reader) = (await console.SignInAsync("bob"), await console.SignInAsync("bob"));

@@ -44,7 +44,7 @@ public sealed class SimulatorTests
     }
 
     [Fact]
-    public void Polling_with_after_returns_each_reading_once()
+    public void Polling_for_readings_after_the_last_seen_timestamp_returns_each_reading_once()
     {
         var fleet = Fleet();
         _time.Advance(TimeSpan.FromSeconds(10));

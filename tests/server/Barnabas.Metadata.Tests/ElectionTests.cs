@@ -135,7 +135,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void One_imbalance_check_elects_more_leaders_than_fit_into_one_batch()
+    public void One_imbalance_check_elects_all_preferred_leaders_even_if_the_elections_need_several_batches()
     {
         var harness = new ControllerHarness(new() { ["leader.imbalance.check.interval.seconds"] = "2" });
         harness.StartBrokers(1, 2);

@@ -62,7 +62,7 @@ public sealed class FeatureTests
     }
 
     [Fact]
-    public void Upgrading_the_metadata_version_step_by_step_keeps_the_log_readable()
+    public void The_metadata_version_can_be_upgraded_one_level_at_a_time()
     {
         Assert.True(MetadataVersion.TryFromLevel(7, out var oldest));
         var harness = new ControllerHarness(elr: 0, version: oldest);

@@ -81,7 +81,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_voter_that_lost_records_rejects_candidates_without_them_and_does_not_start_an_election()
+    public async Task A_voter_that_lost_records_starts_no_election_and_votes_only_for_candidates_that_have_those_records()
     {
         DamageValue();
         Start(voters: 3, run: false);

@@ -115,7 +115,7 @@ public sealed class RaftNodeTests
 
     /// <summary>Invariants: the high watermark never decreases and never exceeds the offset flushed by a majority.</summary>
     [Fact]
-    public void The_high_watermark_is_the_majority_offset_for_any_flush_order()
+    public void The_high_watermark_is_the_highest_offset_flushed_by_a_majority_regardless_of_flush_order()
     {
         for (var seed = 1; seed <= 500; seed++)
         {

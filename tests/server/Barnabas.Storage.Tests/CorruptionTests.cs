@@ -70,7 +70,7 @@ public sealed class CorruptionTests : IDisposable
     [InlineData(16)]
     [InlineData(18)]
     [InlineData(80)]
-    public void A_corrupt_batch_in_the_only_replica_keeps_the_log_offline_until_it_is_skipped(int position)
+    public void A_corrupt_log_without_other_replicas_stays_offline_until_skipping_corrupt_batches_is_enabled(int position)
     {
         _manager.Dispose();
         Disk.FlipBit(PathOf(20), (4 * BatchBytes) + position);
@@ -204,7 +204,7 @@ public sealed class CorruptionTests : IDisposable
     }
 
     [Fact]
-    public void Verified_read_finds_a_corrupt_batch_after_valid_ones_and_a_restart_repairs_a_follower()
+    public void VerifyChecksums_detects_a_corrupt_batch_after_valid_batches_and_a_restart_repairs_the_follower_log()
     {
         RestartWithOffset24Corrupt();
         using (var intact = Log().Read(0, int.MaxValue, FetchIsolation.LogEnd, minOneMessage: true))
@@ -228,7 +228,7 @@ public sealed class CorruptionTests : IDisposable
     }
 
     [Fact]
-    public void Follower_appends_up_to_a_corrupt_batch_so_that_the_leader_detects_it_on_the_next_fetch()
+    public void A_follower_stops_appending_before_a_corrupt_batch_and_the_leader_detects_the_corruption_on_the_next_fetch()
     {
         RestartWithOffset24Corrupt();
         var follower = _manager.GetLog(Other)!;

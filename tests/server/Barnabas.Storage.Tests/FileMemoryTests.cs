@@ -82,7 +82,7 @@ public sealed class FileMemoryTests : IDisposable
     [Theory]
     [InlineData(ReadBytes)]
     [InlineData(1000)]
-    public void Reads_are_file_ranges_while_unsent_copies_exceed_the_memory_limit(int maxBytes)
+    public void Reads_return_file_ranges_instead_of_copies_while_unsent_fetch_data_exceeds_the_memory_limit(int maxBytes)
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "file ranges need Linux");
         using var log = Filled(4000, 200);

@@ -40,7 +40,7 @@ public sealed class FollowerAppendTests : IDisposable
     [Theory]
     [InlineData(4)]
     [InlineData(24)]
-    public void Full_indexes_grow_on_append_recovery_and_truncation(int indexBytes)
+    public void Indexes_grow_beyond_the_configured_size_during_append_and_recovery_and_truncation(int indexBytes)
     {
         var config = StorageFixture.Small with { SegmentBytes = 1 << 20, SegmentIndexBytes = indexBytes, IndexIntervalBytes = 0 };
         long[] offsets = [.. Enumerable.Range(0, 200).Select(static i => (long)i)];

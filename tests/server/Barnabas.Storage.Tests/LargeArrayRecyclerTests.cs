@@ -3,7 +3,7 @@ namespace Barnabas.Storage.Tests;
 public sealed class LargeArrayRecyclerTests
 {
     [Fact]
-    public void A_returned_array_is_reused_once_for_the_same_size_class()
+    public void A_returned_array_is_reused_only_by_the_next_Rent_in_the_same_size_class()
     {
         var pool = new LargeArrayRecycler();
         var array = pool.Rent(5_000_000);

@@ -164,7 +164,7 @@ public sealed class LogManagerTests : IDisposable
     }
 
     [Fact]
-    public void Scheduled_jobs_flush_checkpoint_and_delete_logs()
+    public void Scheduled_jobs_flush_the_log_and_write_the_high_watermark_checkpoint()
     {
         using var manager = new LogManager(
             new LogManagerOptions
@@ -259,7 +259,7 @@ public sealed class LogManagerTests : IDisposable
     }
 
     [Fact]
-    public void Truncation_removes_records_epochs_and_producer_state()
+    public void Truncation_removes_records_and_leader_epochs_and_appends_continue_at_the_new_end_offset()
     {
         using var log = _fixture.Open();
         Fill(log, 100);

@@ -16,7 +16,7 @@ public sealed class LoneFlusherTests
     }
 
     [Fact]
-    public void Requester_zero_never_flushes_inline()
+    public void A_flush_request_without_an_identified_requester_never_runs_inline()
     {
         Assert.DoesNotContain(true, RequestFlushes(0, times: 20));
     }

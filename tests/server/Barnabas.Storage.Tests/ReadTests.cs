@@ -26,7 +26,7 @@ public sealed class ReadTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Without_min_one_message_a_batch_that_is_too_large_is_not_returned(bool fromMemory)
+    public void Read_omits_a_batch_above_the_size_limit_if_minOneMessage_is_false(bool fromMemory)
     {
         using var log = Filled(fromMemory, 3);
         using var data = log.Read(3, 10, FetchIsolation.LogEnd, false);

@@ -32,7 +32,7 @@ public sealed class TransactionVerificationTests : IDisposable
     }
 
     [Fact]
-    public void A_version_2_marker_keeps_the_verification_of_the_next_transaction()
+    public void A_transaction_version_2_marker_does_not_invalidate_the_verification_guard_of_the_next_transaction()
     {
         Append(epoch: 0, sequence: 0, Verify(epoch: 0));
         var next = Verify(epoch: 1);
@@ -41,7 +41,7 @@ public sealed class TransactionVerificationTests : IDisposable
     }
 
     [Fact]
-    public void A_marker_invalidates_the_verification_of_its_own_transaction()
+    public void A_marker_invalidates_the_verification_guard_of_the_transaction_that_it_ends()
     {
         var late = Verify(epoch: 0);
         End(epoch: 1, transactionVersion: 2);

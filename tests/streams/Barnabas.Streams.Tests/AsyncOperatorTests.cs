@@ -14,7 +14,7 @@ public sealed class AsyncOperatorTests
     private KStream<string, string> Input => _builder.Stream<string, string>("in");
 
     [Fact]
-    public void The_driver_awaits_chained_operators_before_and_after_a_cache()
+    public void TopologyTestDriver_awaits_async_operators_upstream_and_downstream_of_a_cached_store()
     {
         Input
             .FlatMapValuesAsync(line => LaterAsync<IEnumerable<string>>(line.Split(' ')))
@@ -66,7 +66,7 @@ public sealed class AsyncOperatorTests
     }
 
     [Fact]
-    public Task Calls_are_bounded_and_sequential_for_keys_with_equal_bytes() => Simulation.RunAsync(1, Simulated.OneNode, async world =>
+    public Task Async_calls_respect_maxConcurrency_and_run_sequentially_for_keys_with_equal_bytes() => Simulation.RunAsync(1, Simulated.OneNode, async world =>
         {
             var (inFlight, peak, done) = (new HashSet<string>(), 0, new List<int>());
             _builder
@@ -151,7 +151,7 @@ public sealed class AsyncOperatorTests
     }
 
     [Fact]
-    public void An_async_processor_uses_its_store_between_awaits_and_cannot_forward_later()
+    public void An_async_processor_can_use_its_store_between_awaits_but_cannot_forward_after_its_call_completes()
     {
         var counter = new Counter();
         _builder.AddStateStore(Stores.KeyValue<string, long>("counts"));

@@ -68,7 +68,7 @@ public sealed class DefaultSerdeTests
     }
 
     [Fact]
-    public void Getters_that_lock_copy_or_initialize_their_field_are_restored()
+    public void Properties_round_trip_if_their_getter_takes_a_lock_or_returns_a_copy_or_initializes_lazily()
     {
         var views = RoundTrip(new Views().Add(7));
         Assert.Equal((1, 7, 7, 7), (views.Count, views.Items.Single(), views.Copy.Single(), views.Lazy.Single()));

@@ -37,7 +37,7 @@ public sealed class DiskStoreTests : IDisposable
     [Theory]
     [InlineData(1, "", 12 * Megabyte)]
     [InlineData(2, "a prefix that all keys have ", Megabyte)]
-    public void A_store_on_disk_matches_one_in_memory_after_restores_changes_and_restarts(int seed, string prefix, int budget)
+    public void A_disk_store_matches_an_in_memory_store_after_restoration_and_random_writes_and_restarts(int seed, string prefix, int budget)
     {
         var random = new Random(seed);
         using IEngineEntries model = new MemoryEntries();

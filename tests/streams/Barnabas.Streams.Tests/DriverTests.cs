@@ -40,7 +40,7 @@ public sealed class DriverTests
     }
 
     [Fact]
-    public void Materialized_and_WithSerdes_serdes_apply_to_source_and_repartition_topics()
+    public void Serdes_set_through_Materialized_or_WithSerdes_apply_to_source_and_repartition_topics()
     {
         var oneByte = Serdes.From<int>(number => [(byte)number], bytes => bytes[0]);
         var builder = new StreamsBuilder();

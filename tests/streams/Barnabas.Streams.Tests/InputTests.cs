@@ -26,7 +26,7 @@ public sealed class InputTests
     }
 
     [Fact]
-    public void A_task_waits_for_a_lagging_topic_and_up_to_MaxTaskIdle_for_an_idle_one()
+    public void A_task_waits_indefinitely_for_a_lagging_topic_but_at_most_MaxTaskIdle_for_an_idle_topic()
     {
         long? lag = null;
         var input = new TaskInput(TimeSpan.FromSeconds(5), _ => lag);

@@ -30,7 +30,7 @@ public sealed class LocalStateTests
     }
 
     [Fact]
-    public async Task Restoration_reads_only_missing_records_and_is_reported_by_the_listener_the_lag_API_and_metrics()
+    public async Task Restoration_reads_only_missing_records_and_reports_progress_through_the_listener_and_the_lag_API_and_metrics()
     {
         await using var cluster = await StartClusterAsync(partitions: 1);
         await cluster.WriteAsync("in", ("a", "1"), ("b", "2"), ("c", "3"));
@@ -185,7 +185,7 @@ public sealed class LocalStateTests
     }
 
     [Fact]
-    public async Task A_global_table_resumes_from_disk_and_its_serde_sees_only_its_topic()
+    public async Task A_global_table_resumes_from_disk_and_passes_the_source_topic_name_to_its_serde()
     {
         await using var cluster = await StartClusterAsync(partitions: 3);
         var seen = new RecordingSerde();
@@ -252,7 +252,7 @@ public sealed class LocalStateTests
     [InlineData("0:9 1:9 2:9|0:9|1:9", "2|0|1")]
     [InlineData("*0 *1 *2|0:3|1:3", "2|0|1")]
     [InlineData("0:9 1:9||1:4", "0|2|1")]
-    public void Tasks_are_assigned_to_the_most_recent_state_on_disk(string state, string expected)
+    public void A_task_is_assigned_to_the_member_with_its_most_recent_state_on_disk(string state, string expected)
     {
         var members = state
             .Split('|')

@@ -142,7 +142,7 @@ public sealed class OperatorStateTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_skipped_value_does_not_affect_other_updates_of_its_row_in_a_table_aggregate(bool failsInSelector)
+    public void A_table_aggregate_stays_correct_if_one_update_of_a_row_fails_and_is_skipped(bool failsInSelector)
     {
         CollectRows(
             _builder

@@ -47,7 +47,7 @@ public sealed class ProcessorContractTests
         });
 
     [Fact]
-    public Task A_rebalance_replaces_the_processors_that_it_closes() => Simulation.RunAsync(1, TwoPartitions, async world =>
+    public Task Processors_closed_by_a_rebalance_are_replaced_with_new_instances() => Simulation.RunAsync(1, TwoPartitions, async world =>
         {
             Input.Process(() => new Copier()).To("out");
             await using var first = await world.StartAsync(_builder);
@@ -60,7 +60,7 @@ public sealed class ProcessorContractTests
         });
 
     [Fact]
-    public void A_failed_punctuator_reaches_the_handler_and_runs_again()
+    public void A_punctuator_exception_goes_to_the_failure_handler_and_the_punctuator_stays_scheduled()
     {
         Input.Process(() => new Copier(_ => throw new FormatException()));
         using var driver = new TopologyTestDriver(_builder.Build(), Continuing);
@@ -70,7 +70,7 @@ public sealed class ProcessorContractTests
     }
 
     [Fact]
-    public void A_store_failure_is_not_offered_to_the_handler()
+    public void A_StateStoreException_bypasses_the_failure_handler()
     {
         Input.ForEach(Fail);
         using var driver = new TopologyTestDriver(_builder.Build(), Continuing);

@@ -13,7 +13,7 @@ namespace Barnabas.Streams.Tests;
 public sealed class RunningTests
 {
     [Fact]
-    public async Task Words_are_counted_over_partitions_restarts_and_several_instances()
+    public async Task Word_counts_are_correct_across_multiple_partitions_and_instances_and_after_a_restart()
     {
         await using var cluster = await TestBed.StartAsync(("lines", 3), ("counts", 1));
         await using (await StartAsync())

@@ -29,7 +29,8 @@ public sealed class SlowProcessorTests
     }
 
     [Fact]
-    public Task Slow_work_after_a_cache_is_split_into_transactions_that_do_not_time_out() => Simulation.RunAsync(1, Simulated.OneNode, async world =>
+    public Task Slow_processing_downstream_of_a_cache_is_split_into_transactions_that_do_not_time_out() =>
+        Simulation.RunAsync(1, Simulated.OneNode, async world =>
         {
             var (builder, calls) = (new StreamsBuilder(), 0);
             builder

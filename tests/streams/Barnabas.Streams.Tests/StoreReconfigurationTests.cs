@@ -46,7 +46,10 @@ public sealed class StoreReconfigurationTests
     [InlineData(true, false)]
     [InlineData(true, true)]
     [InlineData(false, false)]
-    public async Task A_table_without_a_backfill_marker_is_backfilled_if_checkpointed_and_otherwise_logs_a_warning(bool isOnDisk, bool isFormat1)
+    public async Task A_previously_optimized_table_without_a_backfill_marker_keeps_its_checkpointed_rows_or_starts_empty_with_a_warning(
+        bool isOnDisk,
+        bool isFormat1
+    )
     {
         await using var cluster = await TestBed.StartAsync(("in", 1), ("out", 1));
         await cluster.WriteAsync("in", ("a", "row"));
@@ -103,7 +106,7 @@ public sealed class StoreReconfigurationTests
     }
 
     [Fact]
-    public async Task Rows_that_conflict_with_a_changelog_are_set_aside_with_a_warning()
+    public async Task A_local_store_that_conflicts_with_its_changelog_is_moved_to_a_separate_directory_with_a_warning()
     {
         await using var cluster = await TestBed.StartAsync(("in", 1), ("out", 1));
         await CountAsync(cluster, isLogged: true, expected: 1);

@@ -16,7 +16,8 @@ public sealed class UnwritableRecordTests
     [Theory]
     [InlineData(ProcessingGuarantee.AtLeastOnce)]
     [InlineData(ProcessingGuarantee.ExactlyOnceV2)]
-    public Task Continue_skips_only_the_unwritable_records(ProcessingGuarantee guarantee) => Simulation.RunAsync(1, Cluster, async world =>
+    public Task FailureResponse_Continue_skips_only_the_records_that_cannot_be_produced(ProcessingGuarantee guarantee) =>
+        Simulation.RunAsync(1, Cluster, async world =>
         {
             await CreateTopicsAsync(world);
             string[] values = ["1", "large", "2", "keyless", "3", "to New York", "to ", "4", "to nowhere", "to nowhere", "5"];
@@ -66,7 +67,7 @@ public sealed class UnwritableRecordTests
         });
 
     [Fact]
-    public Task A_transaction_that_times_out_names_its_timeout() => Simulation.RunAsync(1, Cluster, async world =>
+    public Task A_transaction_timeout_error_includes_the_timeout_setting_and_its_value() => Simulation.RunAsync(1, Cluster, async world =>
         {
             var builder = new StreamsBuilder();
             var input = builder.Stream<string, string>("in");

@@ -66,7 +66,7 @@ public sealed class WindowStorageTests : IDisposable
     [InlineData(true, false)]
     [InlineData(false, false)]
     [InlineData(false, true)]
-    public void A_window_store_of_format_1_is_migrated_and_then_follows_a_changed_retention(bool isLogged, bool wasInterrupted)
+    public void A_format_1_window_store_is_migrated_and_keeps_its_entries_when_reopened_with_a_different_retention(bool isLogged, bool wasInterrupted)
     {
         var spec = Windows with { IsOnlyCopy = !isLogged };
         var keys = Enumerable.Range(0, 3_000).Select(number => KeyOf(number % 50, 1_000_000 + number * 100)).Order(ByteOrder.Instance).ToList();
@@ -152,7 +152,7 @@ public sealed class WindowStorageTests : IDisposable
     }
 
     [Fact]
-    public void A_long_range_on_disk_is_a_snapshot_that_includes_cached_changes()
+    public void A_large_range_scan_of_a_disk_store_includes_cached_changes_and_ignores_later_writes()
     {
         var builder = new StreamsBuilder();
         builder.Table<string, string>("in", materialized: new() { Name = "rows" });

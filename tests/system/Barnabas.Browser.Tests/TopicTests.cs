@@ -8,7 +8,7 @@ public sealed class TopicTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_topic_can_be_created_produced_to_searched_tailed_and_deleted(bool isApacheKafka)
+    public async Task A_user_can_create_a_topic_then_produce_and_tail_and_search_records_then_delete_the_topic(bool isApacheKafka)
     {
         await using var cluster = await Cluster.StartAsync(isApacheKafka);
         await using var visit = await BrowserSession.StartAsync(cluster.Address);

@@ -8,7 +8,7 @@ public sealed class DataDirectoryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Records_offsets_and_topics_survive_migration_in_both_directions(bool barnabasFirst)
+    public async Task Records_and_committed_offsets_and_topic_ids_survive_migration_to_and_from_Apache_Kafka(bool barnabasFirst)
     {
         Distribution kafka = Distribution.ApacheKafka(),
             first = barnabasFirst ? Distribution.Barnabas : kafka,

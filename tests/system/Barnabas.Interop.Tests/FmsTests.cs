@@ -9,7 +9,7 @@ public sealed partial class FmsTests
     private static readonly string Barnabas = Path.Combine(Distribution.Barnabas.Home, "bin", "barnabas");
 
     [Fact]
-    public async Task The_demo_collects_classifies_filters_stores_and_displays_readings()
+    public async Task The_demo_processes_readings_end_to_end_and_reports_a_failed_device_as_critical()
     {
         AssertPostgreSql();
         using var scratch = new DataFolder();

@@ -141,7 +141,11 @@ public sealed class PackageTests
     [InlineData("Barnabas.Client", "Barnabas.Client.Producer.ProducerOptions", "")]
     [InlineData("Barnabas.Testing", "Barnabas.Testing.TestCluster", "Client Streams Web")]
     [InlineData("Barnabas.Connect.Sdk", "Barnabas.Connect.Sdk.SourceConnector", "Client Web")]
-    public async Task A_library_restores_from_a_folder_with_only_its_dependencies(string package, string type, string dependencies)
+    public async Task A_NuGet_package_restores_from_a_local_feed_that_contains_only_the_package_and_its_dependencies(
+        string package,
+        string type,
+        string dependencies
+    )
     {
         var output = await IsolatedShell.RunAsync(
             $$"""

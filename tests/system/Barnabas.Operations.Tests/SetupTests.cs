@@ -47,7 +47,7 @@ public sealed class SetupTests
     }
 
     [Fact]
-    public async Task A_cluster_whose_first_node_lists_only_itself_warns_and_is_corrected_by_a_rolling_restart()
+    public async Task A_first_node_with_only_itself_as_quorum_bootstrap_server_warns_and_can_be_reconfigured_in_a_rolling_restart()
     {
         await using var cluster = new Cluster();
         ClusterNode[] nodes = [Setups.Shipped(cluster.Add(1)), Setups.Shipped(cluster.Add(2)), Setups.Shipped(cluster.Add(3))];

@@ -108,7 +108,8 @@ public sealed class JobSchedulerTests
     [InlineData(2)]
     [InlineData(4)]
     [InlineData(6)]
-    public void Operations_trial_is_reproducible(int seed) => Assert.Equal(new OperationsTrial(seed).Run(), new OperationsTrial(seed).Run());
+    public void OperationsTrial_gives_the_same_result_for_the_same_seed(int seed) =>
+        Assert.Equal(new OperationsTrial(seed).Run(), new OperationsTrial(seed).Run());
 
     private static void Touch(IDisk disk, List<char> events, char name, int count)
     {

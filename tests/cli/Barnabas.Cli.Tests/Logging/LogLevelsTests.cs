@@ -11,7 +11,7 @@ public sealed class LogLevelsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void Override_applies_the_named_file_and_then_the_container_variables()
+    public void Override_applies_levels_from_the_given_log4j_file_and_then_from_the_container_variables()
     {
         var file = Path.Combine(_folder, "audit.properties");
         File.WriteAllText(file, "log4j.logger.kafka.authorizer.logger=DEBUG, authorizerAppender\nlog4j.logger.kafka.log=DEBUG");

@@ -11,7 +11,7 @@ public sealed class NodeLoggerTests
     private static readonly ManualTimeProvider Time = new(new DateTimeOffset(2026, 3, 4, 5, 6, 7, 89, TimeSpan.Zero));
 
     [Fact]
-    public async Task Kafka_configs_changes_log_levels_at_run_time_using_Kafka_logger_names()
+    public async Task The_configs_tool_changes_log_levels_at_run_time_using_Kafka_logger_names()
     {
         await using var sink = new LogSink(null, null, TimeProvider.System);
         using var loggers = new NodeLoggerFactory(new LogLevels(), new TextLayout(), sink, TimeProvider.System);

@@ -17,7 +17,7 @@ public sealed class ContainerSettingsTests
     [InlineData("CONNECT_BOOTSTRAP_SERVERS")]
     [InlineData("ZOOKEEPER_CLIENT_PORT")]
     [InlineData("SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS")]
-    public void A_variable_of_another_image_fails_startup_unless_it_is_ignored(string name)
+    public void A_variable_meant_for_another_container_image_fails_startup_unless_it_is_on_the_ignore_list(string name)
     {
         var message = Assert.Throws<HostException>(() => Read($"{name}=marker")).Message;
         Assert.Contains($"{ContainerHost.IgnoreVariable}={name}", message, StringComparison.Ordinal);
@@ -28,7 +28,7 @@ public sealed class ContainerSettingsTests
     [Theory]
     [InlineData("KAFKA_TLS_ENABLED=false", "tls.enabled")]
     [InlineData("KAFKA_BROKER_PASSWORD=secret\nKAFKA_SSL_KEY_PASSWORD=${env:KAFKA_BROKER_PASSWORD}", "ssl.key.password")]
-    public void An_environment_variable_is_accepted_if_false_or_referenced_by_a_config_provider(string variables, string key) =>
+    public void A_variable_meant_for_another_container_image_is_accepted_if_it_is_false_or_a_config_provider_references_it(string variables, string key) =>
         Assert.Contains(key, Read(variables).Keys);
 
     [Fact]

@@ -69,7 +69,7 @@ public sealed class KeyStatusTests
     [InlineData("kraft/reconfig-server.properties")]
     [InlineData("kraft/broker.properties")]
     [InlineData("kraft/controller.properties")]
-    public void A_shipped_file_causes_no_warning(string file)
+    public void The_shipped_configuration_files_cause_no_warnings(string file)
     {
         var root = new DirectoryInfo(AppContext.BaseDirectory);
         while (!File.Exists(Path.Combine(root.FullName, "config", "server.properties")) || !Directory.Exists(Path.Combine(root.FullName, "src")))

@@ -38,7 +38,7 @@ public sealed class NodeConfigurationTests
     }
 
     [Fact]
-    public void An_unsecured_ZooKeeper_era_broker_is_unchanged()
+    public void An_unsecured_ZooKeeper_era_broker_config_is_accepted_without_an_opt_in()
     {
         Assert.True(Create("broker.id=0\nzookeeper.set.acl=false\nzookeeper.connect=localhost:2181").GetBoolean(Enable));
         Assert.Equal(2, Create("broker.id=0\nzookeeper.connect=a:2181,b:2181").QuorumBootstrapServers.Count);
@@ -122,7 +122,7 @@ public sealed class NodeConfigurationTests
     }
 
     [Fact]
-    public void KafkaClient_applies_to_the_connector_clients_that_enable_SASL_and_have_no_login()
+    public void The_KafkaClient_JAAS_section_applies_to_connector_clients_that_enable_SASL_and_have_no_login()
     {
         using var file = new TemporaryFile($$"""KafkaClient { {{Plain}} required username="a" password="b"; };""");
         var worker = new Dictionary<string, string> { ["sasl.mechanism"] = "PLAIN", ["producer.sasl.jaas.config"] = "own" };

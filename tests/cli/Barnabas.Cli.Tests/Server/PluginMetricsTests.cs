@@ -73,7 +73,7 @@ public sealed class PluginMetricsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_collector_receives_a_tasks_series_until_the_task_stops()
+    public async Task An_OTLP_collector_receives_the_metrics_of_a_task_until_the_task_stops()
     {
         await using var receiver = new OtlpReceiver();
         using var running = MeterOf("running");

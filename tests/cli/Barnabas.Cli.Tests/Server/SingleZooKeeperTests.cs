@@ -20,7 +20,7 @@ public sealed class SingleZooKeeperTests
     private readonly MemoryDisk _disk = new(TimeProvider.System);
 
     [Fact]
-    public async Task Three_brokers_share_one_controller_and_a_broker_does_not_become_a_controller_during_its_outage()
+    public async Task Three_brokers_share_one_controller_and_a_broker_does_not_take_the_controller_role_while_that_controller_is_down()
     {
         await using (var controller = await StartControllerAsync())
         {
@@ -84,7 +84,7 @@ public sealed class SingleZooKeeperTests
     [Theory]
     [InlineData("zookeeper:2181")]
     [InlineData("a:2181,b:2181")]
-    public async Task The_defaults_of_the_start_command_apply_only_to_existing_single_node_data(string connect)
+    public async Task A_ZooKeeper_era_broker_uses_the_single_node_defaults_only_if_it_already_has_single_node_data(string connect)
     {
         var defaults = PropertiesFile.Parse(
             """

@@ -46,7 +46,7 @@ public sealed class ZooKeeperFileTests : IDisposable
     [InlineData("server.1=a:2888:3888;[::1]:2181", "a", "::1")]
     [InlineData("clientPortAddress=10.0.0.1\nquorumListenOnAllIPs=true\nserver.1=a:2888:3888", "", "10.0.0.1")]
     [InlineData("clientPortAddress=0.0.0.0\nserver.1=a:2888:3888", "", "")]
-    public void The_client_address_restricts_the_listeners(string lines, string quorumHost, string clientHost) =>
+    public void Controller_listeners_bind_to_the_configured_quorum_and_client_addresses(string lines, string quorumHost, string clientHost) =>
         Assert.Equal([quorumHost, clientHost], Read("1", $"{lines}\nserver.2=b:2888:3888").ControllerListeners.Select(listener => listener.Host));
 
     [Theory]

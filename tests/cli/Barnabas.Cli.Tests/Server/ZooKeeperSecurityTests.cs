@@ -17,7 +17,7 @@ public sealed class ZooKeeperSecurityTests
     [InlineData("ssl.keyStore.password", "marker")]
     [InlineData("enforce.auth.enabled", "true")]
     [InlineData("allowSaslFailedClients", "false")]
-    public void A_security_setting_in_the_file_or_a_system_property_stops_the_start(string key, string value)
+    public void A_ZooKeeper_security_setting_in_the_file_or_in_a_system_property_fails_startup(string key, string value)
     {
         foreach (var (text, options) in ((string, string)[])[($"{key}={value}", ""), ("", $"-Dzookeeper.{key}={value}")])
         {

@@ -21,7 +21,7 @@ public sealed class ConsoleIdentityTests
     [InlineData("PLAINTEXT", "SASL_PLAINTEXT", "sasl.enabled.mechanisms=GSSAPI")]
     [InlineData("PLAINTEXT", "SASL_SSL", Scram + " listener.name.client.ssl.client.auth=required")]
     [InlineData("PLAINTEXT", "SASL_SSL", Scram + " listener.name.client.sasl.enabled.mechanisms=OAUTHBEARER")]
-    public void A_secured_node_without_password_sign_in_runs_a_console_only_on_opt_in(string interBroker, string client, string settings)
+    public void The_web_console_requires_an_opt_in_on_a_secured_node_that_has_no_password_authentication(string interBroker, string client, string settings)
     {
         Assert.Null(AccessOf(interBroker, client, settings));
         Assert.Contains(OptIn, NodeConsoleAccess.DisabledReason, StringComparison.Ordinal);
@@ -51,7 +51,7 @@ public sealed class ConsoleIdentityTests
     }
 
     [Fact]
-    public void With_the_opt_in_the_console_uses_the_inter_broker_key_store_and_login()
+    public void The_web_console_uses_the_inter_broker_key_store_and_login_if_explicitly_allowed()
     {
         var access = AccessOf("SASL_SSL", "SASL_SSL", $"{OAuth} {OptIn} listener.name.internal.oauthbearer.sasl.jaas.config=own-login")!;
         Assert.Equal(

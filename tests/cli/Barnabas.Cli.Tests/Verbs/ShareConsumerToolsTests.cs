@@ -6,7 +6,7 @@ namespace Barnabas.Cli.Tests.Verbs;
 public sealed class ShareConsumerToolsTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     [Fact]
-    public async Task The_console_share_consumer_prints_and_releases_rejects_or_accepts_records()
+    public async Task The_console_share_consumer_prints_records_and_acknowledges_them_with_the_selected_type()
     {
         await ProduceAsync("console", "ask");
         string[] read = ["--topic", "ask", "--group", "console", "--timeout-ms", "15000", "--formatter-property", "print.delivery=true"];

@@ -33,7 +33,7 @@ public sealed class CommitTopicIdTests
     }
 
     [Fact]
-    public async Task Positions_of_a_recreated_topic_are_omitted_when_merged_with_explicit_offsets()
+    public async Task A_merged_background_commit_keeps_explicit_offsets_but_omits_the_positions_of_a_recreated_topic()
     {
         await using var mock = await MockBroker.StartAsync();
         using var isAvailable = new ManualResetEventSlim();

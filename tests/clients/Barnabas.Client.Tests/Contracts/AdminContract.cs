@@ -177,7 +177,7 @@ public abstract class AdminContract(IClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task Offsets_of_a_group_are_altered_listed_and_deleted_with_the_group()
+    public async Task The_admin_client_can_alter_and_list_and_delete_group_offsets_and_then_delete_the_group()
     {
         var address = await cluster.AddressAsync();
         var partition = new TopicPartition(await address.NewTopicAsync(2), 0);

@@ -73,7 +73,7 @@ public abstract class ConsumerContract(IClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task A_loop_that_is_cancelled_in_its_body_loses_nothing()
+    public async Task Cancelling_ReadAllAsync_inside_the_loop_body_skips_no_records()
     {
         var address = await cluster.AddressAsync();
         var partition = new TopicPartition(await address.NewTopicAsync(1), 0);

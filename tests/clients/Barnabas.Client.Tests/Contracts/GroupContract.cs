@@ -81,7 +81,7 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     [InlineData("roundrobin")]
     [InlineData("sticky")]
     [InlineData("cooperative-sticky")]
-    public async Task Two_members_share_partitions_and_the_remaining_member_takes_over_all(string strategy)
+    public async Task Two_members_share_the_partitions_and_one_gets_them_all_when_the_other_leaves(string strategy)
     {
         var address = await cluster.AddressAsync();
         var topic = await address.NewTopicAsync(4);
@@ -278,7 +278,7 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Background_commits_end_before_a_later_commit_and_before_disposal(bool commitsLater)
+    public async Task Background_commits_complete_before_a_later_commit_and_before_disposal(bool commitsLater)
     {
         var address = await cluster.AddressAsync();
         var (partition, group) = (new TopicPartition(await address.NewTopicAsync(1), 0), ClusterAddress.NewName("group"));
@@ -301,7 +301,7 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     [InlineData(GroupProtocol.Classic, false)]
     [InlineData(GroupProtocol.Consumer, true)]
     [InlineData(GroupProtocol.Consumer, false)]
-    public async Task Background_commits_end_before_the_member_leaves_or_changes_its_subscription(GroupProtocol protocol, bool leaves)
+    public async Task Background_commits_complete_before_the_member_leaves_or_changes_its_subscription(GroupProtocol protocol, bool leaves)
     {
         var address = await cluster.AddressAsync();
         var (partition, other) = (new TopicPartition(await address.NewTopicAsync(1), 0), await address.NewTopicAsync(1));
@@ -359,7 +359,7 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     [Theory]
     [InlineData(GroupProtocol.Classic)]
     [InlineData(GroupProtocol.Consumer)]
-    public async Task A_listener_that_outlives_an_unsubscribe_commits_the_revoked_positions_and_leaves_the_new_assignment_alone(GroupProtocol protocol)
+    public async Task A_revocation_callback_that_finishes_after_a_new_Assign_commits_the_old_positions_without_changing_the_new_ones(GroupProtocol protocol)
     {
         var address = await cluster.AddressAsync();
         var partition = new TopicPartition(await address.NewTopicAsync(1), 0);
@@ -445,7 +445,7 @@ public abstract class GroupContract(IClusterUnderTest cluster)
     }
 
     [Fact]
-    public async Task A_send_without_a_partition_does_not_overtake_sends_to_an_added_partition()
+    public async Task A_later_keyed_send_does_not_overtake_a_send_that_is_waiting_for_a_newly_added_partition()
     {
         var address = await cluster.AddressAsync();
         var topic = await address.NewTopicAsync(1);

@@ -12,7 +12,7 @@ public abstract class MembershipContract(IClusterUnderTest cluster)
     [InlineData(null)]
     [InlineData("range")]
     [InlineData("uniform")]
-    public async Task Two_members_share_partitions_and_the_remaining_member_takes_over_all(string? assignor)
+    public async Task Two_members_share_the_partitions_and_one_gets_them_all_when_the_other_leaves(string? assignor)
     {
         var address = await cluster.AddressAsync();
         var topic = await address.NewTopicAsync(4);

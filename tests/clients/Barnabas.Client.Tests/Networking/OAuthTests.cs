@@ -42,7 +42,7 @@ public sealed class OAuthTests
     }
 
     [Fact]
-    public async Task Provided_token_is_renewed_before_expiry_and_after_rejection_and_kept_while_the_provider_fails()
+    public async Task A_token_is_renewed_before_expiry_or_after_rejection_and_stays_in_use_until_expiry_if_renewal_fails()
     {
         var (clock, calls, fails) = (new ManualTimeProvider(DateTimeOffset.UnixEpoch), 0, false);
         var tokens = new ProvidedTokens(

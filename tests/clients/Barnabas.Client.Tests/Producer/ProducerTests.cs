@@ -372,7 +372,7 @@ public sealed class ProducerTests
     }
 
     [Fact]
-    public async Task ProduceAsync_is_cancelled_while_the_record_is_buffered_and_the_record_is_still_delivered()
+    public async Task Cancelling_ProduceAsync_does_not_prevent_delivery_of_an_already_buffered_record()
     {
         await using var broker = await ModelBroker.StartAsync();
         await using var producer = Create(broker, Options(broker) with { Linger = TimeSpan.FromSeconds(80) });

@@ -55,7 +55,7 @@ public sealed class TransactionTests(ApacheKafka kafka)
     }
 
     [Fact]
-    public async Task Cancelling_SendOffsetsToTransaction_requires_an_abort_which_fails_pending_sends()
+    public async Task After_SendOffsetsToTransaction_is_cancelled_the_transaction_must_be_aborted_and_its_pending_sends_fail()
     {
         await using var cluster = await StartAsync(Target.Barnabas);
         await using var producer = cluster.Producer("unconfirmed");
@@ -324,7 +324,7 @@ public sealed class TransactionTests(ApacheKafka kafka)
     }
 
     [Fact]
-    public async Task Offsets_of_another_partition_do_not_confirm_cancelled_offsets()
+    public async Task Commit_fails_after_a_cancelled_SendOffsetsToTransaction_even_if_a_later_call_for_another_partition_succeeds()
     {
         await using var cluster = await StartAsync(Target.Barnabas);
         await using var producer = cluster.Producer("partial");

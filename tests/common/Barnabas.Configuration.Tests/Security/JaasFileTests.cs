@@ -32,7 +32,7 @@ public sealed class JaasFileTests
         Assert.DoesNotContain("marker", Assert.Throws<ConfigException>(() => Parse(text)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void ParseSingle_does_not_expand_properties() => Assert.Equal("a${b}", JaasConfig.ParseSingle("k", "M required p=\"a${b}\";")["p"]);
+    public void ParseSingle_does_not_expand_property_placeholders() => Assert.Equal("a${b}", JaasConfig.ParseSingle("k", "M required p=\"a${b}\";")["p"]);
 
     [Fact]
     public void Users_of_several_PLAIN_modules_are_merged_and_survive_ToText()

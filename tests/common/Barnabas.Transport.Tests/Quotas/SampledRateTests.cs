@@ -5,7 +5,7 @@ namespace Barnabas.Transport.Tests.Quotas;
 public sealed class SampledRateTests
 {
     [Fact]
-    public void A_new_rate_is_averaged_over_all_windows_but_one()
+    public void The_first_sample_is_averaged_over_the_duration_of_all_windows_but_one()
     {
         var rate = new SampledRate(samples: 11, windowMs: 1000);
         rate.Record(500, 5_000);
@@ -34,7 +34,7 @@ public sealed class SampledRateTests
     }
 
     [Fact]
-    public void A_negative_value_undoes_an_earlier_one()
+    public void Recording_a_negative_value_cancels_out_an_earlier_positive_value()
     {
         var rate = new SampledRate(samples: 11, windowMs: 1000);
         rate.Record(100, 1_000);

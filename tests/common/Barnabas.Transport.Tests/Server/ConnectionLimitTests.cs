@@ -88,7 +88,7 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
-    public async Task A_connection_that_is_not_read_because_of_a_waiting_request_is_closed_after_the_idle_timeout()
+    public async Task The_idle_timeout_closes_a_connection_whose_reads_are_paused_behind_a_waiting_request()
     {
         var options = new ServerOptions { MaxRequestBytes = 1000, MaxIdle = TimeSpan.FromMilliseconds(200) };
         await using var server = await ServerFixture.StartAsync(sockets: false, options);

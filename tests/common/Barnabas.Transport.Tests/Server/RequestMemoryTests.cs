@@ -84,7 +84,7 @@ public sealed class RequestMemoryTests
     }
 
     [Fact]
-    public async Task A_stalled_request_gets_no_new_timeout_after_waiting_for_memory()
+    public async Task The_stall_timeout_of_a_request_does_not_restart_after_a_wait_for_memory()
     {
         var time = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
         await using var server = await ServerFixture.StartAsync(sockets: false, Options, time: time);

@@ -69,7 +69,7 @@ public sealed class RequestOrderTests
     }
 
     [Theory, MemberData(nameof(OverSockets))]
-    public async Task A_waiting_pipelined_request_delays_later_responses_but_not_their_processing(bool sockets)
+    public async Task Requests_pipelined_behind_a_waiting_request_are_processed_but_their_responses_are_delayed(bool sockets)
     {
         await using var server = await ServerFixture.StartAsync(sockets);
         server.Handler.Pipelined = _ => true;

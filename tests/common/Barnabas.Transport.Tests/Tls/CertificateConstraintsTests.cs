@@ -25,7 +25,7 @@ public sealed class CertificateConstraintsTests
     }
 
     [Fact]
-    public async Task Only_the_extended_key_usage_of_the_peer_is_checked()
+    public async Task Extended_key_usage_is_checked_on_the_peer_certificate_but_not_on_its_CA()
     {
         var issuing = TestCertificate.Ca("issuing", _root, extensions: new X509EnhancedKeyUsageExtension([TrustCheck.ServerUse], false));
         Assert.Equal("CN=alice", await ExchangeAsync(Server(), Client(issuing.Issue("alice"))));
@@ -34,7 +34,7 @@ public sealed class CertificateConstraintsTests
     }
 
     [Fact]
-    public async Task A_key_usage_without_digitalSignature_needs_the_opt_in()
+    public async Task A_certificate_without_the_digitalSignature_key_usage_is_rejected_unless_weak_certificates_are_allowed()
     {
         var client = Client(_root.Issue("alice", extensions: new X509KeyUsageExtension(X509KeyUsageFlags.NonRepudiation, true)));
         Assert.Contains(JavaTlsProperties.AllowWeakCertificates, await ExchangeAsync(Server(), client));

@@ -56,7 +56,7 @@ public sealed class RevocationTests : IDisposable
     }
 
     [Fact]
-    public async Task No_CRL_is_fetched_from_the_URL_of_an_untrusted_certificate_or_a_revoked_issuer()
+    public async Task No_CRL_is_fetched_for_a_certificate_that_is_untrusted_or_whose_issuer_is_revoked()
     {
         Assert.Contains("is not trusted", await ConnectAsync(Issue(TestCertificate.Ca("root"), "bob")));
         Assert.Empty(_web.Requests);

@@ -53,7 +53,7 @@ public sealed class TlsSettingsTests : IDisposable
     [InlineData("shared-legacy.p12", "CN=broker CN=clients-ca", 1)]
     [InlineData("shared-own-ca.p12", "CN=broker CN=clients-ca CN=own-ca", 0)]
     [InlineData("shared.jks", "CN=broker CN=clients-ca", 0)]
-    public void A_key_entry_does_not_make_its_CAs_trusted(string file, string subjects, int warningCount)
+    public void The_CA_chain_of_a_private_key_entry_in_a_trust_store_is_not_implicitly_trusted(string file, string subjects, int warningCount)
     {
         List<string> warnings = [];
         var store = new StoreSettings("PKCS12", Path.Combine(AppContext.BaseDirectory, "Tls", "stores", file), "store-secret", null, null, null);

@@ -73,7 +73,7 @@ public sealed class LifecycleContractTests
     [InlineData(PluginKind.Source)]
     [InlineData(PluginKind.ExactlyOnceSource)]
     [InlineData(PluginKind.Sink)]
-    public Task An_abandoned_task_writes_commits_and_reports_nothing_and_is_stopped_when_its_call_returns(PluginKind kind)
+    public Task An_abandoned_task_writes_no_records_or_offsets_or_status_and_is_stopped_when_its_blocked_call_returns(PluginKind kind)
     {
         var recorder = new CallRecorder(kind) { WorkerProperties = { ["task.shutdown.graceful.timeout.ms"] = "1000" } };
         var blocked = new TaskCompletionSource<Call>(TaskCreationOptions.RunContinuationsAsynchronously);

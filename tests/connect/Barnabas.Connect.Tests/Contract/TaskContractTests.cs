@@ -51,7 +51,7 @@ public sealed class TaskContractTests
     }
 
     [Fact]
-    public Task An_idle_sink_is_flushed_and_gets_empty_puts()
+    public Task An_idle_sink_task_still_receives_PreCommitAsync_calls_and_empty_PutAsync_calls()
     {
         var recorder = new CallRecorder(PluginKind.Sink);
         return recorder.RunAsync(async connect =>
@@ -78,7 +78,7 @@ public sealed class TaskContractTests
     }
 
     [Fact]
-    public Task Lost_partitions_are_closed_without_a_commit_and_their_records_are_put_again()
+    public Task Lost_partitions_are_closed_without_a_commit_and_their_records_are_redelivered()
     {
         var recorder = new CallRecorder(PluginKind.Sink) { WorkerProperties = { ["offset.flush.interval.ms"] = Never } };
         return recorder.RunAsync(async connect =>

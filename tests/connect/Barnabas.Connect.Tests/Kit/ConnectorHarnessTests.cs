@@ -91,7 +91,7 @@ public sealed class ConnectorHarnessTests
     }
 
     [Fact]
-    public void The_proxies_forward_every_callback_of_the_SDK()
+    public void The_harness_proxies_override_every_virtual_method_of_the_SDK_base_classes()
     {
         var proxies = typeof(ConnectorHarness)
             .Assembly.GetTypes()

@@ -90,7 +90,7 @@ public sealed class LogCleanupTests
     }
 
     [Fact]
-    public async Task All_replicas_keep_a_tombstone_until_an_absent_follower_has_it()
+    public async Task All_replicas_keep_a_tombstone_until_an_offline_follower_returns_and_replicates_it()
     {
         await using var cluster = await BrokerCluster.StartAsync(new Dictionary<string, string>(Quick) { ["log.cleaner.delete.retention.ms"] = "0" }, []);
         await using var admin = cluster.Admin();

@@ -117,7 +117,7 @@ public sealed class QuorumApiTests
     }
 
     [Fact]
-    public async Task A_voter_follows_another_leader_until_it_times_out_or_resigns()
+    public async Task A_voter_follows_a_new_leader_until_the_fetch_timeout_expires_or_that_leader_resigns()
     {
         await using var broker = await StartAsync(("controller.quorum.fetch.timeout.ms", "60"), ("controller.quorum.election.timeout.ms", "50"));
         await using var raw = await RawClient.ConnectAsync(broker, Port);

@@ -20,7 +20,7 @@ public sealed class TieredStorageCheckTests
     [Theory]
     [InlineData(0, false)]
     [InlineData(40, true)]
-    public async Task A_log_that_starts_below_its_first_segment_is_rejected_before_any_file_changes(long startOffset, bool hasCache)
+    public async Task Startup_fails_without_modifying_files_if_a_log_start_offset_is_below_the_first_local_segment(long startOffset, bool hasCache)
     {
         await PrepareAsync(startOffset, hasCache, isClean: true, isTieredTopic: false);
         var before = Snapshot("/data");

@@ -129,7 +129,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public async Task Quotas_are_described_by_every_kind_of_match_and_survive_a_restart()
+    public async Task Quotas_survive_a_restart_and_DescribeClientQuotas_supports_every_match_type()
     {
         await using var broker = await Brokers.StartAsync();
         await using (var raw = await RawClient.ConnectAsync(broker))

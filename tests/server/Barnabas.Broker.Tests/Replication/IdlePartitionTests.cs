@@ -58,7 +58,7 @@ public sealed class IdlePartitionTests
     [Theory]
     [InlineData(IntervalMs, 5)]
     [InlineData(3_000, 6)]
-    public void Idle_partitions_are_reread_when_the_interval_elapses_or_the_broker_epoch_changes(long nowMs, long brokerEpoch)
+    public void Idle_partitions_become_active_when_the_recheck_interval_elapses_or_the_broker_epoch_changes(long nowMs, long brokerEpoch)
     {
         MarkIdle();
         _session.BeginFollowerFetch(Follower with { BrokerEpoch = brokerEpoch }, nowMs, IntervalMs);

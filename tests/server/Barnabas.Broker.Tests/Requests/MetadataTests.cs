@@ -10,7 +10,7 @@ namespace Barnabas.Broker.Tests.Requests;
 public sealed class MetadataTests
 {
     [Fact]
-    public async Task Concurrent_large_requests_all_pass_the_CPU_gate()
+    public async Task Concurrent_Metadata_requests_for_a_large_topic_all_get_complete_responses()
     {
         await using var broker = await Brokers.StartAsync();
         await using var large = await TopicClient.CreateAsync(broker, partitions: 600);

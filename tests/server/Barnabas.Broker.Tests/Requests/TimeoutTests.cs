@@ -12,7 +12,7 @@ public sealed class TimeoutTests
     [InlineData(-1, ErrorCode.RequestTimedOut)]
     [InlineData(0, ErrorCode.RequestTimedOut)]
     [InlineData(int.MaxValue, ErrorCode.None)]
-    public async Task An_expired_timeout_prevents_mutations_but_not_queries(int timeoutMs, ErrorCode expected)
+    public async Task A_zero_or_negative_timeout_fails_topic_changes_and_elections_but_not_ListPartitionReassignments(int timeoutMs, ErrorCode expected)
     {
         await using var broker = await Brokers.StartAsync();
         await using var words = await TopicClient.CreateAsync(broker);

@@ -70,7 +70,7 @@ public sealed class DynamicTlsConfigTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Every_repeated_change_reloads_the_key_store(bool usesVariables)
+    public async Task Reapplying_the_same_dynamic_config_reloads_the_key_store_each_time(bool usesVariables)
     {
         var token = TestContext.Current.CancellationToken;
         await using var broker = await StartAsync(

@@ -40,7 +40,7 @@ public sealed class NodeLoginTests
     };
 
     [Fact]
-    public void Outgoing_login_settings_prefer_the_mechanism_prefix_to_the_listener_prefix_to_the_global_key()
+    public void Outgoing_login_settings_are_looked_up_by_mechanism_prefix_then_by_listener_prefix_then_without_a_prefix()
     {
         var login = OutgoingLogin.ToControllers(
             BrokerConfig.Create(
@@ -125,7 +125,7 @@ public sealed class NodeLoginTests
     [InlineData("file:///etc/jwks.json", "/other", "file:///etc/jwks.json", null)]
     [InlineData(null, "/etc/jwks.json", "file:///etc/jwks.json", null)]
     [InlineData(null, "/other", "file:///etc/jwks.json", OAuthAllowList.FilesProperty)]
-    public void Allow_list_rejects_unlisted_addresses_only_if_it_is_set(string? urls, string? files, string address, string? property)
+    public void Unlisted_OAuth_URLs_and_files_are_rejected_only_if_an_allow_list_is_configured(string? urls, string? files, string address, string? property)
     {
         var error = Record.Exception(() => new OAuthAllowList(urls, files).Check("key", address, new Uri(address)));
         if (property is null)

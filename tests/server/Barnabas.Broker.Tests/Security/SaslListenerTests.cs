@@ -116,7 +116,7 @@ public sealed class SaslListenerTests
     [Theory]
     [InlineData("SCRAM-SHA-256")]
     [InlineData("SCRAM-SHA-512")]
-    public async Task Scram_credentials_are_set_used_listed_and_removed(string mechanism)
+    public async Task Scram_credentials_allow_login_once_set_and_can_be_described_and_deleted(string mechanism)
     {
         await using var broker = await StartAsync();
         var type = mechanism == "SCRAM-SHA-256" ? ScramMechanismType.ScramSha256 : ScramMechanismType.ScramSha512;

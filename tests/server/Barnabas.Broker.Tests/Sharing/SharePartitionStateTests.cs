@@ -141,7 +141,7 @@ public sealed class SharePartitionStateTests
     }
 
     [Fact]
-    public void Batch_optimized_mode_completes_the_batch_that_reaches_max_records()
+    public void Batch_optimized_mode_exceeds_max_records_to_acquire_a_whole_batch()
     {
         Assert.Equal([new(0, 9, 1)], _state.Acquire("a", new ShareAcquisition(3, 500, false), 0, (byte[])[.. At(0, 10), .. At(10, 10)], Settings, _nowMs));
     }

@@ -39,7 +39,7 @@ public sealed class ClientTelemetryTests
     }
 
     [Fact]
-    public async Task Early_oversized_and_unknown_telemetry_requests_are_rejected()
+    public async Task Telemetry_requests_are_rejected_if_sent_too_early_or_too_large_or_for_an_unknown_subscription()
     {
         await using var broker = await StartAsync(("telemetry.max.bytes", "200"));
         await using var raw = await RawClient.ConnectAsync(broker, "app-1");

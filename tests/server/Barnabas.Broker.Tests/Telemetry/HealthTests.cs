@@ -81,7 +81,7 @@ public sealed class HealthTests
     }
 
     [Fact]
-    public void The_dashboard_selects_only_the_totals_of_counters_that_also_have_per_topic_series()
+    public void Dashboard_queries_for_traffic_counters_select_the_broker_total_and_exclude_per_topic_series()
     {
         var root = new DirectoryInfo(AppContext.BaseDirectory);
         while (!Directory.Exists(Path.Combine(root.FullName, "deploy", "monitoring")))

@@ -10,7 +10,7 @@ namespace Barnabas.Broker.Tests.Telemetry;
 public sealed class TelemetryEndpointTests
 {
     [Fact]
-    public async Task Topic_request_log_and_cluster_metrics_use_Kafka_exporter_names()
+    public async Task Broker_and_controller_metrics_use_the_Kafka_exporter_names()
     {
         await using var broker = await StartAsync();
         await using var client = await TopicClient.CreateAsync(broker, "orders");

@@ -27,7 +27,7 @@ public sealed class LongRunningGroupTests : IDisposable
     [InlineData(GroupType.Consumer)]
     [InlineData(GroupType.Share)]
     [InlineData(GroupType.Streams)]
-    public void A_member_expires_later_if_its_removal_cannot_be_written(GroupType type)
+    public void Member_expiration_is_retried_if_the_removal_cannot_be_written(GroupType type)
     {
         Heartbeat(type, 0);
         _coordinator.Log.RejectsAppends = true;

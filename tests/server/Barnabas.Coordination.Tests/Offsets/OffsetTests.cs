@@ -12,7 +12,7 @@ public sealed class OffsetTests
     private readonly ShardHarness _shard = new();
 
     [Fact]
-    public void OffsetFetch_returns_the_committed_offset_leader_epoch_and_metadata()
+    public void OffsetFetch_returns_the_committed_offset_with_its_leader_epoch_and_metadata()
     {
         Commit(7, epoch: 3, metadata: "note");
         var answer = Fetch();

@@ -39,7 +39,7 @@ public sealed class CoordinatorFailureTests
     }
 
     [Fact]
-    public void Directly_applied_changes_are_reverted_if_their_records_are_too_large()
+    public void State_changes_made_directly_by_an_operation_are_reverted_if_its_records_are_too_large()
     {
         using var runtime = Load();
         var kept = runtime.WriteAsync(Tp, shard => shard.Add("kept"));
@@ -49,7 +49,7 @@ public sealed class CoordinatorFailureTests
     }
 
     [Fact]
-    public void Directly_applied_changes_are_reverted_if_only_the_previous_batch_is_appended()
+    public void State_changes_made_directly_by_an_operation_are_reverted_if_its_append_fails_after_the_previous_batch_succeeded()
     {
         using var runtime = Load();
         var (first, second) = (new string('a', 600), new string('b', 600));

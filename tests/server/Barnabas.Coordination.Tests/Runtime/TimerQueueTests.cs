@@ -5,7 +5,7 @@ namespace Barnabas.Coordination.Tests.Runtime;
 public sealed class TimerQueueTests
 {
     [Fact]
-    public void A_rescheduled_operation_runs_once_at_its_latest_deadline()
+    public void A_rescheduled_operation_runs_once_at_the_most_recently_set_deadline()
     {
         for (var seed = 0; seed < 200; seed++)
         {

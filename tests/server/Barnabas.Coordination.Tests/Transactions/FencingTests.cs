@@ -51,7 +51,7 @@ public sealed class FencingTests
     }
 
     [Fact]
-    public void A_future_producer_epoch_returns_ProducerFenced_or_NotCoordinator_if_the_coordinator_lost_leadership()
+    public void A_future_producer_epoch_returns_ProducerFenced_normally_and_NotCoordinator_after_leadership_is_lost()
     {
         var harness = new TransactionHarness();
         var newer = harness.Init() with { ProducerEpoch = 5 };
@@ -74,7 +74,7 @@ public sealed class FencingTests
     }
 
     [Fact]
-    public void InitProducerId_with_an_expected_producer_succeeds_for_an_unknown_transactional_id()
+    public void InitProducerId_with_an_expected_producer_id_and_epoch_succeeds_for_an_unknown_transactional_id()
     {
         var harness = new TransactionHarness();
         Assert.Equal(ErrorCode.None, harness.Init(expected: new ProducerIdAndEpoch(5, 3)).Error);

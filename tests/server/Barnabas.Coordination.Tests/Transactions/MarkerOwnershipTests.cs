@@ -52,7 +52,7 @@ public sealed class MarkerOwnershipTests : ITransactionMarkers, IDisposable
     }
 
     [Fact]
-    public void A_new_leader_sends_markers_only_after_the_decision_is_below_the_high_watermark()
+    public void A_new_coordinator_sends_markers_only_after_the_prepare_record_is_below_the_high_watermark()
     {
         Advance(6_000);
         Assert.Empty(_writes);

@@ -129,7 +129,7 @@ public sealed class TimeoutAndReplayTests
     }
 
     [Fact]
-    public void Listing_filters_by_state_producer_duration_and_pattern()
+    public void ListTransactions_filters_by_state_or_producer_id_or_duration_or_id_pattern()
     {
         var harness = new TransactionHarness();
         var producer = harness.Init();

@@ -60,7 +60,7 @@ public sealed class AclSpellingTests
     }
 
     [Fact]
-    public void An_ambiguous_legacy_principal_always_matches_Deny_ACLs_but_matches_Allow_ACLs_only_with_mapping_rules()
+    public void An_ambiguous_legacy_spelling_of_a_principal_always_matches_in_Deny_ACLs_but_needs_mapping_rules_in_Allow_ACLs()
     {
         Assert.False(MayRead(@"line\#2", Options, "::1", ("User:*", "*", Allow), ("User:line#2", "*", Deny)));
         Assert.False(MayRead(@"line\#2", Options, "::1", ("User:line#2", "*", Allow)));

@@ -26,7 +26,7 @@ public sealed class StandardAuthorizerTests
     }
 
     [Fact]
-    public void Allow_everyone_applies_only_to_resources_without_ACLs()
+    public void AllowEveryoneIfNoAclFound_applies_only_to_resources_without_ACLs()
     {
         var authorizer = With([Topic("t", Literal, "User:bob", Read)], allowsWithoutAcls: true);
         Assert.True(May(authorizer, Alice, Write, "other"));

@@ -58,7 +58,7 @@ public sealed class CheckpointOwnershipTests : IDisposable
     }
 
     [Fact]
-    public void Truncation_lowers_every_checkpointed_offset_under_any_policy()
+    public void Truncation_lowers_every_checkpointed_offset_even_after_compaction_is_disabled()
     {
         var log = CompactedUpTo4();
         log.MaybeIncrementLogStartOffset(3);

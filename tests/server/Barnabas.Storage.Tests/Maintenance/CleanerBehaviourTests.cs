@@ -157,7 +157,7 @@ public sealed class CleanerBehaviourTests
     }
 
     [Fact]
-    public async Task Threads_and_backoff_change_at_run_time_and_a_failed_thread_restarts()
+    public async Task The_cleaner_thread_count_and_backoff_can_be_changed_at_run_time_and_a_failed_thread_restarts()
     {
         using var fixture = new MaintenanceFixture(cleaner: new() { Threads = 0, BackoffMs = 1_000_000 });
         var cleaner = fixture.Manager.Cleaner;

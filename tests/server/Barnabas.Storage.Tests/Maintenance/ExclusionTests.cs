@@ -38,7 +38,7 @@ public sealed class ExclusionTests : IDisposable
     }
 
     [Fact]
-    public void An_aborted_compaction_does_not_delete_the_output_of_a_recreated_topic()
+    public void The_aborted_compaction_of_a_deleted_topic_does_not_delete_the_compaction_output_of_the_recreated_topic()
     {
         _fixture.AppendSegment(_fixture.Create(), ("a", "1"), ("a", "2"));
         using var old = _fixture.BeginCompaction();

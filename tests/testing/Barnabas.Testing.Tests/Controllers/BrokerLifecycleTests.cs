@@ -78,7 +78,7 @@ public sealed class BrokerLifecycleTests
     }
 
     [Fact]
-    public void A_controller_failover_ignores_a_closed_advertised_listener_and_still_detects_a_dead_broker()
+    public void A_new_active_controller_detects_a_dead_broker_but_does_not_fence_one_whose_external_listener_is_unreachable()
     {
         var cluster = new DedicatedCluster(
             2,

@@ -15,7 +15,7 @@ public sealed class LostRecordsTests
     [Theory]
     [InlineData(".log")]
     [InlineData("")]
-    public void A_last_leader_without_segments_is_not_elected(string deletedSuffix)
+    public void The_last_known_leader_is_not_elected_if_its_segments_are_missing(string deletedSuffix)
     {
         var cluster = new DedicatedCluster(2).Begin();
         cluster.Produce(5);
@@ -32,7 +32,7 @@ public sealed class LostRecordsTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_last_leader_without_partition_metadata_keeps_its_log(int brokers)
+    public void The_last_known_leader_keeps_its_log_if_its_partition_metadata_file_is_missing(int brokers)
     {
         var cluster = new DedicatedCluster(brokers).Begin();
         var ids = cluster.Partition.Replicas;
@@ -66,7 +66,7 @@ public sealed class LostRecordsTests
     [Theory]
     [InlineData(0)]
     [InlineData(5)]
-    public void An_intact_last_leader_leads_at_once_after_a_clean_shutdown(int records)
+    public void The_last_known_leader_is_reelected_immediately_after_a_clean_shutdown_if_its_log_is_intact(int records)
     {
         var cluster = new DedicatedCluster(2).Begin();
         cluster.Produce(records);
@@ -78,7 +78,7 @@ public sealed class LostRecordsTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_last_leader_that_returns_with_a_stale_disk_follows_a_complete_replica(int minIsr)
+    public void The_last_known_leader_becomes_a_follower_of_a_complete_replica_if_it_restarts_with_a_stale_disk(int minIsr)
     {
         var cluster = new DedicatedCluster(3).Begin(minIsr);
         cluster.Produce(2);
@@ -95,7 +95,7 @@ public sealed class LostRecordsTests
     }
 
     [Fact]
-    public void A_last_leader_that_lost_its_tail_follows_the_longest_log()
+    public void The_replica_with_the_longest_log_is_elected_if_the_last_known_leader_lost_its_newest_records()
     {
         var cluster = LoseTailOfLastLeader();
         cluster.Start(1, 2, 3);
@@ -112,7 +112,7 @@ public sealed class LostRecordsTests
     }
 
     [Fact]
-    public void The_last_leader_is_elected_if_no_other_broker_returns()
+    public void The_last_known_leader_is_elected_if_no_other_broker_restarts()
     {
         var cluster = new DedicatedCluster(3).Begin();
         cluster.Produce(5);
@@ -125,7 +125,7 @@ public sealed class LostRecordsTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void An_intact_last_leader_is_elected_without_a_timeout_if_all_brokers_return(int brokers)
+    public void The_last_known_leader_is_elected_without_delay_if_its_log_is_intact_and_all_brokers_restart(int brokers)
     {
         var cluster = new DedicatedCluster(brokers).Begin();
         var ids = cluster.Partition.Replicas;

@@ -13,7 +13,7 @@ public sealed class ReplacedDiskTests
     [Theory]
     [InlineData(WithElr)]
     [InlineData(WithoutElr)]
-    public void Replicas_lead_after_every_disk_was_replaced_in_turn(string release)
+    public void A_replica_can_become_leader_with_all_records_after_every_disk_was_replaced_in_turn(string release)
     {
         var cluster = new DedicatedCluster(3, release: release).Begin(minIsr: 2);
         cluster.Produce(5);
@@ -32,7 +32,7 @@ public sealed class ReplacedDiskTests
     [Theory]
     [InlineData(WithElr)]
     [InlineData(WithoutElr)]
-    public void An_emptied_last_leader_is_not_elected_across_restarts_and_leads_when_its_disk_returns(string release)
+    public void The_last_known_leader_is_not_elected_with_an_empty_disk_but_is_elected_once_its_original_disk_is_restored(string release)
     {
         var (cluster, disk) = LoseDiskOfLastLeader(release);
         AssertStaysOffline(cluster);
@@ -50,7 +50,7 @@ public sealed class ReplacedDiskTests
     [Theory]
     [InlineData(WithElr)]
     [InlineData(WithoutElr)]
-    public void An_unclean_election_prefers_the_replica_with_records_and_the_emptied_one_recovers(string release)
+    public void An_unclean_election_prefers_the_replica_with_records_and_the_replica_with_an_empty_disk_catches_up(string release)
     {
         var (cluster, _) = LoseDiskOfLastLeader(release);
         cluster.ElectUncleanly();

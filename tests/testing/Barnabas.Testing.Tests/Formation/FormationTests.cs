@@ -129,7 +129,7 @@ public sealed class FormationTests
     [InlineData(1, 0)]
     [InlineData(2, 1)]
     [InlineData(3, 2)]
-    public void Two_empty_static_voters_do_not_outvote_the_one_with_data(int seed, int survivor)
+    public void Two_static_voters_with_empty_disks_wait_for_the_voter_that_has_the_data(int seed, int survivor)
     {
         var world = new FormationWorld(seed);
         Host[] hosts = [world.Add(1, Static), world.Add(2, Static), world.Add(3, Static)];

@@ -55,7 +55,7 @@ public sealed class QuorumRepairTests
     }
 
     [Fact]
-    public void A_voter_logs_the_voters_that_lost_their_metadata_directories()
+    public void A_voter_logs_which_other_voters_lost_their_metadata_directories()
     {
         var (a, b, c) = Grow();
         a.Kill();

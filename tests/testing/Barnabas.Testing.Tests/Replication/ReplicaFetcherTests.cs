@@ -61,7 +61,7 @@ public sealed class ReplicaFetcherTests
     }
 
     [Fact]
-    public void A_fetch_that_was_lost_in_a_power_failure_does_not_delay_the_returning_leader()
+    public void A_fetch_lost_when_the_leader_loses_power_does_not_delay_replication_after_that_leader_is_reelected()
     {
         var scenario = new ReplicationScenario(3, "broker.session.timeout.ms=2000", "broker.heartbeat.interval.ms=500");
         scenario.Create("words", [1, 2]);

@@ -102,7 +102,7 @@ public sealed class ReplicaLifecycleTests
     }
 
     [Fact]
-    public void A_replica_goes_offline_only_while_the_cluster_has_tiered_storage()
+    public void A_replica_is_offline_only_while_its_topic_enables_remote_storage_and_the_cluster_has_tiered_storage()
     {
         var scenario = new ReplicationScenario(1, "remote.log.storage.system.enable=true", "log.retention.check.interval.ms=1000");
         scenario.Create("words", [1], 1, "remote.storage.enable=true", "retention.ms=5000");
@@ -121,7 +121,7 @@ public sealed class ReplicaLifecycleTests
     }
 
     [Fact]
-    public void A_follower_that_needs_tiered_segments_leaves_the_ISR_and_is_deleted_with_its_topic()
+    public void A_follower_replica_that_needs_tiered_segments_leaves_the_ISR_and_its_log_is_deleted_with_the_topic()
     {
         var scenario = new ReplicationScenario(3);
         scenario.Create("words", [1, 2, 3]);
