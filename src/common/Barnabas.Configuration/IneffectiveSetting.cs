@@ -19,7 +19,9 @@ internal sealed record IneffectiveSetting(string Problem, bool IsWarning = true)
         "num.network.threads",
     ];
 
-    /// <summary>Checks a key of the node's file. <see cref="UnknownBrokerKeys"/> reports the unknown ones.</summary>
+    /// <summary>
+    /// Checks whether a key in the node's configuration file has an effect. Unknown keys are reported by <see cref="UnknownBrokerKeys"/> instead.
+    /// </summary>
     public static IneffectiveSetting? OfStatic(BrokerConfig config, string name, string value)
     {
         if (config.FindKey(name) is not { } key)

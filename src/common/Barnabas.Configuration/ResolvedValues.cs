@@ -70,8 +70,8 @@ internal sealed partial class ResolvedValues
     }
 
     /// <summary>
-    /// Returns a copy of the error without resolved values. A rejected value that came from a provider is hidden even if it is below the minimum length for
-    /// redaction.
+    /// Returns a copy of the error in which values from config providers are redacted. If the rejected value itself came from a provider, it is always hidden,
+    /// even though short values are normally not redacted.
     /// </summary>
     public ConfigException Redact(ConfigException error)
     {

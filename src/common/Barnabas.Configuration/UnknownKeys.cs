@@ -9,7 +9,10 @@ public static class UnknownKeys
     public static string Describe(IEnumerable<string> names, IReadOnlyCollection<string> known) =>
         string.Join(", ", names.Select(name => Describe(name, known.Contains(name) ? null : Nearest(name, known))).Distinct());
 
-    /// <summary>Formats the keys that no client type defines, or returns an empty string. One file is often shared by several client types.</summary>
+    /// <summary>
+    /// Formats the keys that no client type defines, or returns an empty string. The keys of all client types count as known, because several client types
+    /// often share one file.
+    /// </summary>
     public static string DescribeOfClient(IReadOnlyList<string> names)
     {
         if (names.Count == 0)

@@ -21,8 +21,8 @@ public ref partial struct MessageReader
     }
 
     /// <summary>
-    /// The initial capacity of a list of references: its count, capped so that it uses no more memory than the remaining bytes. The list grows as elements are
-    /// read.
+    /// Returns the initial capacity for a list of references. The declared element count is capped so that the list uses no more memory than the unread bytes
+    /// of the message. The list grows as elements are read.
     /// </summary>
     internal readonly int CapacityFor(int count) => Math.Min(count, 4 + (Remaining / IntPtr.Size));
 

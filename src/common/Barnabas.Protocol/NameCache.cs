@@ -26,7 +26,7 @@ internal static class NameCache
         return name;
     }
 
-    /// <summary>FNV-1a, folded.</summary>
+    /// <summary>Computes the FNV-1a hash of the bytes, and mixes its high bits into its low bits.</summary>
     private static uint Hash(ReadOnlySpan<byte> bytes)
     {
         var hash = 2166136261u;

@@ -23,7 +23,7 @@ public interface ITransport
     /// <exception cref="TransportException">The connection fails.</exception>
     ValueTask<ITransportConnection> ConnectAsync(string host, int port, CancellationToken cancellationToken);
 
-    /// <summary>Returns a transport that uses the given socket buffer sizes in bytes, or this one if it has no socket buffers.</summary>
+    /// <summary>Returns a transport that uses the given socket buffer sizes in bytes. A transport without socket buffers returns itself.</summary>
     /// <param name="receiveBytes">The size of receive buffers; null leaves it as it is.</param>
     /// <param name="sendBytes">The size of send buffers; null leaves it as it is.</param>
     ITransport WithBuffers(int? receiveBytes, int? sendBytes) => this;

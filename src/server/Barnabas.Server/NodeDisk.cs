@@ -21,7 +21,10 @@ internal sealed class NodeDisk : IDisposable
 
     public IDisk Disk { get; }
 
-    /// <summary>Stops a node. After a directory has timed out, its threads may never return, so the wait for them is limited.</summary>
+    /// <summary>
+    /// Stops a node. If I/O in a log directory has timed out, waits only a limited time for the shutdown, because threads that are blocked on that disk may
+    /// never return.
+    /// </summary>
     /// <returns>False if the shutdown was abandoned. The next start then recovers the logs.</returns>
     public async Task<bool> StopAsync(IAsyncDisposable node)
     {

@@ -12,7 +12,10 @@ internal static class ProcessThreading
     /// </summary>
     public static void DisableInlineCompletions() => Environment.SetEnvironmentVariable(InlineCompletions, null);
 
-    /// <summary>Lets the thread pool replace blocked threads immediately; by default it adds only one or two per second. They are created on demand.</summary>
+    /// <summary>
+    /// Raises the thread pool's minimum thread count, so that blocked threads are replaced immediately. By default, the pool adds only one or two threads per
+    /// second. The extra threads are created on demand.
+    /// </summary>
     public static void ReservePoolThreads()
     {
         ThreadPool.GetMinThreads(out var workers, out var completionPorts);

@@ -9,7 +9,7 @@ public static class DiskExtensions
 
     /// <summary>
     /// Whether a write failed because the disk is full or a quota is exceeded. Running out of file descriptors also qualifies, because it is equally temporary.
-    /// A failed flush never does: earlier writes may be lost, so it is a disk failure.
+    /// A failed flush is always treated as a disk failure instead, because earlier writes may have been lost.
     /// </summary>
     public static bool IsDiskFull(this Exception failure)
     {

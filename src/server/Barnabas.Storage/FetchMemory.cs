@@ -1,8 +1,8 @@
 namespace Barnabas.Storage;
 
 /// <summary>
-/// Counts the memory that unsent fetch responses hold: copies of segment data, and tail cache chunks that were evicted while in use. At the limit, reads
-/// return file ranges instead, so a slow consumer never makes another one wait. Thread-safe.
+/// Counts the memory that unsent fetch responses hold: copies of segment data, and tail cache chunks that were evicted while in use. At the limit, reads return
+/// file ranges instead of copying data, so a slow consumer never blocks other consumers. Thread-safe.
 /// </summary>
 internal sealed class FetchMemory(long maxBytes = 64L * 1024 * 1024)
 {

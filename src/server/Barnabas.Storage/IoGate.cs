@@ -1,8 +1,8 @@
 namespace Barnabas.Storage;
 
 /// <summary>
-/// Limits the request threads that one log, or one log directory, can block. Further requests wait in order without a thread, until a permit is free or the
-/// directory goes offline. Thread-safe.
+/// Limits how many request threads can be blocked on I/O for one log or one log directory. Additional requests wait asynchronously, in arrival order, until a
+/// permit is free or the directory goes offline. Thread-safe.
 /// </summary>
 /// <param name="maxThreads">The number of permits.</param>
 /// <param name="directory">The directory whose failure ends all waits.</param>

@@ -5,8 +5,8 @@ using Barnabas.Protocol.Buffers;
 namespace Barnabas.Storage;
 
 /// <summary>
-/// Reuses arrays that are too large for <see cref="ByteArrayPool"/> until they are garbage collected. Otherwise, decompressing large batches allocates
-/// gigabytes between two collections. Thread-safe.
+/// Pools arrays that are too large for <see cref="ByteArrayPool"/>. Returned arrays are held weakly and can be reused until they are garbage collected. Without
+/// this reuse, decompressing large batches would allocate gigabytes between collections. Thread-safe.
 /// </summary>
 internal sealed class LargeArrayRecycler : ArrayPool<byte>
 {

@@ -5,8 +5,8 @@ using Barnabas.Storage.Segments;
 namespace Barnabas.Storage;
 
 /// <summary>
-/// The directory and segments of one <see cref="UnifiedLog"/>. They change only under the append lock. A reader takes no lock: it calls
-/// <see cref="BeginRead"/> first, and reads again if the files have changed by the end, whether the read failed or not.
+/// The directory and segments of one <see cref="UnifiedLog"/>. They change only under the append lock. A reader takes no lock: it calls <see cref="BeginRead"/>
+/// first, and must retry if the files changed during the read, even if the read succeeded.
 /// </summary>
 internal sealed class LocalLog(LogServices services, LogDirectoryState logDirectory, string directory, LoadedLog loaded, Lock appendLock)
 {
@@ -43,7 +43,10 @@ internal sealed class LocalLog(LogServices services, LogDirectoryState logDirect
     /// <summary>Incremented for each new segment. Starts at 1, so that the first flush includes the directory.</summary>
     public int DirectoryVersion { get; private set; } = 1;
 
-    /// <summary>Lets a flush or repair detect that the log was truncated while it ran without the append lock.</summary>
+    /// <summary>
+    /// The number of times that the log has been truncated. A flush or repair that runs without the append lock uses this count to detect a concurrent
+    /// truncation.
+    /// </summary>
     public int TruncationCount => Volatile.Read(ref _truncationCount);
 
     public StorageWorkers Workers => services.Workers.For(LogDirectory);

@@ -113,7 +113,10 @@ public sealed class LogDirectory : IDisposable
         CleanShutdown.Delete();
     }
 
-    /// <summary>Rewrites the checkpoints that have a higher offset for a partition than its log, or any offset if it has no log here.</summary>
+    /// <summary>
+    /// Rewrites each checkpoint file that has a stale entry for the partition. An entry is stale if it is above the log's corresponding offset, or if the
+    /// partition has no log in this directory.
+    /// </summary>
     /// <exception cref="KafkaStorageException">The disk failed or is full.</exception>
     internal void CorrectCheckpoints(TopicPartition partition, UnifiedLog? log)
     {

@@ -31,8 +31,8 @@ internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog l
     public long LastFlushMs => Volatile.Read(ref _lastFlushMs);
 
     /// <summary>
-    /// Whether the log is compacted or has gaps within its segments. In any other log, recovery treats a gap between two unflushed segments as lost writes.
-    /// A log with gaps must therefore flush each segment before it creates the next.
+    /// Whether the log is compacted or has offset gaps within its segments. Recovery normally detects lost writes by a gap between two unflushed segments. That
+    /// check does not work for a log with legitimate gaps, so such a log must flush each segment before creating the next.
     /// </summary>
     public bool HasOffsetGaps { get; private set; } = loaded.HasOffsetGaps;
 
@@ -69,7 +69,7 @@ internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog l
             FlushSegments(log.Segments.Length);
     }
 
-    /// <summary>Lowers the offsets after the log end offset was reset.</summary>
+    /// <summary>Lowers the flushed offset and the recovery point after the log has been truncated.</summary>
     public void OnTruncated()
     {
         Volatile.Write(ref _flushedOffset, Math.Min(_flushedOffset, log.LogEndOffset));

@@ -88,8 +88,9 @@ public sealed partial class LogManager
     }
 
     /// <summary>
-    /// Chooses between two logs of a partition, which exist when a disk returns after its replicas were re-created elsewhere. A log with records wins
-    /// over an empty one, then the one in the directory that the metadata names. Null if neither rule applies.
+    /// Returns which of two logs of the same partition to discard. Duplicates occur when a disk comes back online after its replicas were re-created elsewhere.
+    /// If only one log has records, that log is kept. Failing that, the log in the directory assigned in the metadata is kept. Returns null if no choice can be
+    /// made.
     /// </summary>
     private UnifiedLog? ChooseDuplicateToDiscard(UnifiedLog first, UnifiedLog second)
     {

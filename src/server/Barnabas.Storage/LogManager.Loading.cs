@@ -7,7 +7,9 @@ public sealed partial class LogManager
 {
     private readonly HashSet<TopicPartition> _removedLogs = [];
 
-    /// <summary>Whether startup found a checkpointed high watermark for a partition, but not its directory. True only for the first call.</summary>
+    /// <summary>
+    /// Whether the partition had a checkpointed high watermark at startup but its directory was missing. Returns true at most once per partition.
+    /// </summary>
     internal bool TakeRemovedLog(TopicPartition partition) => _removedLogs.Remove(partition);
 
     /// <summary>Loads all logs in parallel, and recovers those in directories that were not shut down cleanly.</summary>

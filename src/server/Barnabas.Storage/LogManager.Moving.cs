@@ -104,7 +104,10 @@ public sealed partial class LogManager
         }
     }
 
-    /// <summary>Promotes a complete future log whose current log is missing because the process exited between the two renames.</summary>
+    /// <summary>
+    /// Makes a fully copied future log the partition's current log. This finishes a move in which the process exited after renaming the old log's directory but
+    /// before renaming the future log's directory.
+    /// </summary>
     private UnifiedLog? Promote(TopicPartition partition, Uuid topicId, Uuid? directoryId)
     {
         if (!_futureLogs.TryGetValue(partition, out var future) || future.TopicId != topicId || (directoryId is { } id && DirectoryOf(future).Id != id))

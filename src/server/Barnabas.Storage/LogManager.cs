@@ -11,7 +11,10 @@ namespace Barnabas.Storage;
 /// </summary>
 public sealed partial class LogManager : IDisposable
 {
-    /// <summary>The maximum number of preferred directory entries, which matches the largest reassignment. Further preferences are ignored.</summary>
+    /// <summary>
+    /// The maximum number of partitions for which a preferred log directory is stored, equal to the maximum size of a reassignment. Preferences beyond this
+    /// limit are ignored.
+    /// </summary>
     private const int MaxPreferred = 10_000;
 
     private readonly LogServices _services;

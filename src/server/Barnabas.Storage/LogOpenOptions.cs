@@ -12,21 +12,29 @@ public sealed record LogOpenOptions(long RecoveryPoint = 0, long LogStartOffset 
     /// <summary>The other copies of the log.</summary>
     internal Redundancy Redundancy { get; init; }
 
-    /// <summary>The offset below which records are known to have been flushed, even if they are verified again.</summary>
+    /// <summary>
+    /// The offset below which records are known to have been flushed. It can be above the recovery point if flushed records must be verified again.
+    /// </summary>
     internal long DurableOffset
     {
         get => Math.Max(field, RecoveryPoint);
         init;
     }
 
-    /// <summary>Whether the log cannot have been truncated below <see cref="DurableOffset"/>.</summary>
+    /// <summary>
+    /// Whether the log is known to have extended to at least <see cref="DurableOffset"/>. If true, a shorter log indicates lost data, not an intentional
+    /// truncation.
+    /// </summary>
     internal bool IsEndKnown
     {
         get => field || HadCleanShutdown;
         init;
     }
 
-    /// <summary>Whether this is the metadata log, which has no offset gaps and never loses flushed records unless it can fetch them again.</summary>
+    /// <summary>
+    /// Whether this is the metadata log. That log has no offset gaps, and recovery discards its flushed records only if they can be fetched again from another
+    /// node.
+    /// </summary>
     internal bool IsMetadataLog { get; init; }
 
     /// <summary>Whether an operator has asked to drop damaged batches and keep those that follow.</summary>

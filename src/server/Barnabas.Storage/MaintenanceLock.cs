@@ -24,7 +24,7 @@ internal sealed class MaintenanceLock
     /// <summary>Whether the current compaction must not take another step.</summary>
     public bool IsCompactionAborted => _compaction == CompactionState.Aborted;
 
-    /// <summary>Takes the lock for a step that leaves a running compaction valid.</summary>
+    /// <summary>Takes the maintenance lock without aborting a running compaction. Use it for operations that do not invalidate the compaction.</summary>
     public Lock.Scope Enter() => _lock.EnterScope();
 
     /// <summary>Takes the lock for an operation that invalidates a running compaction.</summary>

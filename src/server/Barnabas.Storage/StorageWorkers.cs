@@ -30,7 +30,10 @@ public sealed class StorageWorkers : IDisposable
         _queue = _maxThreads > 0 ? [] : null;
     }
 
-    /// <summary>The workers of one log directory, so that a slow disk cannot take the threads of another. They stop with these workers.</summary>
+    /// <summary>
+    /// Returns the dedicated workers of a log directory, so that a slow disk cannot occupy the threads of other directories. The returned workers stop when
+    /// this instance stops.
+    /// </summary>
     internal StorageWorkers For(LogDirectoryState directory)
     {
         if (_queue is null)

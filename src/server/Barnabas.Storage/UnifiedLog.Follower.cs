@@ -61,7 +61,10 @@ public sealed partial class UnifiedLog
         }
     }
 
-    /// <summary>The length of the leading batches that fit one segment. The first batch always does, since the leader has accepted it.</summary>
+    /// <summary>
+    /// Returns the total size in bytes of the leading batches that fit into one segment. The first batch is included regardless of its size, because the leader
+    /// has already accepted it.
+    /// </summary>
     private int LengthForOneSegment(ReadOnlySpan<byte> bytes, int segmentBytes, out bool hasGap)
     {
         hasGap = false;

@@ -31,7 +31,7 @@ public sealed partial class UnifiedLog
 
     /// <summary>
     /// Reads for a fetch response, as <see cref="Read"/>. Completes synchronously if the records are in memory or few threads are reading from the disk;
-    /// otherwise it waits without a thread.
+    /// otherwise it waits asynchronously.
     /// </summary>
     internal ValueTask<FetchDataInfo> ReadAsync(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, CancellationToken cancellationToken) =>
         TryRead(offset, maxBytes, isolation, minOneMessage, mayBeInFile: true, mayBlock: false) is { } data

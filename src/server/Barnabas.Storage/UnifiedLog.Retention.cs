@@ -70,8 +70,8 @@ public sealed partial class UnifiedLog
     }
 
     /// <summary>
-    /// One further step of retention: durably deletes the first segment if it is below the log start offset. Deleting one segment at a time
-    /// leaves no gap after a crash. Appends continue during the fsync.
+    /// Durably deletes the oldest segment if it is entirely below the log start offset. Retention deletes one segment at a time, so that a crash cannot leave a
+    /// gap in the log. Appends continue during the fsync.
     /// </summary>
     /// <returns>Whether a segment was deleted.</returns>
     internal bool DeleteFirstExpiredSegment()

@@ -13,8 +13,8 @@ public sealed partial class UnifiedLog
     }
 
     /// <summary>
-    /// Chooses the base offset of a new segment that will hold the given offset range. An offset gap before the range falls inside the new segment, where
-    /// recovery can recognize the gap.
+    /// Chooses the base offset of a new segment that will hold the given offset range. If an offset gap precedes the range, the segment starts before its first
+    /// record, so that recovery can recognize the gap as legitimate.
     /// </summary>
     private long BaseOffsetFor(long firstOffset, long lastOffset) =>
         lastOffset - LogEndOffset <= int.MaxValue ? LogEndOffset : Math.Max(firstOffset - 1, lastOffset - int.MaxValue);

@@ -140,8 +140,8 @@ public sealed partial class UnifiedLog : IDisposable
     internal Epochs.EpochEntry? CheckpointedEpoch { get; set; }
 
     /// <summary>
-    /// The offset below which this log is compacted, for <c>cleaner-offset-checkpoint</c>. Truncation lowers it under every cleanup policy.
-    /// Set under the maintenance lock.
+    /// The offset below which this log is compacted, for <c>cleaner-offset-checkpoint</c>. Truncating the log lowers this offset, regardless of the cleanup
+    /// policy. Set under the maintenance lock.
     /// </summary>
     internal long CleanerOffset
     {

@@ -41,7 +41,9 @@ public sealed partial class BrokerConfig
         return ConfigDefinitions.Broker.TryGet(rest[mechanism.Length..], out key);
     }
 
-    /// <summary>The key that a name sets, with or without a listener prefix; null if the key is unknown or the node has no such listener.</summary>
+    /// <summary>
+    /// Finds the key definition for a property name, which may have a listener prefix. Returns null if the key is unknown or the node has no such listener.
+    /// </summary>
     internal ConfigKey? FindKey(string name)
     {
         if (ConfigDefinitions.Broker.TryGet(name, out var key) || ConfigDefinitions.BrokerExtras.TryGet(name, out key))

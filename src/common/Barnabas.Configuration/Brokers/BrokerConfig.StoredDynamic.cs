@@ -15,8 +15,8 @@ public sealed partial class BrokerConfig
     internal IReadOnlyDictionary<string, ConfigException> InvalidSettings { get; private set; } = new Dictionary<string, ConfigException>();
 
     /// <summary>
-    /// Like <see cref="WithDynamic"/>, but an invalid value or an unresolvable variable affects only its own key. That key keeps its dynamic value
-    /// from this configuration, or is skipped if it has none. An invalid retention setting disables that kind of retention.
+    /// Like <see cref="WithDynamic"/>, but an invalid value or an unresolvable variable affects only its own key. The affected key keeps its current dynamic
+    /// value, or is skipped if there is no such value. An invalid retention setting disables that kind of retention.
     /// </summary>
     internal BrokerConfig WithStoredDynamic(IReadOnlyDictionary<string, string> forThisBroker, IReadOnlyDictionary<string, string> forAll)
     {

@@ -60,8 +60,8 @@ public static class BrokerConfigDescriber
     }
 
     /// <summary>
-    /// Marks the setting of a topic or group as sensitive if it inherits a value that a config provider supplied to the broker. The variable is not
-    /// shown in its place, because clients parse these values and copy them to other clusters.
+    /// Marks a topic or group setting as sensitive if it inherits a broker value that came from a config provider. The unresolved variable is not shown instead
+    /// of the value, because clients parse topic and group settings and copy them to other clusters.
     /// </summary>
     internal static ResolvedConfig HideIfResolved(BrokerConfig config, ResolvedConfig entry, IEnumerable<string> brokerKeys) =>
         entry.Source is ConfigSource.DynamicTopicConfig or ConfigSource.GroupConfig

@@ -3,8 +3,8 @@ using Barnabas.Configuration.Security;
 namespace Barnabas.Configuration.Brokers;
 
 /// <summary>
-/// Finds misspelled, misplaced and unsupported keys whose loss would leave a node less protected than its file says. Other unknown keys only cause
-/// a warning (<see cref="UnknownBrokerKeys"/>).
+/// Finds misspelled, misplaced and unsupported security keys. Ignoring such a key would leave the node less secure than its configuration file specifies. Other
+/// unknown keys only cause a warning (<see cref="UnknownBrokerKeys"/>).
 /// </summary>
 internal static class IneffectiveSecurityKeys
 {
@@ -48,7 +48,10 @@ internal static class IneffectiveSecurityKeys
         }
     }
 
-    /// <summary>The startup error of a node or worker for such a key. It names the setting that exempts the key.</summary>
+    /// <summary>
+    /// Creates the startup error that a node or Connect worker reports for a security key that has no effect. The message explains how to exempt the key from
+    /// this check.
+    /// </summary>
     public static ConfigException Error(string name, string problem) =>
         new(
             $"The security setting {name} has no effect: {problem}. "

@@ -8,7 +8,10 @@ namespace Barnabas.Configuration.Brokers;
 /// </summary>
 internal static class LegacyProperties
 {
-    /// <summary>The node id of the controller that runs in place of a single ZooKeeper server. The servers of an ensemble add their myid.</summary>
+    /// <summary>
+    /// The node id of the controller that runs in place of a single ZooKeeper server. In an ensemble, each controller's node id is this value plus the server's
+    /// myid.
+    /// </summary>
     public const int ZooKeeperNodeId = 3000;
 
     private const string ControllerListener = "CONTROLLER";
@@ -24,7 +27,10 @@ internal static class LegacyProperties
                 .Select(server => server.Contains(':', StringComparison.Ordinal) && !server.EndsWith(']') ? server : $"{server}:2181"),
         ];
 
-    /// <summary>Changes a file with one ZooKeeper server, which by default runs its own controller, to use the controller at that address.</summary>
+    /// <summary>
+    /// Returns a copy of a broker's properties in which the controller at the given ZooKeeper address is the only voter. By default, a broker that lists a
+    /// single ZooKeeper server runs its own controller instead.
+    /// </summary>
     public static Dictionary<string, string> UseZooKeeperController(IReadOnlyDictionary<string, string> properties, string server) =>
         new(properties, StringComparer.Ordinal) { [Voters] = $"{ZooKeeperNodeId}@{server}" };
 

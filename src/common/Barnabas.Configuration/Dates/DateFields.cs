@@ -1,8 +1,8 @@
 namespace Barnabas.Configuration.Dates;
 
 /// <summary>
-/// The fields parsed from one date string, and their order. As in Java's Calendar, the last complete way of specifying the day wins, and out-of-range values
-/// carry into the next field.
+/// The fields parsed from one date string, and the order in which they were set. As in Java's Calendar, if several combinations of fields specify the day, the
+/// last complete combination is used. Out-of-range values carry into the next field.
 /// </summary>
 internal sealed class DateFields
 {
@@ -34,7 +34,7 @@ internal sealed class DateFields
         _order[At(letter)] = ++_count;
     }
 
-    /// <summary>The instant; null for one outside the years 1 to 9999.</summary>
+    /// <summary>Converts the fields to a UTC time. Returns null if the result is outside the years 1 to 9999.</summary>
     public DateTime? ToUtc(TimeZoneInfo zone)
     {
         var hours = Order('H') > Math.Max(Order('K'), Order('a')) || (Has('H') && !(Has('K') && Has('a'))) ? Get('H') : Get('K') + (Get('a') * 12);

@@ -10,7 +10,10 @@ internal readonly record struct DateToken(char Letter, int Count, string Literal
 {
     private const string Letters = "GyYMLwWDdFEuaHkKhmsSzZX";
 
-    /// <summary>Whether the field is numeric. If so, a field directly before this one reads at most one digit for each of its own pattern letters.</summary>
+    /// <summary>
+    /// Whether this token is a numeric field. When a numeric field directly follows another field, as in <c>yyyyMM</c>, the parser limits the earlier field to
+    /// one digit per pattern letter.
+    /// </summary>
     public bool IsNumber =>
         Letter switch
         {

@@ -1,6 +1,9 @@
 namespace Barnabas.Configuration.Dates;
 
-/// <summary>A day in Java's calendar: Gregorian since 15 October 1582, Julian before. Weeks begin on Sunday, and the first of a year holds 1 January.</summary>
+/// <summary>
+/// A day in Java's calendar: Gregorian since 15 October 1582, Julian before. Weeks begin on Sunday, and the first week of a year is the week that contains 1
+/// January.
+/// </summary>
 /// <param name="Days">Days since 1 January 1970.</param>
 /// <param name="Year">The year; 0 is 1 BC.</param>
 /// <param name="Month">The month, from 1.</param>

@@ -54,7 +54,7 @@ public static class GroupConfig
         }
     }
 
-    /// <summary>Limits the value of a group to the broker's bounds, which may have been narrowed since the value was set.</summary>
+    /// <summary>Clamps a group's config value to the broker's minimum and maximum, which may have changed since the value was set.</summary>
     internal static int Clamp(BrokerConfig broker, string name, int value)
     {
         if (Bound(name, "min") is { } lowest)

@@ -1,6 +1,6 @@
 namespace Barnabas.Configuration.Security;
 
-/// <summary>The URLs and files that OAuth settings may name (CVE-2025-27817). A list that is null is not set, and allows everything.</summary>
+/// <summary>The URLs and files that OAuth settings may name (CVE-2025-27817). A null list means that there is no restriction.</summary>
 /// <param name="Urls">The comma-separated value of <see cref="UrlsProperty"/>.</param>
 /// <param name="Files">The comma-separated value of <see cref="FilesProperty"/>.</param>
 internal sealed record OAuthAllowList(string? Urls, string? Files)

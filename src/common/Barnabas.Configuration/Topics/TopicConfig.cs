@@ -42,8 +42,8 @@ public sealed class TopicConfig
     public static TopicConfig Resolve(BrokerConfig broker, IReadOnlyDictionary<string, string> overrides) => new(broker, overrides, skipsInvalid: false);
 
     /// <summary>
-    /// Resolves overrides from the metadata log, which another version may have accepted. An invalid one affects only its own key, and
-    /// <see cref="IneffectiveSetting"/> reports it.
+    /// Resolves a topic's configuration from the overrides in the metadata log. An override that another software version accepted may be invalid in this
+    /// version. An invalid override affects only its own key, and is reported by <see cref="IneffectiveSetting"/>.
     /// </summary>
     internal static TopicConfig ResolveStored(BrokerConfig broker, IReadOnlyDictionary<string, string> overrides) => new(broker, overrides, skipsInvalid: true);
 

@@ -6,7 +6,7 @@ namespace Barnabas.Protocol.Generator.Emitting;
 /// <summary>Computes the minimum encoded size of a value, which is used to validate an array length before allocating.</summary>
 internal static class MinimumSize
 {
-    /// <summary>An expression over <c>version</c> for one element of a struct array.</summary>
+    /// <summary>Returns a C# expression that computes, from <c>version</c>, the minimum encoded size of one element of a struct array.</summary>
     public static string Expression(MessageSchema message, StructSchema item, VersionRange scope)
     {
         var text = new StringBuilder();

@@ -11,7 +11,7 @@ internal sealed class StructScope(MessageSchema message, StructSchema item)
 
     public VersionRange Versions => Item.Versions;
 
-    /// <summary>Condition for the flexible encoding: a literal, or the local <c>flexible</c>.</summary>
+    /// <summary>The C# condition that is true if the flexible encoding applies: either a Boolean literal or the local variable <c>flexible</c>.</summary>
     public string Flexible
     {
         get

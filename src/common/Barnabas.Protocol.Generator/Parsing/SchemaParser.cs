@@ -94,7 +94,7 @@ internal sealed class SchemaParser(string path, List<SchemaProblem> problems)
         _lastField = field;
     }
 
-    /// <summary>The lines below a field of a struct type are that struct's fields.</summary>
+    /// <summary>Opens the struct of the most recently parsed field, so that the lines below that field are parsed as the struct's fields.</summary>
     private bool OpenStructOfLastField(int line)
     {
         if (_lastField is null)

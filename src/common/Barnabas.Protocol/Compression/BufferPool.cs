@@ -50,8 +50,8 @@ public sealed class BufferPool
     public long RentedBytes => Interlocked.Read(ref _rented.Bytes);
 
     /// <summary>
-    /// A view of the pool for reads that must succeed no matter how much memory requests from peers are using. Rentals through this view count toward the
-    /// total limit but are never rejected.
+    /// A view of this pool whose rentals count toward the total limit but are never rejected. Used for reads that must succeed even when incoming requests have
+    /// exhausted the pool.
     /// </summary>
     public BufferPool Unrefused { get; }
 

@@ -46,7 +46,7 @@ public readonly struct RecordBatch
     /// <summary>Always 2.</summary>
     public sbyte Magic => (sbyte)Bytes.Span[MagicOffset];
 
-    /// <summary>The stored CRC-32C of everything from the attributes on.</summary>
+    /// <summary>The stored CRC-32C, which covers the bytes from the attributes field to the end of the batch.</summary>
     public uint Crc => BinaryPrimitives.ReadUInt32BigEndian(Bytes.Span[CrcOffset..]);
 
     /// <summary>The attribute bits.</summary>

@@ -50,8 +50,8 @@ public readonly record struct RecordBatchHeader()
     public int RecordCount { get; init; }
 
     /// <summary>
-    /// Writes the header over the first <see cref="HeaderBytes"/> of <paramref name="batch"/>, which is the whole
-    /// batch with its records in place: its length and checksum go into the header.
+    /// Writes the header to the first <see cref="HeaderBytes"/> bytes of <paramref name="batch"/>. The span must be the whole batch with its records already
+    /// written, because the header includes the batch's length and checksum.
     /// </summary>
     public void Write(Span<byte> batch)
     {

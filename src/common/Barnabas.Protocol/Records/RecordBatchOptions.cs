@@ -42,8 +42,8 @@ public sealed record RecordBatchOptions
     public long DeleteHorizonMs { get; init; } = RecordBatchLayout.NoTimestamp;
 
     /// <summary>
-    /// Whether the batch replaces a stored one, as in compaction. Its timestamps and producer fields are then kept even if a producer must not
-    /// send them.
+    /// Whether the batch replaces a stored one, as in compaction. If true, the timestamps and producer fields are preserved, even if their values would be
+    /// invalid in a batch from a producer.
     /// </summary>
     public bool IsRewrite { get; init; }
 

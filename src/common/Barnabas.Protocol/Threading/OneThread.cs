@@ -41,8 +41,8 @@ public abstract class OneThread : SynchronizationContext
 public static class OneThreadExtensions
 {
     /// <summary>
-    /// Wraps a task for Task.WaitAsync, WhenAny and WhenAll, which would otherwise continue on the thread pool if the task uses
-    /// <see cref="TaskCreationOptions.RunContinuationsAsynchronously"/>.
+    /// Wraps a task so that Task.WaitAsync, WhenAny and WhenAll stay on the simulation's thread. Without the wrapper, these methods continue on the thread pool
+    /// if the task uses <see cref="TaskCreationOptions.RunContinuationsAsynchronously"/>.
     /// </summary>
     public static Task Joined(this Task task)
     {

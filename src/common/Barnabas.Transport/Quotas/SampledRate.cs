@@ -1,8 +1,8 @@
 namespace Barnabas.Transport.Quotas;
 
 /// <summary>
-/// A sampled sliding-window rate, as used by Kafka's quotas. Each sample spans one window and the oldest is overwritten first. A new rate is averaged over all
-/// windows but one. Not thread-safe.
+/// A sampled sliding-window rate, as used by Kafka's quotas. Each sample spans one window and the oldest is overwritten first. Until enough time has elapsed,
+/// the rate is computed as if N - 1 windows had passed, for N samples. Not thread-safe.
 /// </summary>
 public sealed class SampledRate
 {

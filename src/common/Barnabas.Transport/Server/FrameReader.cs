@@ -36,15 +36,20 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     public bool HasPartialFrame => _end > _start;
 
     /// <summary>
-    /// The time since memory was last reserved for the current frame. A frame remains the current one until the next read. Zero if there is no reservation,
-    /// or while the reader waits for one. Thread-safe.
+    /// The time since memory was last reserved for the current frame, which remains current until the next read. Zero if the frame has no reservation or the
+    /// reader is waiting for memory. Thread-safe.
     /// </summary>
     public TimeSpan ReservationAge => Since(ref _reservedAt);
 
-    /// <summary>The time since the latest large frame first requested memory, including the time that it waited. Thread-safe.</summary>
+    /// <summary>
+    /// The time since the reader first requested memory for the most recent large frame, including any time spent waiting for that memory. Thread-safe.
+    /// </summary>
     public TimeSpan RequestAge => Since(ref _firstRequestedAt);
 
-    /// <summary>How long the reader has waited for the next byte of a frame that has a reservation. Zero if it is not waiting for one. Thread-safe.</summary>
+    /// <summary>
+    /// How long the reader has been waiting for the peer to send more of a frame for which memory is reserved. Zero if the reader is not waiting for such data.
+    /// Thread-safe.
+    /// </summary>
     public TimeSpan ReceiveWaitTime => Since(ref _receivingSince);
 
     /// <summary>Reads the next complete frame from the buffered data.</summary>

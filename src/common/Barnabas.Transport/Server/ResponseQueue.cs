@@ -3,8 +3,8 @@ using System.Threading.Tasks.Sources;
 namespace Barnabas.Transport.Server;
 
 /// <summary>
-/// The responses of one connection in request order: a ring of slots, filled in any order, emptied from the head by the write loop.
-/// <see cref="Signal"/> runs the write loop on the caller's thread; everything else only takes the lock.
+/// Holds the responses of one connection in request order. Each request has a slot in a ring buffer. Slots are filled in any order, and the write loop removes
+/// them from the head. <see cref="Signal"/> runs the write loop on the caller's thread; the other methods only take the lock.
 /// </summary>
 internal sealed class ResponseQueue : IValueTaskSource<bool>
 {
@@ -113,7 +113,10 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
         frame?.Dispose();
     }
 
-    /// <summary>Wakes the write loop if the head slot is filled, and then the waiter for an idle queue.</summary>
+    /// <summary>
+    /// Wakes the write loop if the response at the head of the queue is ready. Then, if no request is being processed, wakes any caller that is waiting for the
+    /// queue to become idle.
+    /// </summary>
     public void Signal()
     {
         bool wakesWriter;
@@ -131,7 +134,7 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
         idle?.TrySetResult();
     }
 
-    /// <summary>Waits for a filled head. Only the write loop calls it.</summary>
+    /// <summary>Waits until the response at the head of the queue is ready. Called only by the write loop.</summary>
     /// <returns>False once closed.</returns>
     public ValueTask<bool> WaitForReadyAsync()
     {
@@ -147,7 +150,10 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
         }
     }
 
-    /// <summary>Moves filled responses from the head into <paramref name="frames"/>, up to <paramref name="maxBytes"/> but at least one.</summary>
+    /// <summary>
+    /// Moves ready responses from the head of the queue into <paramref name="frames"/>, up to a total of <paramref name="maxBytes"/>. The first response is
+    /// moved even if it exceeds that limit.
+    /// </summary>
     public void Dequeue(List<IOutgoingFrame> frames, long maxBytes)
     {
         lock (_lock)

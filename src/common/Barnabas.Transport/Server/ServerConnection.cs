@@ -132,8 +132,8 @@ public sealed class ServerConnection
     internal void PauseUntil(Task task) => _pause = task;
 
     /// <summary>
-    /// Whether the connection has been idle for the given time. A connection with a waiting request does not count as idle, but only as long as the read
-    /// loop is receiving and would therefore notice a disconnect.
+    /// Whether the connection has been idle for the given time. A pending request normally keeps the connection from being idle. The exception is when the read
+    /// loop has stopped receiving, because a disconnect would then go unnoticed.
     /// </summary>
     internal bool IsIdleFor(TimeSpan maxIdle) =>
         _time.GetElapsedTime(Interlocked.Read(ref _lastActivity)) >= maxIdle
@@ -141,8 +141,9 @@ public sealed class ServerConnection
         && (InFlight == 0 || _responses.HasUnsent || !_isReceiving);
 
     /// <summary>
-    /// Whether the peer holds request memory without finishing its request or reading earlier responses. A request that spent the timeout waiting for
-    /// memory gets only the grace period to send more data, so that queued stalled requests do not each take a full timeout. False while throttled.
+    /// Whether the peer has held request memory for too long, by not finishing its request or not reading earlier responses. If a request has already used up
+    /// the timeout waiting for memory, the peer gets only the grace period to send more data. This keeps each stalled request in the queue from holding memory
+    /// for a full timeout. Always false while the connection is throttled.
     /// </summary>
     internal bool HasStalledRequest(TimeSpan timeout, TimeSpan gracePeriod) =>
         (_reader.ReservationAge >= timeout || (_reader.ReceiveWaitTime >= gracePeriod && _reader.RequestAge >= timeout)) && MutedFor() <= TimeSpan.Zero;

@@ -15,7 +15,8 @@ public sealed record SocketOptions
     public int Backlog { get; init; } = 1024;
 
     /// <summary>
-    /// The lowest file descriptor number that client connections must not use. The OS assigns that number only if all lower numbers are in use.
+    /// Client connections must use file descriptor numbers below this limit. The OS assigns the lowest free number, so the limit is reached only when all lower
+    /// numbers are in use.
     /// </summary>
     internal int? DescriptorLimit { get; init; }
 

@@ -6,7 +6,9 @@ using System.Text;
 
 namespace Barnabas.Transport.Tls;
 
-/// <summary>A complete CRL (RFC 5280, 5) with a verified signature. Delta CRLs, indirect CRLs and CRLs for some reasons only are rejected. Immutable.</summary>
+/// <summary>
+/// A complete CRL (RFC 5280, 5) with a verified signature. Delta CRLs, indirect CRLs and CRLs that cover only some revocation reasons are rejected. Immutable.
+/// </summary>
 internal sealed class RevocationList
 {
     private const string RsaPss = "1.2.840.113549.1.1.10";

@@ -4,8 +4,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Barnabas.Transport.Tls;
 
 /// <summary>
-/// Validates a peer's certificate chain without network access. As in Java, every certificate of the trust store is a trust anchor,
-/// the validity period of a CA that is an anchor is not checked, and neither is the extended key usage of a CA under a configured trust store.
+/// Validates a peer's certificate chain without network access, following Java's rules. Every certificate in the trust store is a trust anchor. The validity
+/// period of a CA is not checked if the CA is a trust anchor. If a trust store is configured, the extended key usage of CAs is not checked.
 /// </summary>
 internal static class TrustCheck
 {
@@ -17,7 +17,7 @@ internal static class TrustCheck
     /// <summary>A policy under which building a chain downloads nothing.</summary>
     public static X509ChainPolicy OfflinePolicy() => new() { RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
 
-    /// <summary>Returns the DER certificates from the peer's own to the trust anchor.</summary>
+    /// <summary>Returns the certification path as DER certificates, starting with the peer's certificate and ending with the trust anchor.</summary>
     /// <param name="certificate">The peer's certificate.</param>
     /// <param name="sent">The other certificates that the peer sent.</param>
     /// <param name="trusted">The trust anchors; null for the system's.</param>

@@ -28,7 +28,7 @@ internal sealed partial class ProduceApi
         return await AppendAsync(context, request, response, verified);
     }
 
-    /// <summary>The partitions whose batches belong to a transaction, and their producer.</summary>
+    /// <summary>Returns the partitions for which the request has transactional batches, and outputs the producer id and epoch of those batches.</summary>
     /// <exception cref="KafkaException">INVALID_PRODUCER_ID_MAPPING: the batches have more than one producer id.</exception>
     private List<VerificationTarget> Targets(RequestContext context, ProduceRequest request, out ProducerIdAndEpoch producer)
     {
@@ -75,7 +75,9 @@ internal sealed partial class ProduceApi
         return default;
     }
 
-    /// <summary>Maps transient coordinator errors, which not all producers retry, to NOT_ENOUGH_REPLICAS, which they all retry.</summary>
+    /// <summary>
+    /// Maps transient coordinator errors to NOT_ENOUGH_REPLICAS. All producers retry that error, whereas some do not retry coordinator errors.
+    /// </summary>
     private static (ErrorCode Error, string? Message) ToClient(ErrorCode error, TransactionSupport support) =>
         error switch
         {

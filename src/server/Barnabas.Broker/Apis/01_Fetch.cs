@@ -169,7 +169,10 @@ internal sealed class FetchApi(
         return pass;
     }
 
-    /// <summary>Followers need CLUSTER_ACTION and other clients need READ. An unknown topic id passes, so that it is reported as unknown.</summary>
+    /// <summary>
+    /// Whether the client may fetch the partition: followers need CLUSTER_ACTION and other clients need READ. An unknown topic id passes this check, so that
+    /// the fetch reports an unknown topic instead of an authorization error.
+    /// </summary>
     private static bool IsAuthorized(RequestContext context, MetadataImage image, FetchTarget target, FetchingClient client) =>
         client.IsReplica
             ? context.IsClusterAuthorized(AclOperation.ClusterAction)

@@ -47,8 +47,8 @@ internal sealed class DescribeClusterApi(BrokerIdentity identity, MetadataCache 
         };
 
     /// <summary>
-    /// Returns an authorization error if the client lacks ALTER on the cluster; otherwise null. The error response includes the cluster id if the client
-    /// may fetch the metadata log anyway, because a node with empty log directories needs that id.
+    /// Returns an authorization error if the client lacks ALTER on the cluster; otherwise null. A node with empty log directories needs the cluster id, so the
+    /// error response still includes the id if the client is authorized to fetch the metadata log.
     /// </summary>
     private DescribeClusterResponse? Deny(RequestContext context, DescribeClusterRequest request)
     {

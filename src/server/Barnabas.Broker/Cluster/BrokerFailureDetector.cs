@@ -10,9 +10,9 @@ using Barnabas.Transport.Server;
 namespace Barnabas.Broker.Cluster;
 
 /// <summary>
-/// Detects that a broker's process has ended: its heartbeat connection is closed, and its listeners refuse connections. The controller then fences it
-/// without waiting for the session timeout. A refusal counts only at an address that is known to work from this node, because an advertised address
-/// may be closed here, such as a published container port. A hung or unreachable broker is not detected. Thread-safe.
+/// Detects that a broker's process has ended: its heartbeat connection is closed, and its listeners refuse connections. The controller then fences it without
+/// waiting for the session timeout. A refused connection counts only if the address is known to be reachable from this node. Some advertised addresses, such as
+/// a published container port, can refuse this node even while the broker is running. A hung or unreachable broker is not detected. Thread-safe.
 /// </summary>
 internal sealed class BrokerFailureDetector : IMetadataPublisher
 {
@@ -57,7 +57,9 @@ internal sealed class BrokerFailureDetector : IMetadataPublisher
         Unreachable,
     }
 
-    /// <summary>Verifies the listeners of each broker that is unfenced. Standby controllers do so too, to be ready for a failover.</summary>
+    /// <summary>
+    /// Checks which listeners of each unfenced broker accept connections from this node. Standby controllers also run this check, to be ready for a failover.
+    /// </summary>
     public void OnMetadataUpdate(MetadataDelta delta, MetadataImage image)
     {
         if (delta.Cluster is not { } cluster)

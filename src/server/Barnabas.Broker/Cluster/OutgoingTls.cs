@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Cluster;
 
 /// <summary>
-/// TLS for connections to other nodes. Follows dynamic changes of the listener's stores on the metadata publisher's thread, so that a rotated
-/// certificate or CA is used in both directions. Connections can be secured from any thread.
+/// TLS for connections to other nodes. Applies dynamic changes of the listener's key store and trust store, so that outgoing connections also use a rotated
+/// certificate or CA. Changes are applied on the metadata publisher's thread. Connections can be secured from any thread.
 /// </summary>
 internal sealed class OutgoingTls(OutgoingLogin login, TimeProvider time, ILogger logger) : IConnectionSecurity
 {

@@ -11,8 +11,9 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Cluster;
 
 /// <summary>
-/// Maintains this controller's entry among the voters of a dynamic quorum (KIP-853): updates its endpoints, and joins if
-/// controller.quorum.auto.join.enable is set. A node that formats automatically also replaces the entry of its former disk. Runs one loop.
+/// Maintains this controller's entry in the voter set of a dynamic quorum (KIP-853). Updates the entry's endpoints, and joins the quorum if
+/// controller.quorum.auto.join.enable is set. A node that formats its storage automatically also replaces an entry that has the directory id of its previous
+/// disk. Runs as one background loop.
 /// </summary>
 internal sealed class QuorumMembership : IAsyncDisposable
 {
@@ -119,7 +120,10 @@ internal sealed class QuorumMembership : IAsyncDisposable
         return false;
     }
 
-    /// <summary>Whether the voter with this node's id has stopped fetching. Two running nodes with one id would otherwise evict each other.</summary>
+    /// <summary>
+    /// Whether the existing voter that has this node's id has stopped fetching from the leader. That voter is removed only after it has stopped, so that two
+    /// running nodes with the same id do not remove each other from the quorum.
+    /// </summary>
     private async Task<bool> IsDownAsync(ReplicaKey voter)
     {
         var response = await _controller.SendAsync(PeerProbe.DescribeMetadataQuorum(), _stopping.Token);

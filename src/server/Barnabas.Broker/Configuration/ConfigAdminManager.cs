@@ -51,7 +51,7 @@ internal sealed class ConfigAdminManager(BrokerIdentity identity, DynamicBrokerC
         Check(resource.ResourceName, proposed, [.. proposed.Keys.Union(Existing(resource.ResourceName).Keys)]);
     }
 
-    /// <summary>Whether a resource names this node and a key of one of its listeners.</summary>
+    /// <summary>Whether a config change targets this node and includes at least one listener-prefixed key.</summary>
     public bool ChangesOwnListener(string resourceName, IEnumerable<string> keys) =>
         resourceName == identity.NodeId.ToString(CultureInfo.InvariantCulture) && keys.Any(key => key.StartsWith("listener.name.", StringComparison.Ordinal));
 

@@ -26,7 +26,7 @@ internal sealed class DynamicBrokerConfig
     /// <summary>Raised after a change, on the metadata publisher's thread.</summary>
     public event Action<BrokerConfig>? Changed;
 
-    /// <summary>Raised after <see cref="Changed"/>, with this broker's keys that were written, including those set to the value they already had.</summary>
+    /// <summary>Raised after <see cref="Changed"/> with the config keys that were written for this broker, even if their values did not change.</summary>
     public event Action<BrokerConfig, IReadOnlyCollection<string>>? Altered;
 
     /// <summary>

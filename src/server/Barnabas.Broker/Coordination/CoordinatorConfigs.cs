@@ -55,8 +55,8 @@ internal static class CoordinatorConfigs
         };
 
     /// <summary>
-    /// Returns the group's override, clamped to the broker's bounds. Without an override, returns the broker's current default if that default can change
-    /// dynamically, and null otherwise.
+    /// Returns a group's override of a setting, clamped to the broker's bounds. If the group has no override, returns the broker's current default for a
+    /// setting whose default can change dynamically, and null for any other setting.
     /// </summary>
     public static int? GroupSetting(BrokerConfig config, string key, string? groupValue) =>
         key switch

@@ -21,7 +21,7 @@ internal sealed class FetchContext
     /// <summary>The partitions of the current read.</summary>
     public List<FetchTarget> Targets { get; private set; }
 
-    /// <summary>Whether there is nothing to wait for.</summary>
+    /// <summary>Whether the fetch has neither partitions nor a session, and therefore has no data to wait for.</summary>
     public bool IsEmpty => Targets.Count == 0 && _session is null;
 
     public int SessionId => _session?.Id ?? 0;

@@ -4,8 +4,8 @@ using Barnabas.Broker.Replication;
 namespace Barnabas.Broker.Fetching;
 
 /// <summary>
-/// The partitions that one client fetches repeatedly (KIP-227), in the order in which they are read: a partition that returned records goes last.
-/// A follower's idle partitions are not read until they change, so the cost of a fetch depends only on the active ones. Thread-safe.
+/// The partitions that one client fetches repeatedly (KIP-227), in read order. A partition that returned records moves to the end of the order. A follower's
+/// idle partitions are not read until they change, so the cost of a fetch depends only on the active partitions. Thread-safe.
 /// </summary>
 internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, long createdTimestamp)
 {
@@ -82,8 +82,8 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
     }
 
     /// <summary>
-    /// Begins a follower's request. Once per interval, all partitions are read, to refresh the follower's liveness on each and to detect changes that do not
-    /// wake the session, such as retention.
+    /// Prepares the session for a follower's fetch request. Once per interval, the fetch also reads the idle partitions. This shows each partition that the
+    /// follower is alive, and detects changes that do not notify the session, such as deletion by retention.
     /// </summary>
     public void BeginFollowerFetch(in FetchingClient follower, long nowMs, long intervalMs)
     {
@@ -126,7 +126,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
         fetch.Complete();
     }
 
-    /// <summary>Stops reading a partition, unless it has changed recently.</summary>
+    /// <summary>Marks a partition as idle so that later fetches skip it. Does nothing if the partition has changed recently.</summary>
     /// <returns>A handle that the caller must register with the partition, or null if the partition stays active.</returns>
     public IIdleFetch? TryMarkIdle(FetchTarget target)
     {
@@ -151,7 +151,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
             return !_byKey.TryGetValue(target.Key, out var entry) || HasChanged(entry, read);
     }
 
-    /// <summary>Records the state that a response reports, and returns whether it must include the partition.</summary>
+    /// <summary>Stores the offsets from a partition read in the session, and returns whether the response must include the partition.</summary>
     public bool RecordRead(FetchTarget target, in PartitionRead read, bool isFull)
     {
         lock (_lock)

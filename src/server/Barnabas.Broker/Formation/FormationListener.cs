@@ -14,9 +14,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Barnabas.Broker.Formation;
 
 /// <summary>
-/// Serves the controller listeners of a node that is not formatted yet, with their configured TLS, SASL and super users. It reports that state to
-/// other empty voters, and notes Raft requests, which show that a cluster already uses this address. Every other request closes its connection, so
-/// that the sender retries as if the node were down. Thread-safe.
+/// Serves the controller listeners of a node that is not formatted yet, with their configured TLS, SASL and super users. Reports to other unformatted voters
+/// that this node is unformatted. Also records incoming Raft requests, because they show that an existing cluster already uses this node's address. Every other
+/// request closes its connection, so that the sender retries as if the node were down. Thread-safe.
 /// </summary>
 internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
 {
@@ -34,7 +34,8 @@ internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
     private FormationListener(int nodeId, StandardAuthorizer? authorizer) => (_nodeId, _authorizer) = (nodeId, authorizer);
 
     /// <summary>
-    /// The latest Raft request received from a leader or, if there was none, from any node that has metadata. Null if no such request has arrived.
+    /// The latest Raft request from a quorum leader. If no leader has sent one, this is the latest Raft request from any node that has metadata. Null if
+    /// neither has arrived.
     /// </summary>
     public QuorumContact? Contact => _contact;
 

@@ -5,12 +5,12 @@ internal enum PeerState
 {
     Unreachable,
 
-    /// <summary>Its log directories are empty too, and it waits to format them.</summary>
+    /// <summary>The peer also has empty log directories and is waiting to format them.</summary>
     Unformatted,
 
     Formatted,
 
-    /// <summary>It leads the quorum, and a majority has replicated its log. Determined only for static voters.</summary>
+    /// <summary>The peer is the quorum leader, and a majority has replicated its log. This state is detected only for static voters.</summary>
     Leader,
 }
 
@@ -69,9 +69,9 @@ internal sealed record FormationRules(int NodeId, bool IsStaticVoter, Membership
     }
 
     /// <summary>
-    /// Decides the next step for a static voter. Such a voter can vote as soon as it is formatted, although it has lost any records that it acknowledged.
-    /// If there is no leader, empty voters therefore format in id order, and only until a majority is formatted. A candidate then needs the vote of every
-    /// voter that has data, so the longest log wins.
+    /// Decides the next step for a static voter with empty log directories. Formatting lets the voter vote immediately, even though it has lost any records
+    /// that it acknowledged. If there is no leader, empty voters therefore format in node id order, and stop once a majority of the voters is formatted. A
+    /// candidate then needs the vote of every voter that has data, so the voter with the longest log is elected.
     /// </summary>
     private FormationStep DecideAsStaticVoter(IReadOnlyList<Peer> others, QuorumContact? contact)
     {

@@ -7,7 +7,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Formation;
 
-/// <summary>Checks that the log directories are the complete storage of this node. An unreadable data directory passes, and is offline (KIP-112).</summary>
+/// <summary>
+/// Checks that the log directories belong to this node and that none of its storage is missing. An unreadable data directory does not fail the check; it is
+/// treated as offline (KIP-112).
+/// </summary>
 internal static class LogDirChecks
 {
     private const int ReservedDirectoryIds = 100;

@@ -7,8 +7,8 @@ using Barnabas.Storage;
 namespace Barnabas.Broker.Formation;
 
 /// <summary>
-/// A file outside the log directories that shows that a controller belongs to a cluster with other nodes. It outlives a replaced or unmounted disk, and
-/// keeps the node from creating a second cluster while the other nodes are down.
+/// A file that records that this controller belongs to a multi-node cluster. The file is stored outside the log directories, so it survives when a disk is
+/// replaced or unmounted. It prevents the node from creating a second cluster while the other nodes are down.
 /// </summary>
 /// <param name="Path">The file.</param>
 /// <param name="ClusterId">The cluster.</param>
@@ -55,7 +55,9 @@ internal sealed record MembershipRecord(string Path, string ClusterId, IReadOnly
         "# Keeps this node from creating a second cluster if its log directories are empty.\n"
         + $"cluster.id={ClusterId}\ncontrollers={string.Join(',', Controllers.Select(FormatAddress))}\n";
 
-    /// <summary>The cause and the remedies, for a node that does not format because of this record.</summary>
+    /// <summary>
+    /// Returns a message that explains why this membership record prevents the node from formatting its storage, and what the operator can do.
+    /// </summary>
     public string Explain() =>
         $"This node belongs to cluster {ClusterId}, which has other nodes. If its disk is not mounted, mount it. "
         + $"To abandon that cluster and create a new one, delete {Path} and restart the node";

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Formation;
 
 /// <summary>
-/// Follows the cluster membership of a controller that formats automatically: keeps its <see cref="MembershipRecord"/> current, and warns if its
-/// configuration alone would let it create a second cluster. Runs on the metadata loader's thread.
+/// Keeps the <see cref="MembershipRecord"/> up to date on a controller that formats its storage automatically. Also logs a warning if, without that record, the
+/// controller's configuration would let it create a second cluster. Runs on the metadata loader's thread.
 /// </summary>
 internal sealed class MembershipRecorder(BrokerConfig config, string clusterId, MetadataNode quorum, IDisk disk, ILogger logger) : IMetadataPublisher
 {

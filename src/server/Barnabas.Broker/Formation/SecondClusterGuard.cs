@@ -9,9 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Formation;
 
 /// <summary>
-/// Stops a node that has just created a cluster if the leader of another cluster then addresses it as a voter. This means that the other cluster was
-/// unreachable when the node formatted its replaced disk. A peer cannot stop an established cluster: the guard acts only if this process started the
-/// metadata log, has run for at most an hour, and no other node has joined. Otherwise the guard logs a warning. Thread-safe.
+/// Stops a node that has accidentally created a second cluster. This can happen if the original cluster was unreachable when the node formatted a replacement
+/// disk. The mistake is detected when the original cluster's leader contacts the node as a voter. So that a peer cannot stop an established cluster, the node
+/// is stopped only if this process created the metadata log, the process has run for at most an hour, and no other node has joined. In all other cases, the
+/// guard logs a warning. Thread-safe.
 /// </summary>
 /// <param name="config">The node's configuration.</param>
 /// <param name="clusterId">The node's cluster.</param>

@@ -205,7 +205,7 @@ internal sealed partial class BrokerLifecycle(
         }
     }
 
-    /// <summary>After an upgrade to a metadata.version that stores log directories, adds them to the registration (KAFKA-16952).</summary>
+    /// <summary>Adds this broker's log directory ids to its registration after an upgrade to a metadata.version that supports them (KAFKA-16952).</summary>
     private async Task RegisterDirectoriesAsync()
     {
         var image = loader.Image;

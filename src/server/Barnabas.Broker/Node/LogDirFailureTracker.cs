@@ -1,8 +1,8 @@
 namespace Barnabas.Broker.Node;
 
 /// <summary>
-/// Decides when failed log directories must stop the broker: none is left, or the controller has not learned of a failure within
-/// log.dir.failure.timeout.ms and therefore keeps this broker as the leader of replicas that it cannot serve. Not thread-safe.
+/// Decides when log directory failures must stop the broker. The broker stops if all directories have failed, or if a failure could not be reported to the
+/// controller within log.dir.failure.timeout.ms. An unreported failure leaves this broker as the leader of partitions that it cannot serve. Not thread-safe.
 /// </summary>
 internal sealed class LogDirFailureTracker(int directoryCount, long timeoutMs, TimeProvider time)
 {

@@ -3,7 +3,10 @@ using Barnabas.Storage;
 
 namespace Barnabas.Broker.Node;
 
-/// <summary>Stops the only voter from starting a new metadata log beside existing partitions, all of which would become stray logs.</summary>
+/// <summary>
+/// Fails startup if this node is the only voter and has partition data but an empty metadata log. Starting a new metadata log would turn all existing
+/// partitions into stray logs.
+/// </summary>
 internal static class LostMetadataCheck
 {
     /// <exception cref="InvalidDataException">The metadata log is empty although there are partitions.</exception>

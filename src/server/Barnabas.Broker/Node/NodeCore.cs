@@ -123,7 +123,10 @@ internal sealed class NodeCore
 
     public SecondClusterGuard SecondClusterGuard { get; }
 
-    /// <summary>Null on a node without the controller role, and before <see cref="StartMembership"/>.</summary>
+    /// <summary>
+    /// The component that maintains this controller's entry in the voter set. Null before <see cref="StartMembership"/> is called, and on a node without the
+    /// controller role.
+    /// </summary>
     public QuorumMembership? Membership { get; private set; }
 
     /// <summary>Completes, with the reason, when the node has to stop.</summary>

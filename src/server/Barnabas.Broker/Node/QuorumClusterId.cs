@@ -6,7 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Node;
 
-/// <summary>Finds the cluster of a node with empty log directories: gathers the facts for <see cref="FormationRules"/> until they allow formatting.</summary>
+/// <summary>
+/// Determines which cluster a node with empty log directories should join or create. Queries the other controllers repeatedly until
+/// <see cref="FormationRules"/> allows the node to format.
+/// </summary>
 internal static class QuorumClusterId
 {
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
@@ -76,8 +79,9 @@ internal static class QuorumClusterId
         || (config.ControllerListeners.Any(listener => listener.Port == server.Port) && HostAddresses.IsThisMachine(server.Host));
 
     /// <summary>
-    /// How long a controller listens for an existing cluster before it creates one. A leader contacts a silent voter at least twice per fetch timeout. The
-    /// time is zero for single-node configurations: a controller that advertises localhost or has no fixed port, or a combined node in a static quorum.
+    /// How long a controller listens for an existing cluster before it creates one. The wait is one fetch timeout, during which an existing leader would
+    /// contact this voter at least twice. The time is zero for single-node configurations: a controller that advertises localhost or has no fixed port, or a
+    /// combined node in a static quorum.
     /// </summary>
     private static TimeSpan ListenTime(BrokerConfig config) =>
         config.AdvertisedControllerListeners is [{ Host: not "localhost", Port: > 0 }, ..]

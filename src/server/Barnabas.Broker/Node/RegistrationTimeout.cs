@@ -10,7 +10,10 @@ internal static class RegistrationTimeout
 {
     private const string Key = "initial.broker.registration.timeout.ms";
 
-    /// <summary>The timeout; null for none. A combined node has none by default, because the quorum that it waits for may need its vote.</summary>
+    /// <summary>
+    /// Returns the registration timeout, or null to wait indefinitely. A combined node waits indefinitely by default, because the quorum may need this node's
+    /// vote to elect a leader.
+    /// </summary>
     public static TimeSpan? Of(BrokerConfig config) =>
         config.IsController && !config.IsSet(Key) ? null : TimeSpan.FromMilliseconds(Math.Max(0, config.GetInt(Key)));
 

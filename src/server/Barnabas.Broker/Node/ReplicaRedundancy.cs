@@ -7,7 +7,10 @@ namespace Barnabas.Broker.Node;
 /// <summary>Tells log recovery whether a corrupt replica can be fetched again.</summary>
 internal static class ReplicaRedundancy
 {
-    /// <summary>The assignment of a partition in an image that contains this broker's new registration; null if the broker is not a replica.</summary>
+    /// <summary>
+    /// Returns this broker's replica assignment for a partition, or null if the broker is not a replica. The image must already contain the broker's new
+    /// registration.
+    /// </summary>
     public static ReplicaAssignment? AssignmentOf(MetadataImage image, TopicPartition partition, int localId) =>
         image.Topics.Find(partition.Topic) is { } topic && topic.Partition(partition.Partition) is { } registration && registration.Replicas.Contains(localId)
             ? new ReplicaAssignment(topic.Id, Of(registration, localId), registration.Directory(localId))

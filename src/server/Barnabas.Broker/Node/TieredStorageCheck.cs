@@ -7,8 +7,9 @@ using Barnabas.Storage;
 namespace Barnabas.Broker.Node;
 
 /// <summary>
-/// Stops the start of a broker whose logs Apache Kafka has tiered. Loading them would raise their log start offsets to the first local segment, and
-/// Kafka would then delete the remote segments. A topic with <c>remote.storage.enable=true</c> whose data is all local passes.
+/// Fails broker startup if Apache Kafka has moved segments of the broker's logs to tiered storage. Loading such a log would raise its log start offset to the
+/// first local segment, and Kafka would then delete the remote segments. A topic with <c>remote.storage.enable=true</c> is accepted if all of its data is
+/// local.
 /// </summary>
 internal static class TieredStorageCheck
 {

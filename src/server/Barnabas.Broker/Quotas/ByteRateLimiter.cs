@@ -3,8 +3,8 @@ using Barnabas.Transport.Quotas;
 namespace Barnabas.Broker.Quotas;
 
 /// <summary>
-/// Limits the bytes per second that all throttled copies of one kind use together. The rate is measured over a sampled window, as in Apache Kafka.
-/// That window alone would admit ten seconds of traffic at once, so a token bucket also limits bursts to one sample. Thread-safe.
+/// Limits the combined byte rate of all replica transfers that share one throttle. The rate is measured over a sampled window, as in Apache Kafka. That window
+/// alone would admit ten seconds of traffic at once, so a token bucket also limits bursts to one sample's worth of bytes. Thread-safe.
 /// </summary>
 /// <param name="window">The window of the rate.</param>
 /// <param name="time">The clock.</param>

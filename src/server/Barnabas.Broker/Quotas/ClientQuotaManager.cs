@@ -51,7 +51,10 @@ internal sealed class ClientQuotaManager(string key, QuotaWindow window, TimePro
             sensor.Rate.Record(value, Now());
     }
 
-    /// <summary>Returns the largest value that can be recorded at once without always being throttled. Infinite if there is no quota.</summary>
+    /// <summary>
+    /// Returns the usage that the client's quota allows over the whole quota window, or infinity if there is no quota. Recording a larger value at once always
+    /// throttles the client.
+    /// </summary>
     public double MaxInWindow(string user, string clientId)
     {
         if (_table.IsEmpty)

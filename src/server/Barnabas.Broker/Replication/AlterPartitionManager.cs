@@ -149,8 +149,8 @@ internal sealed class AlterPartitionManager(
     }
 
     /// <summary>
-    /// Chooses how to handle an AlterPartition error. The pending ISR change is reverted only if the controller cannot have committed any attempt of it.
-    /// Otherwise, advancing the high watermark still requires the replicas of the proposed ISR.
+    /// Chooses how to handle an AlterPartition error. The pending ISR change is reverted only if the controller has certainly not committed it, including on an
+    /// earlier attempt. While the change remains pending, the high watermark also waits for the replicas in the proposed ISR.
     /// </summary>
     internal static IsrErrorAction ActionFor(ErrorCode error) =>
         error switch

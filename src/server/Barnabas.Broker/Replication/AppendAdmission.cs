@@ -7,9 +7,9 @@ using Barnabas.Transport.Server;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Limits the memory held by produce requests that wait for one log directory, so that a slow disk leaves request memory for the other directories. Above
-/// the limit, a request waits with a timeout. Once a request has timed out, further requests above the limit with the same or a shorter timeout fail
-/// immediately until the backlog has shrunk. Thread-safe.
+/// Limits the memory held by produce requests that are waiting for one log directory, so that a slow disk cannot use up the request memory that other
+/// directories need. A request that exceeds the limit waits with a timeout. After one such request times out, later requests that exceed the limit fail
+/// immediately, unless they have a longer timeout. This continues until the backlog has shrunk. Thread-safe.
 /// </summary>
 /// <param name="maxBytes">The limit for each directory.</param>
 /// <param name="time">The clock.</param>

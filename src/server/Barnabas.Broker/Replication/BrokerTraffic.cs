@@ -14,7 +14,7 @@ internal sealed class BrokerTraffic
     /// <summary>Appends as follower, and reads by followers.</summary>
     public TrafficCounters Replication { get; } = new();
 
-    /// <summary>The part of <see cref="Replication"/> that is for replicas that a reassignment adds.</summary>
+    /// <summary>The portion of the <see cref="Replication"/> traffic that goes to replicas being added by a reassignment.</summary>
     public TrafficCounters Reassignment { get; } = new();
 
     /// <summary>The client traffic of one topic, which also counts towards <see cref="Clients"/>.</summary>

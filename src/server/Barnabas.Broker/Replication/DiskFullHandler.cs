@@ -12,7 +12,10 @@ namespace Barnabas.Broker.Replication;
 /// </summary>
 internal sealed class DiskFullHandler(int localId, ReplicaManager replicas, ReplicationContext context, AssignmentsManager assignments, MetadataCache metadata)
 {
-    /// <summary>Equally sized disks fill up together, so followers wait this many checks for their leader to leave the ISR first.</summary>
+    /// <summary>
+    /// The number of disk space checks for which a follower on a full disk stays in the ISR, so that its leader can leave first. Disks of equal size fill up at
+    /// the same time, so the leader's disk may also be full.
+    /// </summary>
     private const int FollowerGraceChecks = 3;
 
     private readonly Lock _lock = new();

@@ -12,24 +12,27 @@ internal sealed class FollowedPartition(Partition partition)
 
     public Lock Gate { get; } = new();
 
-    /// <summary>Guarded by <see cref="Gate"/>.</summary>
+    /// <summary>Whether the replica has been removed from this fetcher. Guarded by <see cref="Gate"/>.</summary>
     public bool IsRevoked { get; private set; }
 
-    /// <summary>Consecutive failures. This and the following properties belong to the fetcher's loop.</summary>
+    /// <summary>The number of consecutive failures for this partition. Only the fetcher's loop accesses this property and the properties below it.</summary>
     public int Failures { get; set; }
 
     public long FailedAt { get; set; }
 
-    /// <summary>Whether the log has uncommitted records but no leader epochs, without which the leader cannot detect that it diverges.</summary>
+    /// <summary>
+    /// Whether the log must be truncated to its high watermark, because it has uncommitted records but no leader epochs. Without epochs, the leader cannot
+    /// detect that the follower's log has diverged.
+    /// </summary>
     public bool MustTruncateToHighWatermark { get; set; } = partition.Log is { LatestEpoch: null } log && log.LogEndOffset > log.HighWatermark;
 
-    /// <summary>Orders the partitions of a fetcher by when they last received records.</summary>
+    /// <summary>A sequence number that the fetcher assigns whenever this partition receives records. The fetcher sorts its partitions by this value.</summary>
     public long LastRecordsSequence { get; set; }
 
     /// <summary>This partition's fetch position as stored in the leader's fetch session, or the default value if the partition is not in the session.</summary>
     public ReplicaFetchTarget InSession { get; set; }
 
-    /// <summary>Waits for a change of the log that is in progress, and prevents further ones.</summary>
+    /// <summary>Revokes the assignment, so that the fetcher can no longer modify the log. Waits for any modification that is in progress.</summary>
     public void Revoke()
     {
         // Nothing can change a log whose directory has timed out.

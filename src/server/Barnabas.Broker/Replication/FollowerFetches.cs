@@ -4,8 +4,8 @@ using Barnabas.Broker.Purgatory;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Delayed follower fetches, by broker id. They are completed early when this broker becomes the leader of another partition for that follower. Otherwise, the
-/// partition's first record would wait for replica.fetch.wait.max.ms.
+/// Tracks delayed follower fetches by broker id. When this broker becomes the leader of another partition, the pending fetches of that partition's followers
+/// are completed early. This keeps replication of the partition's first record from waiting for replica.fetch.wait.max.ms.
 /// </summary>
 internal sealed class FollowerFetches
 {

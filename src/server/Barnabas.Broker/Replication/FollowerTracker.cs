@@ -132,7 +132,10 @@ internal sealed class FollowerTracker
         return true;
     }
 
-    /// <summary>The followers that are eligible for the ISR, if none of them has fetched recently. Otherwise empty.</summary>
+    /// <summary>
+    /// Returns the ISR-eligible followers if all followers have stopped fetching for the given time. Returns an empty array if any follower has fetched within
+    /// that time.
+    /// </summary>
     public int[] SilentFollowers(long silenceMs, long nowMs, Func<int, long, bool> mayJoin)
     {
         foreach (var follower in _followers.Values)

@@ -3,7 +3,7 @@ namespace Barnabas.Broker.Replication;
 /// <summary>The entry of a partition in a follower's fetch session, which is skipped until the partition changes.</summary>
 internal interface IIdleFetch
 {
-    /// <summary>Makes the session read the partition again. Called under no lock of the partition.</summary>
+    /// <summary>Makes the fetch session read the partition again. Called without holding any of the partition's locks.</summary>
     /// <param name="mustRespond">Whether a waiting fetch has to respond even without records.</param>
     void Resume(bool mustRespond);
 }
@@ -13,7 +13,10 @@ internal sealed class IdleFollowers
 {
     private (int ReplicaId, IIdleFetch Fetch)[] _idle = [];
 
-    /// <summary>Registers a session until the next change. The caller then checks that the partition has not changed since it was read.</summary>
+    /// <summary>
+    /// Registers a fetch session to be resumed when the partition next changes. The caller must then check that the partition has not changed since it was
+    /// read.
+    /// </summary>
     public void Add(int replicaId, IIdleFetch fetch)
     {
         (int ReplicaId, IIdleFetch Fetch)[] before;
@@ -27,7 +30,7 @@ internal sealed class IdleFollowers
             replaced.Fetch.Resume(mustRespond: false);
     }
 
-    /// <summary>Call after the change is visible.</summary>
+    /// <summary>Makes all registered fetch sessions read the partition again. Call this only after the partition's change is visible to readers.</summary>
     public void ResumeAll(bool mustRespond)
     {
         foreach (var (_, fetch) in Interlocked.Exchange(ref _idle, []))

@@ -44,8 +44,8 @@ internal sealed class LeaderNominator(
     }
 
     /// <summary>
-    /// Returns the end offset and last leader epoch of the local log. An epoch that this broker started at the log end offset counts even though it has no
-    /// records, because the broker may have committed older records during that epoch.
+    /// Returns the end offset and last leader epoch of the local log. The last epoch may be one in which this broker was the leader but appended no records.
+    /// Such an epoch matters because the broker may have committed older records during it.
     /// </summary>
     private static OffsetAndEpoch EndOf(UnifiedLog log)
     {

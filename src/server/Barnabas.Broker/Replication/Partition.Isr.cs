@@ -50,7 +50,10 @@ internal sealed partial class Partition
         _context.ProposedIsrChanges.Add(this);
     }
 
-    /// <summary>The live followers of this leader, if none of its followers has fetched for the given time. Otherwise empty.</summary>
+    /// <summary>
+    /// Returns this leader's live followers if all followers have stopped fetching for the given time. Returns an empty array if any follower has fetched
+    /// within that time.
+    /// </summary>
     public int[] SilentFollowers(long silenceMs)
     {
         lock (_roleLock)
@@ -58,8 +61,8 @@ internal sealed partial class Partition
     }
 
     /// <summary>
-    /// Stops accepting appends so that a follower can take over, at most once per leader epoch. Succeeds only if writes are stalled, the silent
-    /// followers in the ISR can satisfy min.insync.replicas without this broker, and they have every acknowledged record.
+    /// Stops accepting appends so that a follower can take over leadership. Succeeds at most once per leader epoch, and only if writes are stalled. In
+    /// addition, the ISR members that have stopped fetching must have every acknowledged record, and must satisfy min.insync.replicas without this broker.
     /// </summary>
     public bool TryResign(int[] silentFollowers)
     {

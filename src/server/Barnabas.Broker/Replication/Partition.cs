@@ -68,7 +68,7 @@ internal sealed partial class Partition
     /// <summary>Client traffic, shared by all replicas of the topic on this broker.</summary>
     public TrafficCounters TopicTraffic { get; }
 
-    /// <summary>The sides (leader, follower) on which the topic's settings list this replica as throttled.</summary>
+    /// <summary>Whether the topic's configuration throttles this replica as a leader, as a follower, or both.</summary>
     public ThrottleSides Throttles { get; set; }
 
     /// <summary>Whether replication from the leader is failing. The fetcher keeps retrying.</summary>
@@ -101,7 +101,9 @@ internal sealed partial class Partition
 
     public bool IsLeader => !_isRemoved && _registration.Leader == _context.LocalId;
 
-    /// <summary>Whether the high watermark has reached the start of the leader epoch. Until then, committed records may be above it (KIP-207).</summary>
+    /// <summary>
+    /// Whether the high watermark has reached the start of the leader epoch. Until then, committed records may be above the high watermark (KIP-207).
+    /// </summary>
     public bool HighWatermarkReachedEpochStart => _log.HighWatermark >= Volatile.Read(ref _epochStartOffset);
 
     /// <summary>Counts bytes that are sent to a follower, or to a consumer if the replica id is negative.</summary>

@@ -10,9 +10,10 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Keeps the directory of each local replica in the metadata equal to the directory that holds its log (KIP-858), and resumes moves after a restart.
-/// A controller elects only replicas in an online directory. A replica that has lost its records while its partition has no leader is therefore
-/// reported as lost: as leader it would make the other replicas truncate their logs. Runs on the metadata loader's thread, after the replica manager.
+/// Keeps each local replica's directory assignment in the metadata in sync with the actual location of its log (KIP-858), and resumes directory moves after a
+/// restart. If a replica has lost its records while its partition has no leader, the replica's directory is reported as lost. The controller elects only
+/// replicas in online directories, so that replica cannot become the leader and make the others truncate their logs. Runs on the metadata loader's thread,
+/// after the replica manager.
 /// </summary>
 internal sealed class ReplicaDirectories(
     int localId,
@@ -28,10 +29,13 @@ internal sealed class ReplicaDirectories(
     private readonly TaskCompletionSource _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasCheckedAll;
 
-    /// <summary>Completes when the assignments that follow from the first metadata image are queued.</summary>
+    /// <summary>Completes when the first metadata image has been processed and the resulting directory assignments are queued.</summary>
     public Task FirstPublished => _first.Task.Joined();
 
-    /// <summary>The directory in which to create a missing log; null for any. Creation fails if the result is an offline directory.</summary>
+    /// <summary>
+    /// Returns the id of the directory in which to create a missing log, or null if any directory may be used. If the returned directory is offline, creating
+    /// the log fails.
+    /// </summary>
     public static Uuid? ChooseDirectory(PartitionRegistration registration, int localId, LogManager logs)
     {
         var assigned = registration.Directory(localId);
@@ -45,7 +49,7 @@ internal sealed class ReplicaDirectories(
         return isReserved ? null : assigned;
     }
 
-    /// <summary>Whether the disk has a log without known damage for each replica that is in the ISR or ELR.</summary>
+    /// <summary>Whether every replica of this broker that is in an ISR or ELR has a log on disk with no known damage.</summary>
     public static bool HasAllEligibleReplicas(MetadataImage image, int localId, LogManager logs, IDisk disk)
     {
         var missing = new Dictionary<string, PartitionRegistration>(StringComparer.Ordinal);

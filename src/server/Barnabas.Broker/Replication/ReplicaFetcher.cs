@@ -253,7 +253,9 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         _needsFullFetch = false;
     }
 
-    /// <summary>Keeps a long poll from delaying partitions that are about to be added to the fetch.</summary>
+    /// <summary>
+    /// Returns an upper limit on the next fetch's wait time, so that a long poll does not delay partitions that are about to become fetchable.
+    /// </summary>
     private int WaitLimitMs(TimeSpan? nextDue)
     {
         if (_interruptedAt is { } at && _time.GetElapsedTime(at) < ShortWaitPeriod)

@@ -9,10 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Compares the logs of all replicas of an offline partition if the metadata cannot show which replica may lead. A withheld replica is released if
-/// all replicas are empty. If the partition has no leader candidate at all, each replica except the most complete one reports itself as lost, and the
-/// controller elects the remaining one. Both decisions need a response from every replica. A last known leader nominates the new leader instead.
-/// Thread-safe; runs one loop.
+/// Compares the logs of all replicas of an offline partition when the metadata does not show which replica can safely lead. If all replicas are empty, a
+/// replica that was withheld from elections becomes electable again. If the partition has no leader candidate, every replica except the most complete one
+/// reports itself as lost, so that the controller elects the most complete replica. Both decisions need a response from every replica. If the partition has a
+/// last known leader, that broker nominates the new leader instead. Thread-safe; runs as one background loop.
 /// </summary>
 internal sealed class ReplicaLogComparison(
     int localId,

@@ -19,7 +19,9 @@ internal sealed partial class ReplicaManager
         return ErrorCode.UnknownServerError;
     }
 
-    /// <summary>Takes a follower offline whose missing records are in tiered storage. It is retried when its topic's settings change.</summary>
+    /// <summary>
+    /// Takes a follower replica offline because the records that it needs are in tiered storage. The replica is retried when its topic's configuration changes.
+    /// </summary>
     public void SuspendTiered(Partition partition)
     {
         lock (_lock)
@@ -29,7 +31,10 @@ internal sealed partial class ReplicaManager
         }
     }
 
-    /// <summary>Takes a leader offline whose coordinator cannot load its corrupt log, if another in-sync replica can take over. A restart repairs it.</summary>
+    /// <summary>
+    /// Takes a leader replica offline because a coordinator cannot load its corrupt log. Does nothing unless another in-sync replica can take over. The log is
+    /// repaired when the broker restarts.
+    /// </summary>
     public void SuspendCorrupt(Partition partition)
     {
         lock (_lock)

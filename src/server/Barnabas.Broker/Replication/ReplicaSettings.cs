@@ -40,7 +40,10 @@ internal sealed class ReplicaSettings
         (_leaderThrottled.Contains(AllPartitions) || _leaderThrottled.Contains(partition) ? ThrottleSides.Leader : ThrottleSides.None)
         | (_followerThrottled.Contains(AllPartitions) || _followerThrottled.Contains(partition) ? ThrottleSides.Follower : ThrottleSides.None);
 
-    /// <summary>Parses a list of PARTITION:BROKER entries. On both sides, BROKER is the broker that applies the throttle.</summary>
+    /// <summary>
+    /// Parses a throttled replica list of PARTITION:BROKER entries, and returns the partitions listed for this broker. In both the leader list and the follower
+    /// list, BROKER is the broker that applies the throttle.
+    /// </summary>
     private static HashSet<int> ThrottledPartitions(string list, int localId)
     {
         HashSet<int> partitions = [];

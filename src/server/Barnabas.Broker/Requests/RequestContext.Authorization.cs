@@ -35,7 +35,9 @@ public sealed partial class RequestContext
     /// <summary>Whether this node has an authorizer that has not loaded its ACLs yet.</summary>
     internal bool IsAuthorizerLoading => _authorizer is { IsLoaded: false };
 
-    /// <summary>The topics that the client may describe, for checks after this request has completed; null without an authorizer.</summary>
+    /// <summary>
+    /// Checks which topics the client may describe, and remains usable after this request has completed. Null if no authorizer is configured.
+    /// </summary>
     internal ITopicAccess? TopicAccess => _authorizer is null ? null : new PrincipalTopicAccess(_authorizer, Principal, HostText);
 
     /// <summary>Performs an informational authorization check, which the audit log records only at TRACE.</summary>

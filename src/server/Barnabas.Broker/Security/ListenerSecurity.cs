@@ -73,7 +73,10 @@ internal sealed class ListenerSecurity
     /// <summary>Stops refreshing the OAuth provider's keys.</summary>
     public void Stop() => _sasl?.Jwks?.Dispose();
 
-    /// <summary>Applies a change. Setting a key to the same text also reloads, because the file or variable that it names may have changed.</summary>
+    /// <summary>
+    /// Applies a dynamic configuration change to this listener. A security setting is reloaded even if it is set to its current value, because the file or
+    /// variable that it refers to may have changed.
+    /// </summary>
     public void Change(BrokerConfig config, IReadOnlyCollection<string> altered)
     {
         var own = new ListenerConfig(config, _endpoint.ListenerName);
@@ -87,7 +90,10 @@ internal sealed class ListenerSecurity
         _changeError = tlsError ?? saslError;
     }
 
-    /// <summary>Checks a change without applying it. Stores are read even if their location is unchanged, because setting it again reloads them.</summary>
+    /// <summary>
+    /// Validates a configuration change without applying it. Key and trust stores are read even if their paths are unchanged, because setting the same path
+    /// again triggers a reload.
+    /// </summary>
     /// <exception cref="ConfigException">The listener could not apply the change.</exception>
     public void Validate(BrokerConfig config, IReadOnlyCollection<string> altered)
     {

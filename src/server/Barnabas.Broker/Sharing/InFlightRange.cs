@@ -11,7 +11,7 @@ internal sealed class InFlightRange(long first, long last, InFlightBatch batch)
 
     public long Last { get; set; } = last;
 
-    /// <summary>The records that were first acquired together.</summary>
+    /// <summary>The in-flight batch that this range belongs to: a group of records that were first acquired together.</summary>
     public InFlightBatch Batch { get; } = batch;
 
     public RecordState State { get; set; }

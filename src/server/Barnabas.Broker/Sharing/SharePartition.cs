@@ -207,7 +207,7 @@ internal sealed partial class SharePartition : IDisposable
             SharingLogMessages.LocksNotWritten(_logger, Key.ToString(), error.ErrorCode, error.Message);
     }
 
-    /// <summary>Called with the lock held.</summary>
+    /// <summary>Schedules the timer for the next expiry of a record's acquisition lock. The caller must hold this share partition's lock.</summary>
     private void ArmLockTimer()
     {
         if (_state?.NextLockExpiryMs is { } end)

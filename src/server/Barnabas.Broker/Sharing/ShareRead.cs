@@ -7,11 +7,11 @@ namespace Barnabas.Broker.Sharing;
 
 /// <summary>
 /// The records that a share fetch has read from one partition. Small reads from several segments or cache chunks are joined, so that a member gets full
-/// batches. They count toward the memory limit of fetch responses until this is disposed.
+/// batches. The records count toward the memory limit of fetch responses until this object is disposed.
 /// </summary>
 internal sealed class ShareRead : IDisposable
 {
-    /// <summary>The size in bytes at which a share fetch stops joining further reads to the records that it has already read.</summary>
+    /// <summary>The size limit, in bytes, for combining several reads of a partition into one share fetch result.</summary>
     private const int MaxJoinedBytes = 1 << 20;
 
     // Acquisition needs the batches in memory, so they cannot be sent from the file instead.

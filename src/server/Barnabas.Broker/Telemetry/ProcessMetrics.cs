@@ -9,7 +9,9 @@ internal sealed class ProcessMetrics(TimeProvider time)
     private TimeSpan _cpu = Environment.CpuUsage.TotalTime;
     private double _idle = 1;
 
-    /// <summary>The share of all processors' time that this process did not use, over the last second or more.</summary>
+    /// <summary>
+    /// The fraction of the total CPU capacity that this process did not use during the latest measurement interval, which lasts at least one second.
+    /// </summary>
     public double IdleRatio
     {
         get

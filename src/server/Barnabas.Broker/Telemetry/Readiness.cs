@@ -3,7 +3,9 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Broker.Telemetry;
 
-/// <summary>Decides whether a node is ready, so that a rolling restart may continue. Each method returns the reason why it is not, or null.</summary>
+/// <summary>
+/// Decides whether a node is ready, so that a rolling restart may continue. Each method returns the reason why the node is not ready, or null if it is ready.
+/// </summary>
 internal static class Readiness
 {
     private const int MaxListedPartitions = 5;

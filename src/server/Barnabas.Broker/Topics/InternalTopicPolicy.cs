@@ -5,8 +5,8 @@ using Barnabas.Metadata.Image;
 namespace Barnabas.Broker.Topics;
 
 /// <summary>
-/// The replication of one internal topic. With <c>barnabas.internal.topics.auto.replication</c>, settings that the file omits follow the number of
-/// brokers, up to Kafka's defaults. No I/O.
+/// Determines the replication settings of one internal topic. If <c>barnabas.internal.topics.auto.replication</c> is enabled, settings that are not in the
+/// configuration file grow with the number of brokers, up to Kafka's defaults. Performs no I/O.
 /// </summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Prefix">The prefix of its settings.</param>
@@ -36,11 +36,14 @@ internal sealed record InternalTopicPolicy(string Topic, string Prefix, bool Has
     public int ReplicationFactor(BrokerConfig config, int brokers) =>
         IsAutomatic(config, FactorKey) ? Math.Clamp(brokers, 1, config.GetInt(FactorKey)) : config.GetInt(FactorKey);
 
-    /// <summary>Returns min.insync.replicas. An automatic value tolerates one failed replica.</summary>
+    /// <summary>Returns the topic's min.insync.replicas. If the value is chosen automatically, it is low enough to tolerate one failed replica.</summary>
     public int MinIsr(BrokerConfig config, int replicationFactor) =>
         IsAutomatic(config, MinIsrKey) ? Math.Clamp(replicationFactor - 1, 1, config.GetInt(MinIsrKey)) : config.GetInt(MinIsrKey);
 
-    /// <summary>Extends a replica list to the replication factor. It prefers racks without a replica, and rotates the brokers by partition.</summary>
+    /// <summary>
+    /// Adds brokers to a replica list until it reaches the replication factor. Prefers racks that have no replica yet, and uses the partition number to spread
+    /// the new replicas across brokers.
+    /// </summary>
     public static List<int> Extend(int partition, IEnumerable<int> replicas, int replicationFactor, List<BrokerRegistration> usable, ClusterImage cluster)
     {
         List<int> extended = [.. replicas];

@@ -8,8 +8,8 @@ namespace Barnabas.Coordination.Groups;
 internal abstract class Group(string groupId)
 {
     /// <summary>
-    /// The group epoch and assignment epoch of a group that has no record for that epoch. Replaying a tombstone for such a record resets the epoch to this
-    /// value. This matters if a group was deleted and re-created: compaction may keep that tombstone but remove the tombstone of the group itself.
+    /// The default group epoch and assignment epoch, used until a record sets them. Replaying the tombstone of an epoch record resets that epoch to this value.
+    /// The reset is needed for a group that was deleted and re-created, because compaction may keep the epoch's tombstone but remove the group's tombstone.
     /// </summary>
     public const int InitialEpoch = 1;
 

@@ -3,7 +3,9 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Coordination.Groups;
 
-/// <summary>Returns the effective value of a numeric group setting, given the group's own value, or null to use the static default. Thread-safe.</summary>
+/// <summary>
+/// Resolves the effective value of a numeric group setting from the group's override, if any. Returns null if the static default applies. Thread-safe.
+/// </summary>
 internal delegate string? GroupSettingResolver(string key, string? groupValue);
 
 /// <summary>The topics of one metadata image.</summary>

@@ -5,7 +5,9 @@ internal static class KafkaOrder
 {
     private const long FibonacciHashFactor = -7046029254386353131;
 
-    /// <summary>Returns the sort key for a name. A hash table of any size is ordered by the upper bits of this value.</summary>
+    /// <summary>
+    /// Returns the sort key for a name. Kafka's hash table selects a slot by the upper bits of this value, so the order holds for any table size.
+    /// </summary>
     public static ulong Of(string name)
     {
         var hash = 0;

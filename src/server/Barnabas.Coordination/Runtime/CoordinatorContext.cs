@@ -59,7 +59,7 @@ internal sealed partial class CoordinatorContext<TShard>
 
     public void Load(int leaderEpoch) => Post(self => self.BeginLoad(leaderEpoch));
 
-    /// <summary>Unloads the shard. The context is retained so that an immediately following load is ordered after this event.</summary>
+    /// <summary>Unloads the shard. This context is kept, so that a load requested immediately afterwards runs after the unload.</summary>
     public void Unload(int? leaderEpoch) =>
         Post(self =>
         {

@@ -180,8 +180,9 @@ public abstract class CoordinatorService<TShard> : IDisposable
     }
 
     /// <summary>
-    /// Adopts the partition count of a new topic, which another broker or an operator may have created with a different count than configured here.
-    /// Added partitions are not used until a restart, as in Kafka, because using them moves keys away from their state.
+    /// Records the partition count of the coordinator's topic when the topic first appears. The count can differ from this broker's configuration if another
+    /// broker or an operator created the topic. As in Kafka, partitions added later are not used until a restart, because a new count would map keys to
+    /// partitions that do not hold their state.
     /// </summary>
     private void TrackPartitionCount(TopicImage? topic)
     {

@@ -36,7 +36,9 @@ public sealed class RollbackLog
         _checkpoint = 0;
     }
 
-    /// <summary>Separates the changes that belong to the open batch from those of the operation that follows.</summary>
+    /// <summary>
+    /// Marks the current position in the undo log. Changes before this checkpoint belong to the open batch, and later changes belong to the next operation.
+    /// </summary>
     internal void Checkpoint() => _checkpoint = _undo.Count;
 
     /// <summary>Reverts the changes since the checkpoint, because their operation failed before its records entered the batch.</summary>

@@ -8,7 +8,9 @@ namespace Barnabas.Coordination.Runtime;
 /// </summary>
 public sealed class TimerQueue : ICoordinatorTimer
 {
-    /// <summary>Keeps a deadline from overflowing when an interval is set to the largest value to disable it.</summary>
+    /// <summary>
+    /// The maximum timer delay. The cap prevents a deadline from overflowing when an interval is configured with the maximum value to disable a timer.
+    /// </summary>
     private const long MaxDelayMs = long.MaxValue / 2;
 
     private readonly Dictionary<string, Entry> _entries = [];
@@ -87,7 +89,10 @@ public sealed class TimerQueue : ICoordinatorTimer
 
         public long DeadlineMs { get; set; }
 
-        /// <summary>The earliest time for which this entry is in the priority queue. Queue items for the same entry with a later time are stale.</summary>
+        /// <summary>
+        /// The earliest deadline under which this timer is stored in the priority queue. If the queue also holds this timer under later deadlines, those items
+        /// are stale.
+        /// </summary>
         public long QueuedAtMs { get; set; } = long.MaxValue;
     }
 }

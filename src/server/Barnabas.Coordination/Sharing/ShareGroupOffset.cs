@@ -24,7 +24,9 @@ internal sealed record ShareGroupOffset
     /// <summary>The time at which the snapshot's state was created, in Unix epoch milliseconds.</summary>
     public long CreateTimestampMs { get; init; }
 
-    /// <summary>The write time, in Unix epoch milliseconds. Later than the creation time if the snapshot only rewrites idle state.</summary>
+    /// <summary>
+    /// The write time, in Unix epoch milliseconds. Later than the creation time if the snapshot repeats the unchanged state of an idle share partition.
+    /// </summary>
     public long WriteTimestampMs { get; init; }
 
     public static ShareGroupOffset Of(ShareSnapshotValue value) =>

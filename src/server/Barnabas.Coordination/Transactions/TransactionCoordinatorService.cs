@@ -48,7 +48,9 @@ internal sealed class TransactionCoordinatorService : CoordinatorService<Transac
     /// <summary>The broker's configuration of transactions.</summary>
     public TransactionCoordinatorConfig Config { get; }
 
-    /// <summary>Runs an operation. If it returns null, allocates a new producer id and runs it again with that id.</summary>
+    /// <summary>
+    /// Runs a write operation for a transactional id. If the operation returns null, allocates a new producer id and runs the operation again with that id.
+    /// </summary>
     /// <exception cref="KafkaException">Producer id allocation failed, or any error of <see cref="CoordinatorService{TShard}.WriteAsync"/>.</exception>
     public async Task<ProducerAnswer> WriteAsync(string transactionalId, Func<TransactionCoordinatorShard, long?, CoordinatorResult<ProducerAnswer?>> operation)
     {

@@ -54,8 +54,9 @@ internal sealed partial class TransactionCoordinatorShard
     }
 
     /// <summary>
-    /// Handles EndTxn for transaction version 2 and later, which bumps the epoch for each transaction. The previous epoch indicates a retry, and the current
-    /// epoch ends the next transaction. An empty transaction may be aborted, because the producer may not know whether it wrote any records.
+    /// Handles EndTxn for transaction version 2 and later, which bumps the epoch for each transaction. A request with the previous producer epoch is a retry,
+    /// and a request with the current epoch ends a new transaction. An empty transaction may be aborted, because the producer may not know whether it wrote any
+    /// records.
     /// </summary>
     private CoordinatorResult<ProducerAnswer?> EndWithEpochBump(EndTransaction request, long? freshProducerId)
     {

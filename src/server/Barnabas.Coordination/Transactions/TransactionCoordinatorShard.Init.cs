@@ -40,8 +40,8 @@ internal sealed partial class TransactionCoordinatorShard
     }
 
     /// <summary>
-    /// Whether a recovering producer's id is valid. It must be the current id, or the previous id with an exhausted epoch, because the producer may have missed
-    /// the response with its new id.
+    /// Whether the producer id sent by a recovering producer is valid. The current id is always valid. The previous id is valid if its epoch is exhausted,
+    /// because the producer may have missed the response that assigned the new id.
     /// </summary>
     private static bool IsValidProducerId(TransactionMetadata metadata, ProducerIdAndEpoch expected) =>
         metadata.ProducerEpoch == TransactionMetadata.NoProducerEpoch
@@ -73,7 +73,10 @@ internal sealed partial class TransactionCoordinatorShard
         );
     }
 
-    /// <summary>Aborts the previous producer's transaction. The fencing epoch is never issued; the client retries and gets the next epoch.</summary>
+    /// <summary>
+    /// Fences the previous producer and aborts its transaction. The epoch used for fencing is never given to a producer; the new producer retries its request
+    /// and receives the next epoch.
+    /// </summary>
     private CoordinatorResult<ProducerAnswer?> Fence(TransactionMetadata metadata, long? freshProducerId)
     {
         if (!TryFence(metadata, freshProducerId, out var fenced))

@@ -19,8 +19,8 @@ internal sealed partial class TransactionCoordinatorShard
     }
 
     /// <summary>
-    /// Estimates the age of a transaction whose start time is in the future by counting timeout checks. This happens if the previous coordinator's clock was
-    /// ahead or this broker's clock was set back.
+    /// Estimates the age of a transaction whose start time is in the future, by counting the periodic timeout checks. A start time can be in the future if the
+    /// previous coordinator's clock was ahead or this broker's clock was set back.
     /// </summary>
     private void TrackFutureStartTime(TransactionMetadata metadata)
     {

@@ -89,7 +89,10 @@ internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
     private TransactionMetadata GetOf(string transactionalId, long producerId) =>
         Find(transactionalId) is { } metadata && metadata.ProducerId == producerId ? metadata : throw new KafkaException(ErrorCode.InvalidProducerIdMapping);
 
-    /// <summary>Creates the record for a state transition, and attaches the non-persisted fields for its immediate replay.</summary>
+    /// <summary>
+    /// Creates the record for a state transition. Also keeps the full metadata in memory, so that the replay that follows preserves the fields that the record
+    /// does not store.
+    /// </summary>
     private CoordinatorRecord CreateTransitionRecord(TransactionMetadata metadata)
     {
         var record = TransactionRecords.Of(metadata, _transactionVersion());
@@ -116,7 +119,8 @@ internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
     }
 
     /// <summary>
-    /// Sends the markers now, or later if the prepare record is not yet committed. The record can still commit after the request has timed out.
+    /// Sends a transaction's markers as soon as its prepare record is committed. If the write timed out, sending is deferred instead of abandoned, because the
+    /// record may still be committed.
     /// </summary>
     private void SendMarkersOf(PreparedTransaction transaction, KafkaException? failure)
     {

@@ -23,7 +23,10 @@ public static class AclHosts
         return address.ScopeId == 0 ? groups : string.Create(CultureInfo.InvariantCulture, $"{groups}%{address.ScopeId}");
     }
 
-    /// <summary>Returns the ACL, and a copy with Java's form if its host is a compressed IPv6 address, the form that Barnabas 0.1.0 matched.</summary>
+    /// <summary>
+    /// Returns the given ACL. If its host is a compressed IPv6 address, also returns a copy with the address in Java's uncompressed form. This supports ACLs
+    /// written for Barnabas 0.1.0, which matched the compressed form.
+    /// </summary>
     internal static IEnumerable<AclBinding> WithJavaHost(AclBinding acl) =>
         IPAddress.TryParse(acl.Host, out var address) && !address.IsIPv4MappedToIPv6 && address.ToString() == acl.Host && Format(address) != acl.Host
             ? [acl, acl with { Host = Format(address) }]

@@ -4,9 +4,9 @@ using Barnabas.Protocol.Acls;
 namespace Barnabas.Metadata.Authorizer;
 
 /// <summary>
-/// The names under which ACLs and super.users can refer to a principal. Barnabas 0.1.0 escaped fewer characters of a certificate's subject than
-/// Java does, and entries in that spelling must keep matching. Both spellings are RFC 2253 encodings of the same values, so the legacy spelling
-/// of one subject is never the name of another.
+/// The names under which ACLs and super.users can refer to a principal. Barnabas 0.1.0 escaped fewer characters of a certificate's subject than Java does, and
+/// entries in that spelling must keep matching. Both spellings are RFC 2253 encodings of the same values, so one subject's legacy spelling can never match a
+/// different subject.
 /// </summary>
 /// <param name="Name">The principal, as <c>User:CN=env\=prod</c>.</param>
 /// <param name="LegacyName">Its legacy spelling, as <c>User:CN=env=prod</c>; null if it is the same.</param>

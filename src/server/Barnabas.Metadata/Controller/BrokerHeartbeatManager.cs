@@ -71,7 +71,7 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
         return null;
     }
 
-    /// <summary>The state after a heartbeat.</summary>
+    /// <summary>Returns a broker's current state and the state to which its heartbeat moves it.</summary>
     internal (BrokerControlState Current, BrokerControlState Next) NextState(
         int brokerId,
         bool wantFence,

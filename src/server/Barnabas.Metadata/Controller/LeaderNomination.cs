@@ -3,13 +3,16 @@ using Barnabas.Metadata.Image;
 namespace Barnabas.Metadata.Controller;
 
 /// <summary>
-/// An extension of KIP-966 for partitions whose ISR and ELR are empty. If the last known leader has registered with <see cref="Feature"/>, the
-/// controller does not elect it at once. That broker compares the replicas' logs and names the new leader as the only ISR member of an AlterPartition
-/// request. Controllers without the extension ignore the feature, and brokers without it are elected as in Apache Kafka.
+/// An extension of KIP-966 for partitions whose ISR and ELR are empty. If the last known leader has registered with <see cref="Feature"/>, the controller does
+/// not elect it at once. That broker compares the replicas' logs and names the new leader as the only ISR member of an AlterPartition request. Controllers
+/// without this extension ignore the feature. A last known leader that has not registered the feature is elected as in Apache Kafka.
 /// </summary>
 internal static class LeaderNomination
 {
-    /// <summary>Appears only in broker registrations, and is never finalized.</summary>
+    /// <summary>
+    /// The name of the feature with which a broker advertises support for leader nomination. The feature appears only in broker registrations and is never
+    /// finalized.
+    /// </summary>
     public const string Feature = "barnabas.leader.nomination";
 
     public static bool IsSupportedBy(BrokerRegistration? broker) => broker?.SupportedFeatures.ContainsKey(Feature) == true;

@@ -78,13 +78,12 @@ internal sealed class PartitionChangeBuilder(
     internal IReadOnlyDictionary<int, Uuid> Directories { get; init; } = new Dictionary<int, Uuid>();
 
     /// <summary>
-    /// Returns whether a broker is live and its replica, although reported as lost, may be chosen in an unclean election if no other replica is available.
+    /// Returns whether a broker is live and may be elected even though its replica is reported as lost. Used only in an unclean election when no other replica
+    /// is available.
     /// </summary>
     internal Func<int, bool> LastResort { get; init; } = static _ => false;
 
-    /// <summary>
-    /// Returns whether a broker supports nominating the new leader when that broker is the last known leader; see <see cref="LeaderNomination"/>.
-    /// </summary>
+    /// <summary>Returns whether a broker supports <see cref="LeaderNomination"/>, in which a partition's last known leader chooses the new leader.</summary>
     internal Func<int, bool> Nominates { get; init; } = static _ => false;
 
     /// <summary>The replica that the last known leader has nominated.</summary>

@@ -178,7 +178,9 @@ public sealed class StorageFormatter(IDisk disk, TimeProvider time, Random rando
         new MetaProperties(MetaPropertiesVersion, options.ClusterId, options.Config.NodeId, id).Write(disk, directory, time);
     }
 
-    /// <summary>Deletes the voter snapshot of an interrupted run, which may refer to a directory id that was never stored.</summary>
+    /// <summary>
+    /// Deletes the bootstrap snapshot that an interrupted format left behind. The snapshot's voter set may refer to a directory id that was never stored.
+    /// </summary>
     private void DeleteInterruptedVoters(string directory)
     {
         var log = Path.Combine(directory, LogDirStatus.MetadataLogName);

@@ -11,7 +11,10 @@ public static class DirectoryId
     /// <summary>The replica has no directory yet; the broker will choose one.</summary>
     public static readonly Uuid Unassigned = new(0, 1);
 
-    /// <summary>The replica's directory is offline. Format 1 mistakenly wrote this value instead of <see cref="Migrating"/>; the broker corrects it.</summary>
+    /// <summary>
+    /// The replica's directory is offline. Barnabas data in format version 1 mistakenly has this value in place of <see cref="Migrating"/>; the broker corrects
+    /// those assignments.
+    /// </summary>
     public static readonly Uuid Lost = new(0, 2);
 
     /// <summary>Whether the id is one of the first 100 ids, which are reserved.</summary>

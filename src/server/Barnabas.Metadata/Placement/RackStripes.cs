@@ -83,7 +83,10 @@ internal sealed class RackStripes
         }
     }
 
-    /// <summary>The fenced or unfenced brokers of a rack. The starting position advances by one in each epoch.</summary>
+    /// <summary>
+    /// Iterates round-robin over either the fenced or the unfenced brokers of one rack. Each placement round (epoch) starts one broker later than the previous
+    /// round.
+    /// </summary>
     private sealed class Stripe(int[] brokers, Random random)
     {
         private int _offset = brokers.Length == 0 ? 0 : random.Next(brokers.Length);

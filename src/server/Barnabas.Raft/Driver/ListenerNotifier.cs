@@ -21,7 +21,10 @@ internal sealed class ListenerNotifier(RaftNode node, ReplicaStorage storage, Qu
             Deliver(listener, written ?? []);
     }
 
-    /// <summary>Delivers records up to the high watermark, reusing the batches just written if the listener needs them next.</summary>
+    /// <summary>
+    /// Delivers the records below the high watermark to a listener. If the listener's next records are in the batches that were just written, those batches are
+    /// delivered without reading the log.
+    /// </summary>
     private void Deliver(ListenerContext context, List<CommittedBatch> written)
     {
         if (status.HighWatermark is { } highWatermark)

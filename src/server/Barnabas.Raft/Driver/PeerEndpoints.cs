@@ -106,8 +106,8 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
     }
 
     /// <summary>
-    /// The configured address of the only voter, if controller.quorum.voters lists just that node. It also applies after an upgrade to kraft.version 1,
-    /// because the name that the voter advertises may not resolve here.
+    /// Returns a node's address from controller.quorum.voters if that node is the only voter; otherwise null. The configured address is used even after an
+    /// upgrade to kraft.version 1, because this node may be unable to resolve the voter's advertised host name.
     /// </summary>
     private VoterEndpoint? ConfiguredOnlyVoter(int nodeId)
     {

@@ -6,8 +6,8 @@ using Barnabas.Storage;
 namespace Barnabas.Raft.Driver;
 
 /// <summary>
-/// Executes actions synchronously on the Raft thread. It can re-enter the caller: a leader change restarts the fetch loop before the call returns.
-/// An empty list is not a no-op, because it starts a fetch if one is due.
+/// Executes Raft actions synchronously on the Raft thread. The caller must tolerate re-entrancy: a leader change restarts the fetch loop before the call
+/// returns. Even with an empty list of actions, the call starts a fetch if one is due.
 /// </summary>
 internal delegate void ActionExecutor(IReadOnlyList<RaftAction> actions);
 

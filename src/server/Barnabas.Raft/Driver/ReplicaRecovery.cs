@@ -7,9 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Raft.Driver;
 
 /// <summary>
-/// Loads the snapshots and the voter set at startup, and checks that this node can join the quorum. If records were lost, the only voter fails to start. Any
-/// other node fetches them again, and meanwhile votes as if it still had them, so that it cannot help elect a leader without them. Used only on the Raft
-/// thread after startup.
+/// Loads the snapshots and the voter set at startup, and checks that this node can join the quorum. A node that has lost records fails to start if it is the
+/// only voter, and fetches the records again in all other cases. Until the records are restored, the node votes as if its log were complete, so that it cannot
+/// help elect a leader that lacks those records. Used only on the Raft thread after startup.
 /// </summary>
 internal sealed class ReplicaRecovery(RaftOptions options, RaftNode node, ReplicaStorage storage, IDisk disk, ILogger logger)
 {

@@ -37,7 +37,7 @@ internal sealed class CommittedOffsetFile : IDisposable
     /// <summary>The offset after the last committed record, and that record's epoch; zero if unknown.</summary>
     public OffsetAndEpoch End { get; private set; }
 
-    /// <summary>Whether the quorum had other voters. A damaged log may no longer show them.</summary>
+    /// <summary>Whether the quorum had other voters. This flag is stored in the file because a damaged log may have lost its voter records.</summary>
     public bool HasPeers { get; private set; }
 
     public void Update(OffsetAndEpoch end, bool hasPeers)

@@ -12,7 +12,10 @@ public enum ElectionWait
     /// <summary>A short delay that differs between replicas, used after the leader has exited or resigned.</summary>
     Moment,
 
-    /// <summary>A backoff that grows with each step, to avoid repeated split votes.</summary>
+    /// <summary>
+    /// A backoff that avoids repeated split votes. It grows with the number of lost elections, or with this voter's position in the resigning leader's list of
+    /// successors.
+    /// </summary>
     BackOff,
 }
 

@@ -85,7 +85,10 @@ public sealed partial class RaftNode
         : remoteId < 0 || epoch == int.MaxValue ? ErrorCode.InvalidRequest
         : null;
 
-    /// <summary>Checks that a leader claim does not conflict with the epoch's known leader or wrongly name this node.</summary>
+    /// <summary>
+    /// Whether the leader that another replica reports for an epoch agrees with this node's state. False if the epoch has a different known leader, or if this
+    /// node is wrongly reported as the leader.
+    /// </summary>
     private bool IsConsistent(int leaderId, int epoch) =>
         leaderId == Self.Id ? epoch == Epoch && Role == RaftRole.Leader : epoch > Epoch || LeaderId is null || LeaderId == leaderId;
 

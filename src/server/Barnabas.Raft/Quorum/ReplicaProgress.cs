@@ -43,7 +43,10 @@ internal sealed class ReplicaProgress
     internal void RecordContact(ReplicaKey voter, long nowMs) =>
         _states = _states.SetItem(voter, _states.GetValueOrDefault(voter, new State(-1, -1, -1, -1)) with { FetchedMs = nowMs });
 
-    /// <summary>Keeps the progress of voters whose directory id has become known. They would otherwise count as silent until their next fetch.</summary>
+    /// <summary>
+    /// Moves a voter's replication progress to its new replica key once its directory id is known. Without this step, the voter would appear unresponsive until
+    /// its next fetch.
+    /// </summary>
     internal void AdoptDirectories(VoterSet voters)
     {
         foreach (var voter in voters.Voters.Values)
@@ -54,7 +57,7 @@ internal sealed class ReplicaProgress
         }
     }
 
-    /// <summary>The offset that a majority of the voters has flushed, given the leader's own.</summary>
+    /// <summary>Returns the highest offset that a majority of the voters has flushed. The caller supplies the leader's own flushed offset.</summary>
     internal long MajorityOffset(VoterSet voters, ReplicaKey self, long ownOffset)
     {
         var offsets = new List<long>(voters.Voters.Count);

@@ -6,8 +6,8 @@ using Barnabas.Server.Jvm;
 namespace Barnabas.Server.Container;
 
 /// <summary>
-/// Reads a node's properties from its container, and rejects the conventions of other images that would otherwise be dropped. Errors name
-/// variables and paths, never values.
+/// Reads a node's properties from its container. Rejects environment variables and mounted files that other Kafka images support but that Barnabas would
+/// silently ignore. Error messages include variable names and paths, but never values.
 /// </summary>
 internal static partial class ContainerSettings
 {
@@ -65,7 +65,9 @@ internal static partial class ContainerSettings
         return properties;
     }
 
-    /// <summary>Rejects the security variables that a command which reads only a properties file would drop.</summary>
+    /// <summary>
+    /// Rejects security-related environment variables that would have no effect because the command reads its settings only from a properties file.
+    /// </summary>
     /// <param name="host">The container, or null outside the image.</param>
     /// <param name="prefix">The prefix with which other images configure this kind of process.</param>
     /// <param name="properties">The file. A variable that it repeats, or reads through a config provider, is accepted.</param>

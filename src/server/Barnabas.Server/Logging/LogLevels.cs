@@ -33,7 +33,7 @@ internal sealed class LogLevels
         return levels;
     }
 
-    /// <summary>Applies, over the files of the config directory, the levels that launch scripts and containers set.</summary>
+    /// <summary>Applies the log levels set by launch scripts and containers. These levels take precedence over the files in the config directory.</summary>
     /// <param name="file">The log4j file that a system property names, or null.</param>
     /// <param name="rootLevel">KAFKA_LOG4J_ROOT_LOGLEVEL, or null.</param>
     /// <param name="loggers">KAFKA_LOG4J_LOGGERS, as <c>name=LEVEL,name=LEVEL</c>, or null.</param>

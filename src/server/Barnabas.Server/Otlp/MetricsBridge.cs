@@ -35,8 +35,8 @@ internal sealed class MetricsBridge : IDisposable
     }
 
     /// <summary>
-    /// Whether this bridge can export exactly these samples. OpenTelemetry fixes an instrument's capacity when it is created, and does not reclaim the
-    /// capacity of series that have disappeared.
+    /// Whether this bridge can be reused for the given samples. False if a time series has disappeared or too many were added, because OpenTelemetry fixes an
+    /// instrument's capacity at creation and does not reclaim the capacity of removed series.
     /// </summary>
     public bool Fits(IReadOnlyList<MetricSample> samples)
     {

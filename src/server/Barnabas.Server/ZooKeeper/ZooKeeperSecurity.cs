@@ -2,7 +2,10 @@ using Barnabas.Server.Jvm;
 
 namespace Barnabas.Server.ZooKeeper;
 
-/// <summary>Keeps a secured ZooKeeper ensemble from becoming unauthenticated controllers: ZooKeeper's authentication has no equivalent in KRaft.</summary>
+/// <summary>
+/// Prevents a secured ZooKeeper configuration from being translated into controllers without authentication. ZooKeeper's authentication has no equivalent in
+/// KRaft.
+/// </summary>
 internal static class ZooKeeperSecurity
 {
     private const string PropertyPrefix = "zookeeper.";
@@ -46,7 +49,10 @@ internal static class ZooKeeperSecurity
         }
     }
 
-    /// <summary>The security settings that a controller would drop; empty if the file accepts unsecured controllers.</summary>
+    /// <summary>
+    /// Returns the ZooKeeper security settings that a KRaft controller would ignore. Returns an empty list if the configuration explicitly allows unsecured
+    /// controllers.
+    /// </summary>
     public static List<string> FindSettings(IReadOnlyDictionary<string, string> properties, JvmOptions jvm)
     {
         if (IsValue(properties.GetValueOrDefault(NodeConfiguration.AllowUnsecuredController, ""), "true"))

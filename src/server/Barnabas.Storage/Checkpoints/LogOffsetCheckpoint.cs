@@ -4,9 +4,9 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Storage.Checkpoints;
 
 /// <summary>
-/// Persists one kind of offset for every log in a log directory. The logs own their offsets; the file, which is keyed by topic name and partition, is read
-/// only at startup. An entry that is too low is harmless, and one that is too high must be corrected before the log grows past it. Thread-safe: the offsets
-/// are read under the write lock, so an older state never overwrites a newer one.
+/// Persists one kind of offset for every log in a log directory. Each log keeps its current offset in memory; the file, which is keyed by topic name and
+/// partition, is read only at startup. A stored offset that is too low is harmless. A stored offset that is too high must be corrected before the log grows
+/// past that offset. Thread-safe: the offsets are read under the write lock, so an older state never overwrites a newer one.
 /// </summary>
 /// <param name="file">The checkpoint file.</param>
 /// <param name="directory">The state of the log directory.</param>

@@ -10,13 +10,16 @@ namespace Barnabas.Storage.Checkpoints;
 /// <param name="LogStartOffset">The log start offset.</param>
 internal sealed record RecoveryMarker(long FlushedOffset, long LogStartOffset)
 {
-    /// <summary>Recovery of flushed segments has begun and has not succeeded.</summary>
+    /// <summary>The name of the marker file that indicates that recovery of flushed segments has started but has not completed successfully.</summary>
     public const string RecoveryRequired = "recovery-required";
 
-    /// <summary>A read found corruption. The log is verified only if it can be repaired; until then its valid batches are served.</summary>
+    /// <summary>
+    /// The name of the marker file that indicates that a read found corruption. Startup verifies the log only if a repair is possible. Until then, the log
+    /// continues to serve its valid batches.
+    /// </summary>
     public const string CorruptionDetected = "corruption-detected";
 
-    /// <summary>Created by an operator: recovery removes the damaged bytes and keeps every valid batch.</summary>
+    /// <summary>The name of the marker file that an operator creates to make recovery remove the damaged bytes and keep every valid batch.</summary>
     public const string SkipCorruptBatches = "skip-corrupt-batches";
 
     /// <summary>Reads a marker; null if there is none. A damaged marker still requires verification.</summary>

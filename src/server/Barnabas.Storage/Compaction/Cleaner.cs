@@ -149,7 +149,9 @@ internal sealed class Cleaner(
         return null;
     }
 
-    /// <summary>Groups the first <paramref name="count"/> segments into neighbours that fit into one segment.</summary>
+    /// <summary>
+    /// Splits the first <paramref name="count"/> segments into groups of consecutive segments, such that each group fits into one output segment.
+    /// </summary>
     private List<List<LogSegment>> Group(LogSegment[] segments, int count)
     {
         var config = _log.Config;

@@ -19,7 +19,10 @@ internal sealed class CompactionRun(UnifiedLog log, Cleaner cleaner, long startM
     /// <summary>Whether all steps were taken.</summary>
     public bool IsComplete { get; private set; }
 
-    /// <summary>Whether another operation, the cleanup policy or the state of the disk forbids further steps.</summary>
+    /// <summary>
+    /// Whether the compaction must stop: it was ended or aborted by another operation, the log is closed, the disk is full or offline, or the cleanup policy no
+    /// longer includes compaction.
+    /// </summary>
     public bool IsAborted => _hasEnded || log.Maintenance.IsCompactionAborted || !log.IsOpen || log.LogDirectory.IsFull || !log.Config.Compact;
 
     /// <summary>Takes the next step.</summary>

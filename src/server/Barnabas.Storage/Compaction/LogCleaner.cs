@@ -34,9 +34,9 @@ public sealed class LogCleaner : IDisposable
     }
 
     /// <summary>
-    /// Returns whether an assigned replica of a partition may lack committed records. Tombstones and transaction markers are then kept for up
-    /// to <see cref="LogCleanerOptions.ReplicaWaitMs"/> longer, because that replica would otherwise keep the records that they cancel.
-    /// Null if the logs are not replicated. It must not block.
+    /// A callback that returns whether any assigned replica of a partition may lack committed records. If so, tombstones and transaction markers are kept for
+    /// up to <see cref="LogCleanerOptions.ReplicaWaitMs"/> longer, because a replica that misses them would keep deleted or aborted records. The callback must
+    /// not block. Null if the logs are not replicated.
     /// </summary>
     public Func<TopicPartition, bool>? HasLaggingReplica { get; set; }
 
@@ -142,7 +142,10 @@ public sealed class LogCleaner : IDisposable
         return null;
     }
 
-    /// <summary>Takes a compaction's steps, yielding the pause after each, and then applies deferred retention.</summary>
+    /// <summary>
+    /// Runs a compaction step by step, and yields the throttling delay after each step. Afterwards, applies any retention that was deferred during the
+    /// compaction.
+    /// </summary>
     internal IEnumerable<TimeSpan> Steps(CompactionRun run)
     {
         bool isRetentionDue;

@@ -16,7 +16,7 @@ internal sealed class FileDescriptors(int maxOpenFiles)
     private readonly Stack<SafeFileHandle> _spares = [];
     private volatile int _missingSpares;
 
-    /// <summary>The instance of this process. It leaves half of the limit to sockets and the runtime.</summary>
+    /// <summary>The process-wide instance. It leaves half of the process's file descriptor limit for sockets and the .NET runtime.</summary>
     public static FileDescriptors Shared { get; } = CreateShared();
 
     /// <summary>The number of files that hold a descriptor.</summary>
@@ -73,7 +73,10 @@ internal sealed class FileDescriptors(int maxOpenFiles)
         RefillSpares();
     }
 
-    /// <summary>Reopens the spare descriptors after an operation has closed the descriptor it used, before a new connection can take the free slots.</summary>
+    /// <summary>
+    /// Replenishes the reserve of spare file descriptors. Called after an operation closes its descriptor, so that a new connection does not take the freed
+    /// descriptor first.
+    /// </summary>
     public void RefillSpares()
     {
         if (_missingSpares == 0)

@@ -23,10 +23,13 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
         _timer = time.CreateTimer(_ => Tick(), null, timeout / TicksPerTimeout, timeout / TicksPerTimeout);
     }
 
-    /// <summary>Completes when the first directory has timed out.</summary>
+    /// <summary>Completes the first time that a disk operation in any monitored log directory exceeds the timeout.</summary>
     public Task TimedOut => _timedOut.Task;
 
-    /// <summary>Monitors these directories, except for the files that are already open.</summary>
+    /// <summary>
+    /// Starts applying the I/O timeout to disk operations in the given log directories. Operations on files that were opened before this call are not
+    /// monitored.
+    /// </summary>
     public void Watch(IEnumerable<LogDirectoryState> directories)
     {
         _directories = [.. directories.OrderByDescending(directory => directory.Path.Length).Select(directory => new DirectoryOperations(directory))];
@@ -90,7 +93,10 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
         }
     }
 
-    /// <summary>Counts the operations in progress by the tick in which they began.</summary>
+    /// <summary>
+    /// Counts the disk operations in progress in one log directory. The counts are grouped by the timer tick in which each operation started, which gives the
+    /// age of the oldest operation.
+    /// </summary>
     private sealed class DirectoryOperations(LogDirectoryState state)
     {
         private const int Slots = 2 * TicksPerTimeout;

@@ -108,7 +108,10 @@ internal sealed class LeaderEpochFileCache
         FlushUnlessDiskFull();
     }
 
-    /// <summary>Makes the first entry start at the offset, dropping those that end before it. Written with the next flush.</summary>
+    /// <summary>
+    /// Removes the epochs that end before the given offset, and moves the start of the first remaining epoch to that offset. The change is persisted by the
+    /// next flush.
+    /// </summary>
     public void TruncateFromStart(long startOffset)
     {
         lock (_lock)

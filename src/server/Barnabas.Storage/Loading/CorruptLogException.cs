@@ -2,7 +2,9 @@ using Barnabas.Storage.Epochs;
 
 namespace Barnabas.Storage.Loading;
 
-/// <summary>A log has lost flushed records, and recovery could only continue by discarding more. Its segment files are unchanged.</summary>
+/// <summary>
+/// Thrown if a log has lost flushed records and recovery could continue only by discarding additional records. The log's segment files are left unchanged.
+/// </summary>
 /// <param name="path">The segment file.</param>
 /// <param name="position">The first invalid or missing byte.</param>
 /// <param name="offset">The first offset that cannot be read.</param>

@@ -90,8 +90,8 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     }
 
     /// <summary>
-    /// Writes a marker that makes the next start verify the whole log, because the checkpoints do not cover changes that recovery makes below the recovery
-    /// point.
+    /// Writes a marker file that makes the next startup verify the whole log. The marker is needed when recovery modifies data below the recovery point,
+    /// because the checkpoints do not reflect such changes.
     /// </summary>
     private void RequireRecovery(long flushedOffset)
     {

@@ -65,7 +65,10 @@ internal sealed class LogRecovery(
         }
     }
 
-    /// <summary>Whether a gap between two flushed segments has to be repaired. Logs the gap unless compaction explains it.</summary>
+    /// <summary>
+    /// Whether an offset gap between two flushed segments must be repaired. Returns false if compaction explains the gap. If no in-sync replica can supply the
+    /// missing records, logs the gap and also returns false.
+    /// </summary>
     public bool IsSegmentMissing(int index, long end)
     {
         if (IsCompacted(end) || segments.Skip(index - 1).Take(4).Any(static s => s.Size == 0 || s.HasOffsetGaps()))

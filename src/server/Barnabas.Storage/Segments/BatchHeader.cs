@@ -59,7 +59,7 @@ internal readonly ref struct BatchHeader(ReadOnlySpan<byte> bytes)
     /// <summary>Whether the header is plausible for a batch that fits in the given number of bytes.</summary>
     public bool IsWellFormed(long bytesLeft) => Magic == 2 && SizeInBytes >= Size && SizeInBytes <= bytesLeft && LastOffsetDelta >= 0;
 
-    /// <summary>Whether offsets are missing between the given next offset and the end of this batch.</summary>
+    /// <summary>Whether this batch leaves an offset gap: it starts after the expected next offset, or offsets are missing within the batch.</summary>
     public bool LeavesGapAfter(long nextOffset) => BaseOffset > nextOffset || RecordCount <= LastOffsetDelta;
 
     /// <summary>The sequence number of the last record. Sequence numbers wrap from int.MaxValue to 0.</summary>

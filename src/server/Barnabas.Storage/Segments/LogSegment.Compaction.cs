@@ -5,7 +5,7 @@ internal sealed partial class LogSegment
     /// <summary>The timestamp of the first batch; null in an empty segment.</summary>
     public long? FirstBatchTimestamp => Size == 0 ? null : _firstBatchTimestamp ??= ReadFirstBatchTimestamp();
 
-    /// <summary>Creates the files of an output of compaction, replacing those of an earlier attempt.</summary>
+    /// <summary>Creates the files of a compaction output segment, replacing any files left by an earlier attempt.</summary>
     public void CreateCleaned()
     {
         _disk.DeleteFile(NameOf(LogFileNames.TxnIndexSuffix));
@@ -13,7 +13,7 @@ internal sealed partial class LogSegment
     }
 
     /// <summary>
-    /// Makes an output of compaction durable. It gets the modification time of its newest source, because retention uses that time for records
+    /// Flushes a compaction output segment and gives it the modification time of its newest source segment. Retention uses the modification time for records
     /// without timestamps.
     /// </summary>
     public void FinishCleaned(long lastModifiedMs)

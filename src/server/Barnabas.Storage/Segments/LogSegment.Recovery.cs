@@ -63,7 +63,7 @@ internal sealed partial class LogSegment
     /// <summary>Closes the log file and the indexes of a segment that no other thread uses yet. They reopen on demand.</summary>
     public void ReleaseFile() => MovedTo(Directory);
 
-    /// <summary>Replaces the offset index while the segment is being read. An incomplete index is still correct.</summary>
+    /// <summary>Replaces the entries of the offset index. Concurrent reads are safe, because lookups in a partially rebuilt index are still correct.</summary>
     public void ReplaceOffsetIndex(List<OffsetPosition> entries, bool isActive)
     {
         Offsets.Reset();
@@ -144,8 +144,8 @@ internal sealed partial class LogSegment
     }
 
     /// <summary>
-    /// Whether an apparent offset gap before a batch is really a damaged base offset, which the checksum does not cover. This is the case if the next batch
-    /// starts at the offset that it would have without the gap.
+    /// Whether an apparent offset gap before a batch is caused by a corrupt base offset, a field that the checksum does not cover. The base offset is
+    /// considered corrupt if the following batch continues the offset sequence as though there were no gap.
     /// </summary>
     private bool IsOvertaken(BatchHeader batch, int nextPosition, long expectedOffset)
     {

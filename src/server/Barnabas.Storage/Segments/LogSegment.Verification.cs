@@ -21,7 +21,9 @@ internal sealed partial class LogSegment
         Volatile.Write(ref _isRepairing, 0);
     }
 
-    /// <summary>The position of a batch at or before the one with the offset. Falls back to 0 if the index entry is invalid.</summary>
+    /// <summary>
+    /// Uses the offset index to find the file position from which to scan for an offset. Returns 0, the start of the segment, if the index entry is invalid.
+    /// </summary>
     public int PositionOf(long offset)
     {
         try

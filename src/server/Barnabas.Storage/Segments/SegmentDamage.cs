@@ -93,7 +93,8 @@ internal sealed record SegmentDamage(int Position, int End, bool IsBlank, int? N
     }
 
     /// <summary>
-    /// Whether an invalid batch was altered rather than partially written, meaning that its start, end and sectors are all present and non-zero.
+    /// Whether an invalid batch was corrupted after being fully written, as opposed to being a torn write. A batch counts as fully written if its start, its
+    /// end and all of its disk sectors are present and not zero-filled.
     /// </summary>
     private static bool IsAlteredBatch(LogSegment segment, int position, int? nextValidPosition, long nextOffset)
     {

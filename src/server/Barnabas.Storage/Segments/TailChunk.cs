@@ -64,7 +64,7 @@ internal sealed class TailChunk
         }
     }
 
-    /// <summary>Whether the chunk was read or appended to since the last call, or is new.</summary>
+    /// <summary>Clears the chunk's usage flag. Returns true if the chunk was created, read or appended to since the previous call.</summary>
     public bool ResetUsed()
     {
         var used = Volatile.Read(ref _isUsed);

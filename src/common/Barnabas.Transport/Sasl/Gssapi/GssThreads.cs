@@ -5,10 +5,10 @@ internal sealed class GssThreads(int max)
 {
     private readonly SemaphoreSlim _free = new(max);
 
-    /// <summary>For services: a call reads the keytab and the replay cache.</summary>
+    /// <summary>The threads for server-side calls, which read the keytab and the replay cache.</summary>
     public static GssThreads Services { get; } = new(8);
 
-    /// <summary>For clients: a call may wait for the key distribution center.</summary>
+    /// <summary>The threads for client-side calls, which may wait for the key distribution center.</summary>
     public static GssThreads Clients { get; } = new(32);
 
     public async ValueTask<T> RunAsync<T>(Func<T> call, CancellationToken cancellationToken)
@@ -18,7 +18,8 @@ internal sealed class GssThreads(int max)
     }
 
     /// <summary>
-    /// Starts a call on a dedicated thread. That thread releases the concurrency permit, because the call keeps running after the caller stops waiting.
+    /// Starts a call on a dedicated thread. The concurrency permit is released by that thread and not by the caller, because the call keeps running even if the
+    /// caller stops waiting.
     /// </summary>
     private Task<T> Start<T>(Func<T> call)
     {

@@ -188,7 +188,7 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
 
     private sealed class Worker
     {
-        /// <summary>Odd while the thread runs a handler. Written by that thread only.</summary>
+        /// <summary>A counter whose value is odd while this thread is running a handler. Only this thread writes the counter.</summary>
         public volatile int Sequence;
 
         public volatile bool IsActive = true;

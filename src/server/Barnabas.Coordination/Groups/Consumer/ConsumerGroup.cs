@@ -42,7 +42,9 @@ internal sealed partial class ConsumerGroup(string groupId, RollbackLog rollback
     /// <summary>The metadata version last compared with <see cref="TopicsHash"/>. Not persisted, so the comparison is repeated after loading.</summary>
     public long CheckedVersion { get; private set; } = -1;
 
-    /// <summary>The topic access of pattern subscribers by member id. Not persisted: each member's next heartbeat restores its entry.</summary>
+    /// <summary>
+    /// The topic permissions of each member that subscribes by regex, keyed by member id. Not persisted: each member's next heartbeat restores its entry.
+    /// </summary>
     public Dictionary<string, ITopicAccess> SubscriberAccess { get; } = [];
 
     public ConsumerGroupState State =>

@@ -127,7 +127,10 @@ internal sealed class ConsumerGroupChange(ConsumerGroup group, IGroupTopics topi
             .FirstOrDefault(assignor => assignor is not null)
         ?? config.Assignors[0];
 
-    /// <summary>The topic access of each pattern's subscribers. Evicts the entries of members that have left or no longer use a pattern.</summary>
+    /// <summary>
+    /// Returns the topic permissions of the members that subscribe by regex, grouped by pattern. Also removes the stored permissions of members that have left
+    /// or no longer use a pattern.
+    /// </summary>
     private ILookup<string, ITopicAccess> AccessByPattern()
     {
         var patterns = Members()

@@ -15,7 +15,7 @@ internal static class SubscriptionPattern
     /// <exception cref="KafkaException">INVALID_REGULAR_EXPRESSION.</exception>
     public static void Validate(string pattern) => Compile(pattern);
 
-    /// <summary>The visible topics whose whole name matches.</summary>
+    /// <summary>Returns the topics whose entire name matches the pattern and that pass the visibility filter.</summary>
     /// <exception cref="KafkaException">INVALID_REGULAR_EXPRESSION.</exception>
     public static ImmutableSortedSet<string> Match(string pattern, IGroupTopics topics, Func<string, bool> isVisible)
     {

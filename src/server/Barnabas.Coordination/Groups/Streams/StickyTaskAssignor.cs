@@ -54,7 +54,10 @@ internal sealed class StickyTaskAssignor
         );
     }
 
-    /// <summary>The order for retaining tasks: a member above its quota gives up tasks of every subtopology, not all tasks of one.</summary>
+    /// <summary>
+    /// Sorts tasks by partition, then by subtopology. Tasks are retained in this order, so that a member above its quota loses some tasks from each subtopology
+    /// instead of all tasks from one subtopology.
+    /// </summary>
     private static IEnumerable<StreamsTask> ByPartition(IEnumerable<StreamsTask> tasks) =>
         tasks.OrderBy(task => task.Partition).ThenBy(task => task.Subtopology, StringComparer.Ordinal);
 

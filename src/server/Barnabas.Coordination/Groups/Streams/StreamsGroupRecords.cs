@@ -15,8 +15,8 @@ internal static class StreamsGroupRecords
     private const sbyte UnreleasedTasksState = 3;
 
     /// <summary>
-    /// Decodes a member's state. Earlier versions of Barnabas numbered the states from 0. The two numberings are distinguished by the tasks pending
-    /// revocation, which a member has only in the unrevoked state.
+    /// Decodes a member's persisted state. Also accepts the numbering of earlier Barnabas versions, which started at 0. An ambiguous value is resolved by
+    /// checking for tasks pending revocation, which a member has only in the unrevoked state.
     /// </summary>
     public static MemberState ReadState(sbyte state, bool hasPendingRevocation) =>
         state switch
