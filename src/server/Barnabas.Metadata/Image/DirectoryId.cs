@@ -12,7 +12,7 @@ public static class DirectoryId
     public static readonly Uuid Unassigned = new(0, 1);
 
     /// <summary>
-    /// The replica's directory is offline. Barnabas data in format version 1 mistakenly has this value in place of <see cref="Migrating"/>; the broker corrects
+    /// The replica's directory is offline. Early Barnabas versions mistakenly wrote this value instead of <see cref="Migrating"/>; the broker corrects
     /// those assignments.
     /// </summary>
     public static readonly Uuid Lost = new(0, 2);
