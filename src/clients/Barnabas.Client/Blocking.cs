@@ -3,7 +3,9 @@ namespace Barnabas.Client;
 /// <summary>Implements <see cref="IDisposable"/> on top of asynchronous disposal.</summary>
 internal static class Blocking
 {
-    /// <summary>Blocks until the task completes. The task has left the caller's synchronization context and continues on other threads.</summary>
+    /// <summary>
+    /// Blocks until the task completes. The task must already have left the caller's synchronization context, so that it continues on other threads.
+    /// </summary>
     public static void Wait(ValueTask ending)
     {
         if (ending.IsCompletedSuccessfully)

@@ -114,7 +114,10 @@ public record ClientOptions
     /// <summary>The <c>ssl.</c> properties that configure the TLS key store and trust store. Contains passwords; do not log.</summary>
     public IReadOnlyDictionary<string, string> SslProperties { get; init; } = NoProperties;
 
-    /// <summary>The SASL login. The getter returns a copy: configuration binding modifies the object that it gets, and other options may share it.</summary>
+    /// <summary>
+    /// The SASL login. The getter returns a copy, because configuration binding modifies the returned object and other options instances may share the stored
+    /// login.
+    /// </summary>
     public SaslOptions Sasl
     {
         get => field.Copy();
@@ -130,7 +133,10 @@ public record ClientOptions
     /// <summary>Unrecognized properties that were supplied. Logged as a warning at startup.</summary>
     public IReadOnlyList<string> UnknownNames { get; init; } = [];
 
-    /// <summary>For .NET's configuration binder, which sets this property last and thereby applies Kafka's names and the client's subsection.</summary>
+    /// <summary>
+    /// A hook for .NET's configuration binder, which sets this property last. Setting it applies the settings that the binder ignores: Kafka property names and
+    /// the client-specific subsection.
+    /// </summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IConfigurationSection? BinderSection
     {
@@ -142,7 +148,7 @@ public record ClientOptions
         }
     }
 
-    /// <summary>The values that config providers supplied, to keep them out of messages.</summary>
+    /// <summary>The values that config providers supplied. They are tracked so that they can be redacted from messages.</summary>
     internal ResolvedValues Resolved { get; } = ResolvedValues.None;
 
     /// <summary>Prints the bootstrap servers, client id and security protocol. Never prints passwords.</summary>
@@ -163,7 +169,7 @@ public record ClientOptions
     private protected virtual void CorrectBinding(IConfigurationSection child) =>
         BinderCorrection.Apply(this, child, "Admin", SectionReader.NamesOf(ConfigDefinitions.Admin, []));
 
-    /// <summary>The text that a record's <c>ToString</c> returns, with variables in place of the values that config providers supplied.</summary>
+    /// <summary>Formats the options for <c>ToString</c>. Each value that a config provider supplied is replaced by its variable.</summary>
     private protected string ToRedactedString(string typeName)
     {
         var builder = new StringBuilder(typeName).Append(" { ");

@@ -30,7 +30,10 @@ internal sealed class ClusterSettings(string? name, IConfiguration? section, str
 
     public AdminClientOptions Admin() => Change(section is null ? new() { BootstrapServers = [bootstrapServers] } : AdminClientOptions.Read(section));
 
-    /// <summary>Without an <c>Admin</c> subsection, the addresses or the login may be only in the subsections of the other clients.</summary>
+    /// <summary>
+    /// Returns the admin client options for the health check. If there is no <c>Admin</c> subsection, uses the consumer's or producer's settings, because the
+    /// addresses or the login may be configured only there.
+    /// </summary>
     public AdminClientOptions HealthCheck()
     {
         if (Has("Admin"))

@@ -12,12 +12,14 @@ public sealed record HandlerOptions
     public int Consumers { get; init; } = 1;
 
     /// <summary>
-    /// The maximum number of calls in progress per consumer. Above 1, records with different keys are handled concurrently, records with the same key in
-    /// order, and records without a key in any order. If unset, calls run one at a time, except that other partitions stop waiting for a call after 3 s.
+    /// The maximum number of calls in progress per consumer. Above 1, records with different keys are handled concurrently, records with the same key in order,
+    /// and records without a key in any order. If unset, calls run one at a time, but a call that has run for 3 s no longer blocks other partitions.
     /// </summary>
     public int? Concurrency { get; init; }
 
-    /// <summary>Whether <see cref="Concurrency"/> applies only across partitions, which keeps each partition in order. Batch handlers always do.</summary>
+    /// <summary>
+    /// Whether <see cref="Concurrency"/> applies only across partitions, which keeps each partition in order. Batch handlers always preserve partition order.
+    /// </summary>
     public bool PreservePartitionOrder { get; init; }
 
     /// <summary>
@@ -50,15 +52,21 @@ public sealed record HandlerOptions
     /// <summary>How long a record waits for its batch to fill up. By default, a batch handler receives the records that are available.</summary>
     public TimeSpan MaxBatchWait { get; init; }
 
-    /// <summary>The number of records, counted from a partition's first incomplete record, at which the partition is paused. One poll can exceed it.</summary>
+    /// <summary>
+    /// The number of buffered records at which a partition is paused. The count starts at the partition's first incomplete record. A single poll can take the
+    /// buffer above this limit.
+    /// </summary>
     public int MaxBufferedRecords { get; init; } = 2000;
 
-    /// <summary>The size of a consumer's incomplete records at which it pauses. Its partitions have equal shares. One poll can exceed it.</summary>
+    /// <summary>
+    /// The total size of incomplete records at which a consumer pauses fetching. The limit is divided equally among the consumer's partitions. A single poll
+    /// can take the buffer above this limit.
+    /// </summary>
     public long MaxBufferedBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
-    /// How long calls may continue after their partition is revoked, before their token is cancelled. At most half of <c>max.poll.interval.ms</c> is used.
-    /// At shutdown, it applies only if records are handled concurrently by key; other handlers are cancelled at once.
+    /// How long handler calls may continue after their partition is revoked, before their token is cancelled. Capped at half of <c>max.poll.interval.ms</c>. At
+    /// shutdown, this timeout applies only to handlers that process records concurrently by key; other handlers are cancelled immediately.
     /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(10);
 

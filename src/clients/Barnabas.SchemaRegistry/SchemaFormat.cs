@@ -14,7 +14,7 @@ internal abstract class SchemaFormat<T>
     /// <summary>Whether <see cref="OpenAsync"/> needs the records' own schema in the form that the registry returns.</summary>
     public virtual bool NeedsRegisteredSchema => false;
 
-    /// <summary>The schema of one record: the same object for the same schema, wherever possible.</summary>
+    /// <summary>Returns the schema of a record. If possible, records with the same schema yield the same schema object.</summary>
     public virtual object SchemaOf(T data) => Schema!;
 
     /// <summary>Returns the fully qualified name used by the record name strategies.</summary>

@@ -9,8 +9,9 @@ public sealed record SchemaSerializerOptions
     public bool AutoRegisterSchemas { get; init; } = true;
 
     /// <summary>
-    /// <c>use.latest.version</c>: whether to write with the subject's latest schema, as of the topic's first record or the last <c>PrepareAsync</c> call. If
-    /// true, no schema is registered, regardless of <see cref="AutoRegisterSchemas"/>.
+    /// <c>use.latest.version</c>: whether to serialize records with the subject's latest schema. That schema is fetched when the topic's first record is
+    /// serialized, and on each <c>PrepareAsync</c> call. If this option is true, the serializer never registers a schema, regardless of
+    /// <see cref="AutoRegisterSchemas"/>.
     /// </summary>
     public bool UseLatestVersion { get; init; }
 
@@ -24,8 +25,8 @@ public sealed record SchemaSerializerOptions
     public SubjectNameStrategy SubjectNameStrategy { get; init; } = SubjectNameStrategy.Topic;
 
     /// <summary>
-    /// Writes a <c>byte[]</c> with the Avro schema <c>"bytes"</c> with a length prefix, as earlier versions did. Confluent's deserializers cannot read this
-    /// format; <see cref="SchemaDeserializers.LegacyAvroBytes"/> does.
+    /// Whether to add a length prefix when a <c>byte[]</c> is serialized with the Avro schema <c>"bytes"</c>, as earlier versions did. Confluent's
+    /// deserializers cannot read this format; read it with <see cref="SchemaDeserializers.LegacyAvroBytes"/>.
     /// </summary>
     public bool LegacyAvroBytes { get; init; }
 

@@ -45,7 +45,8 @@ public sealed class SinkConformanceOptions : ConformanceOptions
     public Func<string, string> Value { get; init; } = id => id;
 
     /// <summary>
-    /// Returns everything that the external system had stored when it was called, as any text that contains each record's ID once, such as rows or files.
+    /// A callback that returns the current contents of the external system as text, such as rows or files. Any format works if it contains the ID of each
+    /// stored record once.
     /// </summary>
     public required Func<Task<IEnumerable<string>>> Read { get; init; }
 }

@@ -43,7 +43,7 @@ internal sealed class EntryBuffer : IEqualityComparer<int>, IAlternateEqualityCo
         return isFound;
     }
 
-    /// <summary>Caches an entry that the database has and the buffer lacks.</summary>
+    /// <summary>Caches an entry that was read from the database and is not in the buffer yet.</summary>
     public void Cache(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
     {
         _slots.Add(Store(key, stored));
@@ -76,7 +76,7 @@ internal sealed class EntryBuffer : IEqualityComparer<int>, IAlternateEqualityCo
         MarkChanged(_slots.Count - 1);
     }
 
-    /// <summary>Passes on the last change of each key, in key order, and marks it as written.</summary>
+    /// <summary>Passes the last change of each key to the callback, in key order, and marks the changes as written.</summary>
     public void TakeChanges(Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>> write)
     {
         var changed = CollectionsMarshal.AsSpan(_changed);

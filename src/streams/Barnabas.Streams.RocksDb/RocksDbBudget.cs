@@ -67,7 +67,7 @@ internal sealed class RocksDbBudget
     public DatabaseOptions OptionsWith(params string?[] changes) =>
         new(changes.OfType<string>().Aggregate(_options, With), changes.Any(change => change?.Contains("table_factory", StringComparison.Ordinal) is true));
 
-    /// <summary>Counts a store that was opened (1) or closed (-1).</summary>
+    /// <summary>Updates the number of open stores. Pass 1 when a store is opened and -1 when one is closed.</summary>
     public void AddStores(int count)
     {
         lock (_options)

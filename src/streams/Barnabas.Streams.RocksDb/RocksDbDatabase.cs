@@ -66,7 +66,7 @@ internal sealed class RocksDbDatabase(string path, DatabaseOptions options, Rock
         return found;
     }
 
-    /// <summary>The same range, read lazily as of the start of the enumeration.</summary>
+    /// <summary>Lazily reads a key range, with an inclusive start and an exclusive end, from a snapshot taken when the enumeration starts.</summary>
     public IEnumerable<Entry> Snapshot(byte[]? from, byte[]? end)
     {
         var iterator = _database.NewIterator();

@@ -4,7 +4,10 @@ using System.Runtime.CompilerServices;
 
 namespace Barnabas.Streams;
 
-/// <summary>Rejects asynchronous functions in places that would not await them, and would commit the offsets of unfinished work.</summary>
+/// <summary>
+/// Rejects asynchronous functions that are passed to synchronous operators. Such an operator would not await the function, so offsets would be committed for
+/// unfinished work.
+/// </summary>
 internal static class AsyncLambdas
 {
     private const string Advice = "Use MapAsync, MapValuesAsync, FlatMapAsync, FlatMapValuesAsync, ForEachAsync or ProcessAsync of a KStream.";
@@ -20,7 +23,7 @@ internal static class AsyncLambdas
         typeof(IAsyncEnumerable<>),
     ];
 
-    /// <summary>Checks the type that a function returns.</summary>
+    /// <summary>Throws if a function's return type is awaitable.</summary>
     /// <exception cref="TopologyException">It is awaitable, or is a collection, tuple or anonymous type with awaitable elements.</exception>
     public static void RejectTask<T>(string place)
     {
@@ -43,7 +46,9 @@ internal static class AsyncLambdas
             || type.GetMethod(nameof(Task.GetAwaiter), BindingFlags.Instance | BindingFlags.Public, Type.EmptyTypes) is not null;
     }
 
-    /// <summary>Checks an action, by reflection: under Native AOT, only for null.</summary>
+    /// <summary>
+    /// Throws if an action is null or is an async void method. Detecting async void needs reflection, so only the null check runs under Native AOT.
+    /// </summary>
     /// <exception cref="TopologyException">It is an async void method or lambda.</exception>
     public static void RejectAsyncVoid(Delegate action, string place, [CallerArgumentExpression(nameof(action))] string? parameter = null)
     {

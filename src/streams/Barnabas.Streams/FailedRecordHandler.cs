@@ -80,7 +80,9 @@ internal sealed class FailedRecordHandler(StreamsOptions options, ILogger logger
     /// <summary>Whether a failure handler or a dead letter topic is configured.</summary>
     public bool AreHandled => options.OnFailedRecord is not null || options.DeadLetterTopic is not null;
 
-    /// <summary>Whether an exception or its cause is a failure of the machine or a store, which skipping the current record would only hide.</summary>
+    /// <summary>
+    /// Whether an exception or its cause is an out-of-memory error or a state store failure. Skipping the current record would only hide such a failure.
+    /// </summary>
     public static bool IsFatal(Exception error) =>
         error is StateStoreException or OutOfMemoryException
         || (error is AggregateException all ? all.InnerExceptions.Any(IsFatal) : error.InnerException is { } cause && IsFatal(cause));

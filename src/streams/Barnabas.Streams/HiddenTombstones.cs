@@ -5,7 +5,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Streams;
 
-/// <summary>Logs, once for each node of a topology, that a function received a tombstone as the default of a value type. Thread-safe.</summary>
+/// <summary>
+/// Logs when a user function receives a tombstone as a default value, such as 0, because the value type is not nullable. Logs once per topology node.
+/// Thread-safe.
+/// </summary>
 internal sealed partial class HiddenTombstones
 {
     private readonly ConcurrentDictionary<string, bool> _warnedNodes = new(StringComparer.Ordinal);

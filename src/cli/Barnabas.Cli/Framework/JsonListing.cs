@@ -84,7 +84,7 @@ internal sealed class JsonListing
     }
 
     /// <summary>
-    /// <c>LOG-END-OFFSET</c>, <c>#PARTITIONS</c> and <c>TransactionalId</c> become <c>logEndOffset</c>, <c>partitions</c> and <c>transactionalId</c>.
+    /// Converts a column title to a JSON property name: LOG-END-OFFSET, #PARTITIONS and TransactionalId become logEndOffset, partitions and transactionalId.
     /// </summary>
     private static string NameOf(string title)
     {

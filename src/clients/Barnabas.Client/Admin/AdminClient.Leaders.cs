@@ -12,8 +12,8 @@ public sealed partial class AdminClient
     private const int AttemptsForUnknownTopics = 3;
 
     /// <summary>
-    /// Groups the pending partitions by leader. A leaderless partition stays pending, as in the Java client. So does a partition of an unknown topic if
-    /// <c>waitsForTopics</c> is true.
+    /// Groups the pending partitions by leader. A leaderless partition stays pending, as in the Java client. A partition of an unknown topic also stays pending
+    /// if <c>waitsForTopics</c> is true.
     /// </summary>
     private async Task<Dictionary<int, List<TopicPartition>>> GroupByLeaderAsync<TValue>(
         KeyedCall<TopicPartition, TValue> call,

@@ -68,7 +68,9 @@ public sealed partial class Consumer<TKey, TValue>
         await _membership.Committer.CommitAsync(commit, _inListener.Value ? CommitKind.Verified : CommitKind.Manual, remaining, cancellationToken);
     }
 
-    /// <summary>Commits only the offsets whose topics still have the given IDs, and returns the partitions that were left out. A zero ID is unknown.</summary>
+    /// <summary>
+    /// Commits each offset only if its topic still has the given topic ID. Returns the partitions that were not committed. A topic ID of zero means unknown.
+    /// </summary>
     internal async Task<List<TopicPartition>> CommitToTopicsAsync(
         IReadOnlyDictionary<TopicPartition, OffsetAndMetadata> offsets,
         IReadOnlyDictionary<TopicPartition, Uuid> topicIds,

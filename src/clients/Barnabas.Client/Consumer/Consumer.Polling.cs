@@ -14,12 +14,14 @@ public sealed partial class Consumer<TKey, TValue>
     // How long ReadAllAsync returns buffered records before it checks for commits and rebalances again.
     private static readonly TimeSpan ReadAllPollInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Whether a classic group is being joined. A commit would wait behind the join and then fail with its old generation.</summary>
+    /// <summary>
+    /// Whether the consumer is joining a classic group. A commit sent now would wait for the join and then fail, because its generation would be outdated.
+    /// </summary>
     internal bool IsJoining => _membership is GroupMembership { IsRebalancing: true };
 
     /// <summary>
-    /// Returns up to <c>max.poll.records</c> records, or none if the timeout expires. A poll also ends with the record that brings its decompressed size
-    /// to <see cref="ConsumerOptions.FetchMaxBytes"/>. Rebalance listeners run inside this call.
+    /// Returns up to <c>max.poll.records</c> records, or none if the timeout expires. A poll also stops adding records once their total decompressed size
+    /// reaches <see cref="ConsumerOptions.FetchMaxBytes"/>. Rebalance listeners run inside this call.
     /// </summary>
     /// <param name="timeout">How long to wait for the first record.</param>
     /// <param name="cancellationToken">Cancels the poll without losing records.</param>
@@ -48,7 +50,10 @@ public sealed partial class Consumer<TKey, TValue>
         );
     }
 
-    /// <summary>Like <see cref="PollAsync"/>, but appends to the caller's list. A new list for more than about 1,000 records is a large object.</summary>
+    /// <summary>
+    /// Like <see cref="PollAsync"/>, but appends to the caller's list. This avoids a new list, which would be allocated on the large object heap if it held
+    /// more than about 1,000 records.
+    /// </summary>
     internal async ValueTask PollIntoAsync(List<ConsumeResult<TKey, TValue>> results, int maxRecords, TimeSpan timeout, CancellationToken cancellationToken)
     {
         OneThread.LeaveCallersContext();
@@ -70,10 +75,10 @@ public sealed partial class Consumer<TKey, TValue>
     }
 
     /// <summary>
-    /// Returns records one by one until cancelled. A record counts as consumed when the loop requests the next one, so a commit covers exactly the records
-    /// before the current one, and a loop that exits early gets the current record again. To include it, use
-    /// <see cref="CommitAsync(ConsumeResult{TKey, TValue}, CancellationToken)"/>. Automatic commits and rebalances happen between any two records, so
-    /// <c>max.poll.interval.ms</c> limits the time for one record.
+    /// Returns records one by one until cancelled. A record counts as consumed when the caller's loop requests the next record. A commit therefore covers only
+    /// the records before the current one, and the current record is returned again if the loop exits early. To commit the current record too, use
+    /// <see cref="CommitAsync(ConsumeResult{TKey, TValue}, CancellationToken)"/>. Automatic commits and rebalances can happen between any two records, so
+    /// <c>max.poll.interval.ms</c> limits the processing time of one record.
     /// </summary>
     /// <exception cref="KafkaException">As <see cref="PollAsync"/>.</exception>
     public async IAsyncEnumerable<ConsumeResult<TKey, TValue>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -96,8 +96,8 @@ public sealed partial class Consumer<TKey, TValue>
     }
 
     /// <summary>
-    /// Starts one attempt to find the missing positions without a poll, unless one is in progress. Its errors are only logged; the next poll repeats the
-    /// lookup. Not thread-safe, but other calls are allowed during the attempt.
+    /// Starts a background lookup of the missing partition positions, unless one is in progress. Lookup errors are only logged, and the next poll repeats the
+    /// lookup. Not thread-safe, but other consumer methods may be called while the lookup runs.
     /// </summary>
     /// <returns>False if further attempts are useless: each position is known, or its lookup has failed with a non-retriable error.</returns>
     internal bool StartPositionLookup() => _positions.StartInBackground();
@@ -136,7 +136,9 @@ public sealed partial class Consumer<TKey, TValue>
         }
     }
 
-    /// <summary>The ID of the topic that a partition was last fetched from; zero if unknown. The cached metadata can be ahead of the records.</summary>
+    /// <summary>
+    /// The ID of the topic that a partition was last fetched from; zero if unknown. The cached metadata may already have a newer ID than the fetched records.
+    /// </summary>
     internal Uuid FetchedTopicId(TopicPartition partition)
     {
         lock (_context.Subscription.Gate)
@@ -144,8 +146,8 @@ public sealed partial class Consumer<TKey, TValue>
     }
 
     /// <summary>
-    /// Ties the position of a newly assigned partition to the topic ID in the cached metadata, so that a re-creation before the first fetch is detected.
-    /// If the metadata is stale, records are read again. Returns the ID; zero if unknown.
+    /// Associates the position of a newly assigned partition with the topic ID in the cached metadata. This lets the consumer detect a topic that is re-created
+    /// before the first fetch. If the metadata is stale, records are read again. Returns the topic ID, or zero if it is unknown.
     /// </summary>
     internal Uuid PinTopicId(TopicPartition partition)
     {
@@ -160,13 +162,16 @@ public sealed partial class Consumer<TKey, TValue>
         }
     }
 
-    /// <summary>Whether the cached metadata contains a partition. It does not after the topic is deleted.</summary>
+    /// <summary>Whether the cached metadata contains a partition. Returns false after the topic is deleted.</summary>
     internal bool IsInMetadata(TopicPartition partition) => _context.Cluster.Metadata.Current.Find(partition) is not null;
 
     /// <summary>The consumer's connections and metadata. Thread-safe.</summary>
     internal Networking.ClusterClient Cluster => _context.Cluster;
 
-    /// <summary>Describes what the consumer needs before it can return records, as a noun phrase; null if nothing. Brief waits are normal.</summary>
+    /// <summary>
+    /// Describes what the consumer is waiting for before it can return records, as a noun phrase. Returns null if the consumer is not waiting. Brief waits are
+    /// normal.
+    /// </summary>
     internal string? FindProblem()
     {
         var problem = _fetcher.FindProblem();

@@ -145,7 +145,10 @@ public sealed partial class Consumer<TKey, TValue>
         }
     }
 
-    /// <summary>Whether the caller is a listener that is still running after its partitions were dropped. It must not change the new assignment.</summary>
+    /// <summary>
+    /// Whether the caller is a rebalance listener that is still running after its partitions were unassigned. Such a listener must not change the new
+    /// assignment.
+    /// </summary>
     private bool IsInLateListener => _revokedPositions.Value?.Value is not null && !_leaving.IsCompleted;
 
     // Runs synchronously up to the first wait, so the listener is called before this returns. Only a poll ends a leave and joins the group again.
@@ -203,7 +206,7 @@ public sealed partial class Consumer<TKey, TValue>
     /// <summary>Lets the listener call the consumer during a poll, and limits its calls to <c>max.poll.interval.ms</c>.</summary>
     private sealed class CallbackScope(IRebalanceListener inner, AsyncLocal<bool> flag, PollTimer polls) : IRebalanceListener
     {
-        /// <summary>The partitions of an assignment callback that a cancelled poll has interrupted; null if there is none.</summary>
+        /// <summary>The partitions that were passed to an assignment callback, if cancelling the poll interrupted that callback; otherwise null.</summary>
         public IReadOnlyCollection<TopicPartition>? Interrupted { get; set; }
 
         public async ValueTask OnPartitionsAssignedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)

@@ -130,8 +130,8 @@ public sealed record ConsumerOptions : ClientOptions
     public int FetchMinBytes { get; init; } = 1;
 
     /// <summary>
-    /// <c>fetch.max.bytes</c>: limits one fetch response, the buffered responses per broker, and the decompressed records of one poll. The limit of a poll
-    /// is at least 1 MiB, and its last record may exceed it.
+    /// <c>fetch.max.bytes</c>: limits three sizes: one fetch response, the buffered responses per broker, and the decompressed records that one poll returns.
+    /// For a poll, the limit is at least 1 MiB, and the last record may take the total above the limit.
     /// </summary>
     public int FetchMaxBytes { get; init; } = 50 * 1024 * 1024;
 

@@ -79,7 +79,9 @@ internal sealed class PartitionState(TopicPartition partition)
     /// <summary>The topic ID of the last successful fetch; zero if there was none, or the cluster has no topic IDs.</summary>
     public Uuid FetchedTopicId { get; set; }
 
-    /// <summary>The ID of the topic that the position belongs to; zero from a reset or the caller's seek until the next successful fetch.</summary>
+    /// <summary>
+    /// The ID of the topic that the position belongs to. After an offset reset or a seek by the application, it is zero until the next successful fetch.
+    /// </summary>
     public Uuid PositionTopicId { get; set; }
 
     /// <summary>The topic ID of the last record that the application received; zero if there was none.</summary>
@@ -93,7 +95,9 @@ internal sealed class PartitionState(TopicPartition partition)
     /// <summary>The earliest time for the next fetch.</summary>
     public long NotBeforeTimestamp { get; set; }
 
-    /// <summary>When the wait for metadata with the position's leader epoch expires; null if no wait has started since the last seek.</summary>
+    /// <summary>
+    /// The deadline for the metadata to catch up with the position's leader epoch. Null if the consumer has not started waiting for that since the last seek.
+    /// </summary>
     public long? MetadataDeadlineTimestamp { get; set; }
 
     /// <summary>Whether the last batch was too large to decompress whole, so that the next one probably is too. Used only by the poll.</summary>
@@ -112,7 +116,7 @@ internal sealed class PartitionState(TopicPartition partition)
         MetadataDeadlineTimestamp = null;
     }
 
-    /// <summary>Whether a seek or a committed offset set a position that was written under a later leader than the one of this epoch.</summary>
+    /// <summary>Whether the position came from a seek or a committed offset and has a newer leader epoch than the given one.</summary>
     public bool IsAheadOf(int leaderEpoch) => LeaderEpoch < 0 && leaderEpoch >= 0 && PositionEpoch > leaderEpoch;
 
     public void RequestReset(OffsetReset reset)

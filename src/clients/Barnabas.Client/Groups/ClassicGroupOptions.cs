@@ -18,6 +18,9 @@ public sealed record ClassicGroupOptions
     /// <summary><c>heartbeat.interval.ms</c>.</summary>
     public required TimeSpan HeartbeatInterval { get; init; }
 
-    /// <summary>Keeps <see cref="ClassicGroupMember.SinceLastHeartbeat"/> current during a join, for members that keep working meanwhile.</summary>
+    /// <summary>
+    /// Whether heartbeats continue during a join, which keeps <see cref="ClassicGroupMember.SinceLastHeartbeat"/> up to date. Used by members that keep working
+    /// while they join.
+    /// </summary>
     internal bool HeartbeatsWhileJoining { get; init; }
 }

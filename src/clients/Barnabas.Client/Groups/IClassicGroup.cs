@@ -16,7 +16,7 @@ public interface IClassicGroup
     /// <summary>Called on the group leader to compute the assignments, keyed by member id.</summary>
     ValueTask<IReadOnlyDictionary<string, byte[]>> AssignAsync(JoinGroupResponse joined, CancellationToken cancellationToken);
 
-    /// <summary>This static member has resumed as the leader of a generation that already has its assignment (KIP-814).</summary>
+    /// <summary>Called when this static member rejoins as the group leader and the current generation already has an assignment (KIP-814).</summary>
     ValueTask OnAssignmentSkippedAsync(JoinGroupResponse joined, CancellationToken cancellationToken) => ValueTask.CompletedTask;
 
     /// <summary>Called if another member is the group leader.</summary>

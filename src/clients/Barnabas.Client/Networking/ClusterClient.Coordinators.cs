@@ -55,8 +55,8 @@ public sealed partial class ClusterClient
     }
 
     /// <summary>
-    /// Looks the coordinator up at intervals while an operation waits for it, because a frozen broker never reports that it has been replaced.
-    /// Returns false when the operation has ended, and true as soon as another node is the coordinator.
+    /// Periodically looks up the coordinator while a request to it is pending, because a frozen broker never reports that it has been replaced. Returns true as
+    /// soon as another node is the coordinator, or false when the request completes.
     /// </summary>
     internal async Task<bool> HasCoordinatorMovedAsync(CoordinatorKind kind, string key, Node node, Task pending, TimeSpan interval)
     {

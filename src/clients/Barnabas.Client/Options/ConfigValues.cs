@@ -33,7 +33,7 @@ public sealed class ConfigValues
         UnknownNames = unknown;
     }
 
-    /// <summary>The values that config providers supplied, to keep them out of messages.</summary>
+    /// <summary>The values that config providers supplied. They are tracked so that they can be redacted from messages.</summary>
     internal ResolvedValues Resolved { get; }
 
     /// <summary>The supplied names that are not in the definition, sorted.</summary>

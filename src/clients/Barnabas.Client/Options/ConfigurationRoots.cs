@@ -3,12 +3,12 @@ using Microsoft.Extensions.Configuration;
 
 namespace Barnabas.Client.Options;
 
-/// <summary>Finds the root of a configuration section, which lists the providers in order of precedence. A section has no public member for it.</summary>
+/// <summary>Finds the root of a configuration section, which lists the providers in order of precedence. A section does not expose its root publicly.</summary>
 internal static class ConfigurationRoots
 {
     private const string SectionType = "Microsoft.Extensions.Configuration.ConfigurationSection";
 
-    /// <summary>The root, or null if the section is not of the framework's implementation.</summary>
+    /// <summary>Returns the configuration root, or null if the section is not an instance of .NET's built-in section class.</summary>
     public static IConfigurationRoot? Of(IConfiguration configuration)
     {
         if (configuration is IConfigurationRoot root)

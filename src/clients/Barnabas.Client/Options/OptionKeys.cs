@@ -13,7 +13,7 @@ internal static class OptionKeys
 
     public static ConfigKey UseControllers { get; } = Like("enable.idempotence", "use.controllers");
 
-    /// <summary>A key with the type and the valid values of a producer key.</summary>
+    /// <summary>Creates a key with the given name that copies its type and valid values from an existing producer key.</summary>
     public static ConfigKey Like(string model, string name) => ConfigDefinitions.Producer.Get(model) with { Name = name };
 
     /// <summary>Removes a key from the settings and returns its parsed value, or null if it is not set.</summary>

@@ -47,7 +47,7 @@ internal sealed partial class SectionReader
         return settings;
     }
 
-    /// <summary>The settings that have one of the names, without the translation of <see cref="SecuritySettings"/>.</summary>
+    /// <summary>Reads only the settings with the given names. Does not apply the translations in <see cref="SecuritySettings"/>.</summary>
     /// <exception cref="ConfigException">A value is invalid.</exception>
     public static Dictionary<string, string> ReadKnown(IConfiguration section, string kind, SettingNames names) =>
         new SectionReader(section, names, isPassedThrough: null, ignoresUnknownNames: true).Collect(section, kind);
@@ -154,7 +154,7 @@ internal sealed partial class SectionReader
     [GeneratedRegex("^schemaregistry|topic(s|names?|prefix)?$", RegexOptions.CultureInvariant)]
     private static partial Regex ApplicationKey();
 
-    /// <summary>A value of the configuration, with the keys that lead to it from the client's section.</summary>
+    /// <summary>A configuration value and its key path, relative to the client's section.</summary>
     private sealed record Entry(string Path, string[] Keys, string Text, (bool IsSpecific, int Provider) Precedence);
 
     private sealed record Setting(string Name, ConfigKey? Key, Entry Entry)

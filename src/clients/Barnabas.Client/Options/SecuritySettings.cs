@@ -4,7 +4,7 @@ using Barnabas.Transport.Sasl;
 
 namespace Barnabas.Client.Options;
 
-/// <summary>Translates the SASL and TLS settings of .NET configuration that Kafka has no property for into Kafka's properties.</summary>
+/// <summary>Translates the SASL and TLS settings that exist only in .NET configuration into Kafka properties.</summary>
 internal static class SecuritySettings
 {
     public const string Mechanism = "sasl.mechanism";
@@ -41,7 +41,10 @@ internal static class SecuritySettings
             settings[Jaas] = jaas;
     }
 
-    /// <summary>Returns <paramref name="current"/> with the <c>sasl.</c> settings applied, and removes those that are not Kafka's properties.</summary>
+    /// <summary>
+    /// Returns <paramref name="current"/> with the <c>sasl.</c> settings applied. Removes the applied settings from the dictionary unless they are Kafka
+    /// properties.
+    /// </summary>
     public static SaslOptions TakeLogin(Dictionary<string, string> settings, SaslOptions current)
     {
         if (Take(settings, OAuthMethod) is { } method && SettingNames.Normalize(method) is not ("oidc" or "default"))

@@ -3,8 +3,8 @@ using Barnabas.Configuration;
 namespace Barnabas.Client.Options;
 
 /// <summary>
-/// Finds a key by any of its names in .NET configuration: Kafka's, that of the option, or Confluent.Kafka's. Case and separators are ignored, so
-/// <c>group.id</c>, <c>GroupId</c> and <c>GROUP_ID</c> are the same name.
+/// Finds a key by any of its names in .NET configuration: the Kafka property name, the option name or the Confluent.Kafka name. Case and separators are
+/// ignored, so <c>group.id</c>, <c>GroupId</c> and <c>GROUP_ID</c> are the same name.
 /// </summary>
 internal sealed class SettingNames
 {
@@ -82,7 +82,7 @@ internal sealed class SettingNames
         }
     }
 
-    /// <summary>The names of all kinds of clients.</summary>
+    /// <summary>The setting names of all client types.</summary>
     public static SettingNames All => s_all.Value;
 
     /// <summary>The name in lowercase and without separators.</summary>

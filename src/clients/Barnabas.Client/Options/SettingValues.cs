@@ -29,7 +29,7 @@ internal static class SettingValues
         ["topology.optimization"] = ["all", "none", "reuse.ktable.source.topics", "merge.repartition.topics", "single.store.self.join"],
     };
 
-    /// <summary>Kafka's text for a value.</summary>
+    /// <summary>Converts a value to the string form that Kafka uses.</summary>
     /// <exception cref="ConfigException">The value is invalid in every spelling.</exception>
     public static string Convert(ConfigKey key, string text, string path)
     {

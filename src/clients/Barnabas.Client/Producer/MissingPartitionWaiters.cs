@@ -8,7 +8,7 @@ internal sealed class MissingPartitionWaiters
 
     public bool IsEmpty => Array.TrueForAll(_lines, static entry => entry.Line.IsEmpty);
 
-    /// <summary>Whether a send could overtake a waiting one. A send without a partition can go to any that exists.</summary>
+    /// <summary>Whether a new send to the partition could overtake a waiting send. If no partition is given, all existing partitions are checked.</summary>
     public bool HasWaiters(int? partition, int partitionCount)
     {
         foreach (var entry in _lines)
@@ -30,7 +30,9 @@ internal sealed class MissingPartitionWaiters
         }
     }
 
-    /// <summary>Completes when the sends that are waiting now for a partition below the count have been enqueued or have failed.</summary>
+    /// <summary>
+    /// Completes when the currently waiting sends have been enqueued or have failed. Covers only the partitions whose index is below the given partition count.
+    /// </summary>
     public Task WhenDrained(int partitionCount = int.MaxValue) =>
         Task.WhenAll(_lines.Where(entry => entry.Partition < partitionCount || partitionCount == int.MaxValue).Select(entry => entry.Line.WhenDrained()));
 }

@@ -40,8 +40,8 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
         (ProducerId, ProducerEpoch, NextSequence, HasAcknowledgedBatch) = (producerId, producerEpoch, 0, false);
 
     /// <summary>
-    /// Whether a broker has accepted a batch with this producer id and epoch. Until then, only one batch is in flight: a broker without producer state accepts
-    /// any sequence number, so the second batch could succeed after the first failed with a retriable error. Sender loop only.
+    /// Whether a broker has accepted a batch with this producer id and epoch. While this is false, only one batch may be in flight. The reason is that a broker
+    /// without producer state accepts any sequence number, so it could accept the second batch after the first failed with a retriable error. Sender loop only.
     /// </summary>
     public bool HasAcknowledgedBatch { get; set; }
 
@@ -52,8 +52,8 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
     public bool NeedsNewEpoch { get; set; }
 
     /// <summary>
-    /// The broker has rejected the sequence number of the oldest in-flight batch. Until then, such a batch may already be in the log, and a new sequence
-    /// number would duplicate it. Used only by the sender loop.
+    /// Whether the broker has rejected the sequence number of the oldest in-flight batch. While this is false, the batch may already be in the log, so
+    /// resending it with a new sequence number could duplicate it. Used only by the sender loop.
     /// </summary>
     public bool IsSequenceRejected { get; set; }
 
@@ -154,7 +154,7 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
             batches.AddRange(_waiting);
     }
 
-    /// <summary>True for the first caller since the queue was last idle.</summary>
+    /// <summary>Marks the queue as active. Returns false if it was already active.</summary>
     public bool TryActivate()
     {
         lock (_gate)

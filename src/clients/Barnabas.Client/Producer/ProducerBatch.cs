@@ -47,7 +47,7 @@ internal sealed class ProducerBatch
     /// <summary>The bytes reserved from <c>buffer.memory</c>.</summary>
     public int ReservedBytes { get; private set; }
 
-    /// <summary>The index of its first record among all records of the partition: batches are sent in this order.</summary>
+    /// <summary>The index of the batch's first record among all records of the partition. Batches are sent in this order.</summary>
     public long Order { get; }
 
     public long CreatedMs { get; }
@@ -254,7 +254,7 @@ internal sealed class ProducerBatch
         return batches;
     }
 
-    /// <summary>A batch that was split is done when its parts are.</summary>
+    /// <summary>Marks this batch as split into the given batches. It completes when all of them have completed.</summary>
     public void CompleteAs(List<ProducerBatch> parts)
     {
         IsDone = true;

@@ -10,7 +10,10 @@ internal sealed partial class Sender
     /// <summary>The highest usable Produce version. Newer versions add partitions to the transaction implicitly.</summary>
     private short HighestProduceVersion => _transactions is { UsesEpochBump: false } ? LastProduceVersionWithoutAdding : short.MaxValue;
 
-    /// <summary>Reads the producer id and epoch atomically with the check, because the next transaction may start mid-pass with a new epoch.</summary>
+    /// <summary>
+    /// Checks whether the partition's batches may be sent in the current transaction. Reads the producer id and epoch atomically with that check, because the
+    /// next transaction may start with a new epoch during a pass of the sender loop.
+    /// </summary>
     private bool MaySendInTransaction(TransactionManager transactions, TopicPartition partition)
     {
         if (!transactions.MaySend(partition, out var producer))

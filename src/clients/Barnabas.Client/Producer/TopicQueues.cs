@@ -9,10 +9,13 @@ internal sealed class TopicQueues(string topic, RecordAccumulator accumulator, S
     private PartitionQueue?[] _queues = [];
     private long _touchedMs = long.MinValue / 2;
 
-    /// <summary>Sends that wait for the topic's metadata or for memory. Later sends wait behind them.</summary>
+    /// <summary>The lock that a send holds while it waits for the topic's metadata or for memory. Later sends queue behind it.</summary>
     public AsyncFifoLock SendLock { get; } = new();
 
-    /// <summary>A send enters one of these before it leaves <see cref="SendLock"/>, so they must be checked after it.</summary>
+    /// <summary>
+    /// The sends that are waiting for partitions that do not exist yet. A send is added here before it releases <see cref="SendLock"/>, so check that lock
+    /// first and these waiters second.
+    /// </summary>
     public MissingPartitionWaiters MissingPartitions { get; } = new();
 
     public CompressionRatio CompressionRatio { get; } = new();

@@ -45,6 +45,9 @@ internal static class JavaOnlyNames
         "sasl.oauthbearer.sub.claim.name",
     ];
 
-    /// <summary>The <c>sasl.</c> keys without effect. A key that names one of Kafka's own classes is omitted, because that class is built in.</summary>
+    /// <summary>
+    /// Returns the <c>sasl.</c> keys that have no effect. A key whose value names one of Kafka's own classes is omitted, because this client has that class
+    /// built in.
+    /// </summary>
     public static IReadOnlyCollection<string> SaslOf(ConfigValues values) => [.. Sasl.Where(name => !SaslClasses.IsBuiltInLogin(name, values.Peek(name)))];
 }

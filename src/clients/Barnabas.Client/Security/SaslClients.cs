@@ -52,7 +52,9 @@ internal sealed record SaslClients(string Mechanism, Func<string, ISaslClient> N
         }
     }
 
-    /// <summary>The token provider, else the token endpoint, else unsigned tokens if the login specifies them.</summary>
+    /// <summary>
+    /// Selects the source of OAuth tokens. In order of preference: the token provider, the token endpoint, or unsigned tokens if the login specifies them.
+    /// </summary>
     private static (Func<CancellationToken, ValueTask<string>> Get, Action<string>? Reject) TokenSourceOf(
         SaslOptions options,
         JaasEntry login,

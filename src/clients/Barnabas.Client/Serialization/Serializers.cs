@@ -62,8 +62,8 @@ public static class Serializers
     }
 
     /// <summary>
-    /// JSON with string values escaped by .NET's default encoder, whatever <see cref="JsonSerializerOptions.Encoder"/> is set to. Earlier versions wrote
-    /// these bytes; use it for keys that are already stored, so that they keep their partitions.
+    /// Creates a JSON serializer that escapes string values with .NET's default encoder and ignores <see cref="JsonSerializerOptions.Encoder"/>, as earlier
+    /// versions did. Use it for keys that are already stored, so that they keep mapping to the same partitions.
     /// </summary>
     [RequiresUnreferencedCode("Uses reflection-based JSON. In trimmed code, pass the type information of a JsonSerializerContext.")]
     [RequiresDynamicCode("Uses reflection-based JSON. With Native AOT, pass the type information of a JsonSerializerContext.")]

@@ -22,7 +22,9 @@ internal sealed class BrokerStates
 
     private IReadOnlyList<BarnabasNode> Known => _learned.Count > 0 ? _learned : _bootstrap;
 
-    /// <summary>Follows the metadata of a client. An admin client and the client that it depends on have one each.</summary>
+    /// <summary>
+    /// Subscribes to the metadata updates of a cluster client. A dependent admin client and its parent client each have their own cluster client.
+    /// </summary>
     public void Attach(ClusterClient cluster)
     {
         lock (_gate)

@@ -21,7 +21,7 @@ internal sealed class CallbackQueue
 
     public bool IsEmpty => _callbacks.IsEmpty;
 
-    /// <summary>Completes when a callback was posted, or <see cref="Wake"/> was called, since the last <see cref="TryRun"/> found nothing.</summary>
+    /// <summary>Completes when a callback is posted or <see cref="Wake"/> is called. It is reset when <see cref="TryRun"/> finds the queue empty.</summary>
     public Task Arrival
     {
         get

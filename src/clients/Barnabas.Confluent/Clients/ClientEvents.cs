@@ -97,7 +97,7 @@ internal sealed class ClientEvents : ILoggerFactory, ILogger
         OnError(error);
     }
 
-    /// <summary>Requests the first token and starts the statistics. Called when the client that handlers receive exists.</summary>
+    /// <summary>Requests the first token and starts the statistics timer. Called after the client object that is passed to handlers has been created.</summary>
     public void Start(Action<string>? statisticsHandler, Func<string> read)
     {
         if (Login?.Tokens is not null && _tokenHandler is not null)

@@ -17,7 +17,7 @@ internal sealed partial class ByteConsumer
 
     public IConsumerGroupMetadata GroupMetadata => Open(new GroupMember(_client.GroupMetadata));
 
-    /// <summary>Stores an offset of the topic with the given ID; if that is zero, of the topic that was last read.</summary>
+    /// <summary>Stores an offset for the topic with the given topic ID. If the ID is zero, uses the ID of the topic that was last read.</summary>
     /// <exception cref="KafkaException">Offsets are stored automatically, or the partition is not assigned.</exception>
     public void Store(TopicPartitionOffset offset, TopicId topicId = default)
     {
@@ -45,7 +45,7 @@ internal sealed partial class ByteConsumer
         return [.. offsets.Select(entry => new TopicPartitionOffset(entry.Key.ToConfluent(), entry.Value.Next.Offset))];
     }
 
-    /// <summary>Commits offsets of the topic with the given ID; if that is zero, of the topics that were last read.</summary>
+    /// <summary>Commits offsets for the topic with the given topic ID. If the ID is zero, uses the IDs of the topics that were last read.</summary>
     /// <exception cref="KafkaException">All offsets are special offsets, the coordinator rejects the commit, or a topic was deleted.</exception>
     public void Commit(IEnumerable<TopicPartitionOffset> offsets, TopicId topicId = default)
     {

@@ -4,7 +4,7 @@ using TopicId = Barnabas.Protocol.Uuid;
 
 namespace Confluent.Kafka;
 
-/// <summary>An offset to commit, and the ID of the topic that it belongs to; zero if unknown.</summary>
+/// <summary>An offset to commit and the ID of its topic. The ID is zero if it is unknown.</summary>
 internal readonly record struct PendingCommit(OffsetAndMetadata Next, TopicId TopicId);
 
 /// <summary>A partition's position, stored offset and committed offset. Guarded by the lock of <see cref="AssignmentProgress"/>.</summary>

@@ -148,7 +148,9 @@ public class ProducerBuilder<TKey, TValue>
 /// <typeparam name="TValue">The type of values.</typeparam>
 public class DependentProducerBuilder<TKey, TValue>
 {
-    /// <summary>Creates a builder from another producer's <see cref="IClient.Handle"/>. Disposing the new producer does not affect the original.</summary>
+    /// <summary>
+    /// Creates a builder from another producer's <see cref="IClient.Handle"/>. Disposing the new producer does not affect the other producer.
+    /// </summary>
     public DependentProducerBuilder(Handle handle) => Handle = handle;
 
     /// <summary>The other producer's handle.</summary>

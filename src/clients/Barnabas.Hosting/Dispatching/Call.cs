@@ -17,7 +17,7 @@ internal sealed class Call(PartitionQueue queue, IReadOnlyList<PendingRecord> re
 
     public long Offset { get; } = records[0].Record.Offset;
 
-    /// <summary>Whether it counts toward <see cref="HandlerOptions.Concurrency"/>.</summary>
+    /// <summary>Whether the call counts toward <see cref="HandlerOptions.Concurrency"/>.</summary>
     public bool HoldsSlot { get; set; } = true;
 }
 

@@ -12,10 +12,13 @@ namespace Barnabas.Hosting.Dispatching;
 /// <param name="isBatched">Whether the handler takes batches.</param>
 internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
 {
-    /// <summary>How long one partition may make the others wait, by using the default single slot or by filling the buffer.</summary>
+    /// <summary>
+    /// The maximum time for which one partition may block the others. A partition blocks them if it fills the buffer or, with the default concurrency, occupies
+    /// the only call slot.
+    /// </summary>
     public static readonly TimeSpan MaxBlockingTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>How long polling waits for a full partition before that partition is paused.</summary>
+    /// <summary>How long a poll is delayed while a partition's queue is full. After this time, the partition is paused.</summary>
     public static readonly TimeSpan MaxPollDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Dictionary<TopicPartition, PartitionQueue> _queues = [];
@@ -61,7 +64,10 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         Resize(queue, queue.SizeBytes - before, now);
     }
 
-    /// <summary>Starts a call for the partition with the fewest calls in progress and, among those, the least handler time. Null if none can start.</summary>
+    /// <summary>
+    /// Starts a handler call for the partition with the fewest calls in progress. Ties go to the partition that has used the least handler time. Returns null
+    /// if no call can start.
+    /// </summary>
     public Call? TryStart(TimeSpan now)
     {
         NextStart = TimeSpan.MaxValue;
@@ -144,8 +150,8 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
     }
 
     /// <summary>
-    /// Finds failing records whose topic was re-created. They get no further retries, because they would block the new topic forever. A topic must have
-    /// another ID in two consecutive checks, since the metadata of one broker can lag.
+    /// Finds failing records whose topic was re-created. They get no further retries, because they would block the new topic forever. A topic counts as
+    /// re-created only if two consecutive checks find a changed topic ID, because the metadata of one broker can lag.
     /// </summary>
     /// <param name="currentTopicId">Returns a topic's ID in the latest metadata; zero if it is unknown.</param>
     /// <returns>Whether any record is failing, so that the metadata must be refreshed before the next check.</returns>
@@ -231,7 +237,7 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
 
     public bool IsDrained(TopicPartition partition) => _queues[partition].IsDrained;
 
-    /// <summary>Starts no more calls for a partition, and counts no failure of those in progress.</summary>
+    /// <summary>Stops starting handler calls for a partition. Failures of the calls that are still in progress do not count as attempts.</summary>
     /// <returns>Whether a call is in progress.</returns>
     public bool Cancel(TopicPartition partition)
     {
@@ -239,7 +245,10 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         return _queues[partition].Calls > 0;
     }
 
-    /// <summary>Drops a partition's records. Its calls in progress are abandoned: they still have to be ended, but complete nothing.</summary>
+    /// <summary>
+    /// Drops a partition's records and abandons its calls in progress. The caller must still end those calls, but ending them does not mark any record as
+    /// complete.
+    /// </summary>
     public void Remove(TopicPartition partition, TimeSpan now)
     {
         var queue = _queues[partition];

@@ -39,7 +39,9 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
     /// <summary>The number of calls in progress.</summary>
     public int Calls { get; private set; }
 
-    /// <summary>Calls from an earlier assignment of this partition that are still in progress. Nothing starts before they end.</summary>
+    /// <summary>
+    /// The number of calls from an earlier assignment of this partition that are still in progress. No new call starts for the partition until they end.
+    /// </summary>
     public int AbandonedCalls { get; set; }
 
     /// <summary>The handler time that the partition has used, for fair scheduling.</summary>
@@ -58,7 +60,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
 
     public PendingRecord? FirstFailed => _window.FirstOrDefault(static record => record.Failure is not null);
 
-    /// <summary>Whether it has no call in progress, and a record waits for a retry.</summary>
+    /// <summary>Whether the partition has no call in progress and has a record that is waiting for a retry.</summary>
     public bool IsBackingOff => Calls == 0 && _retries.Count > 0;
 
     private bool HasReadyRecord => _ready.TryPeek(out _, out var sequence) && sequence < _startLimitSequence;
@@ -126,7 +128,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
         return lingers ? first.AddedAt + options.MaxBatchWait : now;
     }
 
-    /// <summary>Starts a call with the earliest ready record, which keeps the committable offset moving.</summary>
+    /// <summary>Starts a call with the earliest ready record, so that the committable offset keeps advancing.</summary>
     public Call Start(TimeSpan now)
     {
         var last = _ready.Dequeue();
@@ -178,8 +180,9 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
     }
 
     /// <summary>
-    /// Starts only records that precede one that has already started. With these gaps closed, the next owner has nothing to handle twice. Gaps after a
-    /// record that waits for a retry stay open, because the commit cannot pass that record.
+    /// Limits new calls to the records that precede an already started record. Completing these records lets the commit cover all handled records, so the
+    /// partition's next owner does not handle any of them again. Records after one that is waiting for a retry are not started, because the commit cannot
+    /// advance past that record.
     /// </summary>
     public void Drain()
     {
@@ -190,7 +193,10 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
 
     public void Cancel() => (IsCancelled, _startLimitSequence) = (true, 0);
 
-    /// <summary>The queue is full from reaching a limit until it is down to half of both limits.</summary>
+    /// <summary>
+    /// Updates whether the queue is full. The queue becomes full when it reaches the record limit or the byte limit, and stays full until it is down to half of
+    /// both limits.
+    /// </summary>
     public void UpdateFullness(long maxBytes, TimeSpan now)
     {
         if (_fullSince is not { } since)
@@ -207,7 +213,10 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
     /// <summary>Whether the queue is full, but expected to have capacity again within <see cref="Dispatcher.MaxPollDelay"/>.</summary>
     public bool IsBrieflyFull(TimeSpan now) => _emptiesQuickly && now - _fullSince < Dispatcher.MaxPollDelay;
 
-    /// <summary>Drops records from the end. Started records are dropped only after a failed one, which the commit cannot pass anyway.</summary>
+    /// <summary>
+    /// Drops records from the end of the queue. A record that has already started is dropped only if it follows a failed record, because the commit cannot
+    /// advance past the failed record anyway.
+    /// </summary>
     /// <param name="keptBytes">The size of the records to keep, in addition to one more record.</param>
     /// <param name="lastInProgress">The highest sequence number in a call in progress; -1 if there is no call.</param>
     /// <returns>The position to fetch them from again; null if none was dropped.</returns>

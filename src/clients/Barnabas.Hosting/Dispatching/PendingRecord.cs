@@ -30,7 +30,7 @@ internal sealed class PendingRecord(ConsumeResult<byte[]?, byte[]?> record, Uuid
 
     public PendingRecord? NextInLane { get; set; }
 
-    /// <summary>Whether its batch failed, so that it is passed to the handler as a batch of one.</summary>
+    /// <summary>Whether the record was part of a failed batch and is therefore passed to the handler as a batch of one.</summary>
     public bool IsIsolated { get; set; }
 
     /// <summary>The failure of the last call that started with this record; null if there was none.</summary>

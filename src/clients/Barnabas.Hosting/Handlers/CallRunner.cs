@@ -82,7 +82,10 @@ internal sealed class CallRunner : IDisposable
         }
     }
 
-    /// <summary>Also rethrows an exception that no retry can handle, such as <see cref="OutOfMemoryException"/>.</summary>
+    /// <summary>
+    /// Returns the fetch plan for the next poll. If a call failed with a fatal exception, such as <see cref="OutOfMemoryException"/>, rethrows that exception
+    /// instead.
+    /// </summary>
     public FetchPlan PlanFetching()
     {
         lock (_gate)

@@ -22,7 +22,9 @@ internal sealed class DeadLetterProducer : IAsyncDisposable
     private readonly Producer<byte[]?, byte[]?> _producer;
     private readonly Lazy<Producer<byte[]?, byte[]?>> _compressingProducer;
 
-    /// <summary>Uses the application's connection settings, but not those that could lose or reject a record.</summary>
+    /// <summary>
+    /// Creates the producer from the application's producer options, overriding the settings that could cause a record to be lost or rejected.
+    /// </summary>
     public DeadLetterProducer(string topic, ProducerOptions application, ClientEnvironment environment)
     {
         Topic = topic;

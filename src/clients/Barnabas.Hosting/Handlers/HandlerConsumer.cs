@@ -8,9 +8,9 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Hosting.Handlers;
 
 /// <summary>
-/// One group member of a handler. Its poll loop never runs the handler, so it polls, commits and rebalances on time however slow the handler is. After a
-/// <see cref="KafkaException"/> it creates a new consumer, unless it was fenced; any other exception ends it.
-/// Only <see cref="DescribeProblems"/> is thread-safe.
+/// A consumer group member that feeds records to a handler. The poll loop never runs the handler, so a slow handler does not delay polls, commits or
+/// rebalances. After a <see cref="KafkaException"/>, the consumer is re-created, unless it was fenced. Any other exception stops the member. Only
+/// <see cref="DescribeProblems"/> is thread-safe.
 /// </summary>
 internal sealed class HandlerConsumer : IRebalanceListener
 {

@@ -24,8 +24,8 @@ internal sealed class HandlerRegistry
     }
 
     /// <summary>
-    /// The <c>group.instance.id</c> of each consumer of a handler. Members with the same ID would fence each other, so a shared ID gets a suffix. The
-    /// suffix names the topic, and therefore survives a deployment that reorders the handlers.
+    /// The <c>group.instance.id</c> of each consumer of a handler. Members with the same ID would fence each other, so a shared ID gets a suffix. The suffix
+    /// contains the topic name, so it stays the same if a deployment reorders the handlers.
     /// </summary>
     public IEnumerable<string?> InstanceIdsOf(HandlerService handler)
     {

@@ -66,7 +66,10 @@ internal sealed class HandlerService : BackgroundService, IHostedLifecycleServic
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Begins to drain. The host calls <see cref="StopAsync"/> for one service after another, within a single timeout.</summary>
+    /// <summary>
+    /// Starts draining the handler. Draining starts at this early stage because the host calls <see cref="StopAsync"/> on its services one at a time, and they
+    /// all share one timeout.
+    /// </summary>
     public Task StoppingAsync(CancellationToken cancellationToken) => _stopping.CancelLaterAsync();
 
     public override async Task StopAsync(CancellationToken cancellationToken)

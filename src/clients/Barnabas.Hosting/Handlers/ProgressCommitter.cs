@@ -27,7 +27,10 @@ internal sealed class ProgressCommitter(Consumer<byte[]?, byte[]?> consumer, Cal
     /// <summary>The time until the next periodic commit; zero or negative if it is due.</summary>
     public TimeSpan UntilDue => _options.AutoCommitInterval - time.GetElapsedTime(_lastTimestamp);
 
-    /// <summary>Makes a commit due when a partition has its first position. Without one, a restart would reset the offset again and skip records.</summary>
+    /// <summary>
+    /// Schedules a commit for when each newly assigned partition has its first position. Without that commit, a restart would reset the offset again and skip
+    /// records.
+    /// </summary>
     public void OnAssigned(IEnumerable<TopicPartition> partitions)
     {
         if (_options.AutoOffsetReset == OffsetReset.Earliest)

@@ -37,7 +37,10 @@ internal static class StarvationMonitor
         return new Registration(isCounted: true);
     }
 
-    /// <summary>Returns the latest change once, for a consumer to log. The monitor outlives hosts, so it keeps none of their loggers.</summary>
+    /// <summary>
+    /// Returns and clears the latest change to the thread pool minimum, so that a consumer can log it. The monitor has no logger, because it outlives the hosts
+    /// that own the loggers.
+    /// </summary>
     public static MinimumChange? TakeChange() => OneThread.Here is null ? Interlocked.Exchange(ref _unreported, null) : null;
 
     private static void Run()

@@ -15,7 +15,10 @@ internal sealed class ThreadPoolMinimum(Func<int> get, Func<int, bool> trySet)
     private int? _raised;
     private bool _wasRejected;
 
-    /// <summary>Allows a starved pool to double its threads at once, up to one additional thread per call.</summary>
+    /// <summary>
+    /// Raises the minimum to twice the pool's current thread count. The increase over the application's own minimum is limited to one thread per handler call
+    /// in progress.
+    /// </summary>
     /// <returns>Null if there is nothing new to report.</returns>
     public MinimumChange? Raise(int poolThreads, int calls)
     {

@@ -108,7 +108,10 @@ internal sealed class ProtoText(string text)
         return rest.Length;
     }
 
-    /// <summary>An open brace, with the messages and maps found in it so far. The prefix is null if it cannot contain messages.</summary>
+    /// <summary>
+    /// A brace-delimited block that is being parsed, with the number of messages and map fields found in it so far. The prefix is null if the block cannot
+    /// contain messages.
+    /// </summary>
     private sealed record Scope(string? Prefix, int[] Path, int[] PathWithMaps)
     {
         public int Messages { get; set; }

@@ -5,8 +5,8 @@ using Barnabas.Connect.Data;
 namespace Barnabas.Connect.Converters;
 
 /// <summary>
-/// Reads the usual payload, a table row with its fields in the schema's order, in one pass and without a <see cref="JsonDocument"/>. It leaves every
-/// other payload, and every error message, to <see cref="JsonValues"/>. Thread-safe.
+/// A fast path for the most common payload: a flat struct, such as a table row, whose fields are in schema order. Reads the payload in one pass, without a
+/// <see cref="JsonDocument"/>. <see cref="JsonValues"/> handles all other payloads and reports all errors. Thread-safe.
 /// </summary>
 internal sealed class FlatStructReader
 {
@@ -43,7 +43,7 @@ internal sealed class FlatStructReader
         return Array.Exists(columns, column => column.Kind == Kind.Unsupported) ? null : new FlatStructReader(schema, columns);
     }
 
-    /// <summary>Returns null if the payload is not in the usual form, or is invalid.</summary>
+    /// <summary>Reads a payload. Returns null if it is invalid or is not a flat struct with its fields in schema order.</summary>
     public Struct? TryRead(ReadOnlySpan<byte> json)
     {
         try

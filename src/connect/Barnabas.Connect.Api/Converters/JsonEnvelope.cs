@@ -5,8 +5,8 @@ using Barnabas.Connect.Data;
 namespace Barnabas.Connect.Converters;
 
 /// <summary>
-/// Caches the prefix of the last record that had a schema. A record with the same prefix has the same schema, which is most of its bytes and need not be
-/// parsed again. Not thread-safe.
+/// Caches the leading bytes of the last record that had a schema. A record that starts with the same bytes has the same schema, so the schema need not be
+/// parsed again. The schema makes up most of a record's bytes. Not thread-safe.
 /// </summary>
 internal sealed class JsonEnvelope
 {

@@ -63,7 +63,9 @@ public abstract class SinkConnector : Connector
     /// <exception cref="Errors.ConnectException">The request is rejected; nothing is changed.</exception>
     public virtual bool AlterOffsets(IReadOnlyDictionary<string, string> configs, IReadOnlyDictionary<TopicPartition, long?> offsets) => false;
 
-    /// <summary>Called for a reset. The offsets name only the partitions that the consumer group has committed.</summary>
+    /// <summary>
+    /// Called when the connector's offsets are reset. The given offsets include only the partitions for which the consumer group has committed an offset.
+    /// </summary>
     internal virtual bool ResetOffsets(IReadOnlyDictionary<string, string> configs, IReadOnlyDictionary<TopicPartition, long?> offsets) =>
         AlterOffsets(configs, offsets);
 }

@@ -27,8 +27,8 @@ public abstract class SinkTask : ConnectTask
     public virtual Task FlushAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>
-    /// Returns the offsets that are safe to commit; by default, flushes and returns <paramref name="offsets"/>. Offsets beyond the accepted records and
-    /// offsets of unassigned partitions are ignored. If it throws, all records after the offsets that it last returned are put again.
+    /// Returns the offsets that are safe to commit; by default, flushes and returns <paramref name="offsets"/>. Offsets beyond the accepted records and offsets
+    /// of unassigned partitions are ignored. If this method throws, the worker redelivers all records after the offsets that the last successful call returned.
     /// </summary>
     /// <param name="offsets">The offset after the last accepted record of each partition; before a revocation, only of the revoked partitions.</param>
     /// <param name="cancellationToken">Cancelled when the worker no longer waits for the task to stop.</param>

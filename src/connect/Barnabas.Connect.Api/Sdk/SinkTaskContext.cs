@@ -34,7 +34,7 @@ public sealed class SinkTaskContext
     /// <summary>Returns the ID of the topic that a partition was last fetched from; zero before the first fetch, or if the cluster has no IDs.</summary>
     internal Func<TopicPartition, Uuid> TopicIdOf { get; init; } = _ => Uuid.Zero;
 
-    /// <summary>Whether the partitions of the current <see cref="SinkTask.PreCommitAsync"/> call are closed after it.</summary>
+    /// <summary>Whether the partitions passed to the current <see cref="SinkTask.PreCommitAsync"/> call will be closed after that call.</summary>
     internal bool IsFinalPreCommit { get; set; }
 
     /// <summary>The time after which a sink that sets <see cref="DurableRecords"/> should return from a put, so that the worker can poll and commit.</summary>
@@ -119,8 +119,8 @@ public sealed class SinkTaskContext
     }
 
     /// <summary>
-    /// Stops consuming from partitions until <see cref="Resume"/>. The pause outlasts retries, a pause and resume of the connector, and rebalances that
-    /// assign the partition to this task again. A batch that waits for a retry is still put whole.
+    /// Stops consuming from partitions until <see cref="Resume"/>. The pause outlasts retries, a pause and resume of the connector, and rebalances that assign
+    /// the partition to this task again. A batch that is waiting for a retry is still delivered in full, including the records of paused partitions.
     /// </summary>
     /// <exception cref="ConnectException">A partition is not assigned to the task.</exception>
     public void Pause(params IReadOnlyCollection<TopicPartition> partitions)
@@ -147,7 +147,7 @@ public sealed class SinkTaskContext
         }
     }
 
-    /// <summary>Completes a rebalance: adds partitions, and discards the pauses of those that moved to other tasks.</summary>
+    /// <summary>Completes a rebalance: adds the newly assigned partitions, and clears the paused state of partitions that moved to other tasks.</summary>
     internal void Assign(IReadOnlyCollection<TopicPartition> added)
     {
         lock (_gate)

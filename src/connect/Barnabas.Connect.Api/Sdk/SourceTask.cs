@@ -12,8 +12,8 @@ namespace Barnabas.Connect.Sdk;
 public abstract class SourceTask : ConnectTask
 {
     /// <summary>
-    /// Offset-only records for the starting positions that <see cref="StartAsync"/> chose, if a restart would not choose the same ones (the current time, for
-    /// example). The worker commits these offsets before the first poll.
+    /// Offset-only records that store the starting positions chosen by <see cref="StartAsync"/>. They are needed if a restart would choose different positions,
+    /// as when a task starts at the current time. The worker commits these offsets before the first poll.
     /// </summary>
     internal virtual IReadOnlyList<SourceRecord> StartOffsets => [];
 

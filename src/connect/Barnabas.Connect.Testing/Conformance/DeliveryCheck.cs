@@ -60,7 +60,7 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
     /// <summary>Counts the copies of each ID in the connector's output.</summary>
     protected abstract Task<Dictionary<string, int>> ReadAsync();
 
-    /// <summary>Gives a connector that connects on demand a reason to connect.</summary>
+    /// <summary>Triggers a connection attempt in a connector that connects only on demand.</summary>
     protected virtual Task ProvokeConnectionAsync() => Task.CompletedTask;
 
     protected Task WriteBatchAsync()

@@ -173,7 +173,10 @@ internal sealed class StartStopCheck(Func<Connector> create, TimeSpan stopTimeou
 
     private sealed record Subject(string Name, Func<Configs, CancellationToken, Task> Start, Func<Task> Stop);
 
-    /// <summary>Makes a start fail at its first access to a setting. A plugin that keeps the configuration can read it when it stops.</summary>
+    /// <summary>
+    /// A configuration that makes a plugin's start fail as soon as the plugin reads a setting. The configuration becomes readable afterwards, so that the
+    /// plugin can use it while stopping.
+    /// </summary>
     private sealed class UnreadableConfig(Configs config) : Configs
     {
         public bool IsReadable { get; set; }

@@ -70,7 +70,7 @@ internal sealed class PluginInstance(string name, bool isTask, Func<Task> stop, 
             }
         });
 
-    /// <summary>Runs a callback that has no token. The stop timeout applies from its start.</summary>
+    /// <summary>Runs a plugin callback that takes no cancellation token. The stop timeout starts when the callback starts.</summary>
     public Task CloseAsync(string callback, Func<Task> call) => CallAsync(callback, _ => call(), new CancellationToken(canceled: true));
 
     public Task CallAsync(string callback, Func<CancellationToken, Task> call, CancellationToken cancellationToken) =>

@@ -41,7 +41,10 @@ internal sealed class PluginMonitor(TimeSpan stopTimeout, HarnessLog log)
 
     public void Report(string violation) => Interlocked.CompareExchange(ref _violation, violation, null);
 
-    /// <summary>Prevents the next poll or put with records from returning to the worker. Completes when that call is held; a crash must follow.</summary>
+    /// <summary>
+    /// Blocks the next non-empty poll or put from returning to the worker. The returned task completes when that call is blocked. The caller must then crash
+    /// the worker.
+    /// </summary>
     public Task HoldNextBatch()
     {
         var hold = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

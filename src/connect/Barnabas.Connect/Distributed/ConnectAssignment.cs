@@ -18,7 +18,10 @@ internal sealed record ConnectAssignment
     /// <summary>The config topic offset that the assignment is based on (the offset after the last record read).</summary>
     public required long ConfigOffset { get; init; }
 
-    /// <summary>The newly assigned work in the leader's message, or all of a worker's work in its join metadata.</summary>
+    /// <summary>
+    /// The assigned connectors and tasks. In the leader's message, this holds only the newly assigned ones. In a worker's join metadata, it holds all that the
+    /// worker has.
+    /// </summary>
     public ConnectorsAndTasks Assigned { get; init; } = ConnectorsAndTasks.Empty;
 
     /// <summary>The work that the worker must stop before it rejoins.</summary>

@@ -3,7 +3,7 @@ using Barnabas.Connect.Tasks;
 
 namespace Barnabas.Connect.Distributed;
 
-/// <summary>The leader's decisions in each rebalance of one term. No clock, no I/O, not thread-safe.</summary>
+/// <summary>Computes the assignments for each rebalance during one term as group leader. Uses no clock or I/O. Not thread-safe.</summary>
 internal sealed class GroupLeader(int maxDelayMs)
 {
     private readonly IncrementalCooperativeAssignor _assignor = new(maxDelayMs);
@@ -54,7 +54,10 @@ internal sealed class GroupLeader(int maxDelayMs)
         member.AssignedWork.Tasks.Any(task => config.Connectors.TryGetValue(task.Connector, out var connector) && member.ConfigOffset < connector.TasksOffset);
 }
 
-/// <summary>The URL of the worker that runs each connector and task, and the work that waits for a departed worker. Immutable.</summary>
+/// <summary>
+/// Maps each connector and task to the URL of the worker that runs it. Also lists the connectors and tasks that stay unassigned in case their departed worker
+/// returns. Immutable.
+/// </summary>
 internal sealed record Placement(IReadOnlyDictionary<string, string> Connectors, IReadOnlyDictionary<ConnectorTaskId, string> Tasks, ConnectorsAndTasks Lost)
 {
     public static Placement Empty { get; } = new(new Dictionary<string, string>(), new Dictionary<ConnectorTaskId, string>(), ConnectorsAndTasks.Empty);

@@ -1,9 +1,9 @@
 namespace Barnabas.Connect.Distributed;
 
 /// <summary>
-/// Incremental cooperative assignment (KIP-415). Workers keep their work; surplus work is revoked first and assigned in the next round. The work of
-/// a departed worker waits for it for up to <c>scheduled.rebalance.max.delay.ms</c>. Workers are recognized by their URL, so a worker that returns
-/// with a new member ID gets its work back at once. One instance serves one term of leadership. No clock, no I/O, not thread-safe.
+/// Incremental cooperative assignment (KIP-415). Workers keep their work; surplus work is revoked first and assigned in the next round. The work of a departed
+/// worker stays unassigned, in case that worker returns, for up to <c>scheduled.rebalance.max.delay.ms</c>. Workers are recognized by their URL, so a worker
+/// that returns with a new member ID gets its work back at once. One instance serves one term of leadership. No clock, no I/O, not thread-safe.
 /// </summary>
 internal sealed partial class IncrementalCooperativeAssignor(int maxDelayMs)
 {

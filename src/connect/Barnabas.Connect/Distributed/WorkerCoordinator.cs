@@ -114,7 +114,7 @@ internal sealed class WorkerCoordinator : IWorkerGroup, IClassicGroup
     /// <inheritdoc/>
     public void RequestRejoin(string reason) => _rejoin.Add(reason);
 
-    /// <summary>Leaves the group. The herder has stopped this worker's connectors and tasks.</summary>
+    /// <summary>Leaves the group. Called after the herder has stopped this worker's connectors and tasks.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_stopping.IsCancellationRequested)

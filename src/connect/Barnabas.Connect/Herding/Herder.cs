@@ -226,7 +226,7 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
     internal Task<T> CallPluginAsync<T>(ConnectorPlugin? plugin, Func<T> call, CancellationToken cancellationToken) =>
         _requests.RunAsync(_ => _requests.CallPluginAsync(plugin, call), cancellationToken);
 
-    /// <summary>Replaces a connector's configuration with one derived from it, without losing a concurrent change.</summary>
+    /// <summary>Applies a patch function to a connector's current configuration, without losing a concurrent change.</summary>
     internal Task<ConnectorInfo> PatchAsync(
         string name,
         Func<IReadOnlyDictionary<string, string>, IReadOnlyDictionary<string, string>> patch,
@@ -245,7 +245,7 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
         return _requests.RunAsync(token => _writer.PutTasksAsync(name, null, tasks, token), cancellationToken);
     }
 
-    /// <summary>Fences a connector's previous tasks for another worker.</summary>
+    /// <summary>Handles another worker's request to fence a connector's previous tasks.</summary>
     internal Task FenceAsync(string name, InternalRequestSignature signature, CancellationToken cancellationToken)
     {
         _leader.Verify(signature);

@@ -31,7 +31,10 @@ public sealed record HerderOptions
     /// <summary>The worker's logger levels.</summary>
     public required ILoggerLevels Loggers { get; init; }
 
-    /// <summary>Whether requests between workers are signed under every <c>connect.protocol</c>: they are exempt from the REST API's authentication.</summary>
+    /// <summary>
+    /// Whether requests between workers must be signed regardless of <c>connect.protocol</c>. Signatures are needed because these requests bypass the REST
+    /// API's authentication.
+    /// </summary>
     internal bool RequiresSignatures { get; init; }
 }
 

@@ -5,8 +5,8 @@ using System.Runtime.Loader;
 namespace Barnabas.Connect.Plugins;
 
 /// <summary>
-/// The load context of one plugin. The plugin's own libraries are private to it, in the versions that it ships. Assemblies whose types appear in the
-/// plugin API are the worker's.
+/// The assembly load context of one plugin. The plugin uses its own versions of the libraries that it ships. Assemblies whose types appear in the plugin API
+/// are shared with the worker.
 /// </summary>
 internal sealed class PluginContext(string assembly) : AssemblyLoadContext(Path.GetFileNameWithoutExtension(assembly))
 {

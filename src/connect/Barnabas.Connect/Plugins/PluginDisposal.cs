@@ -23,8 +23,8 @@ internal static class PluginDisposal
     }
 
     /// <summary>
-    /// Disposes instances that never processed a record, after a validation or a failed configuration. It neither waits nor reports failures, which would
-    /// replace the caller's own result.
+    /// Disposes instances that never processed a record, after a validation or a failed configuration. Does not wait for the disposal. Disposal errors are
+    /// ignored, so that they do not hide the caller's own result.
     /// </summary>
     public static void Discard(params IEnumerable<object> plugins) => _ = DisposeAsync(plugins, static (_, _) => { });
 }

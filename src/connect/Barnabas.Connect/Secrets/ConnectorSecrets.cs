@@ -64,7 +64,9 @@ internal sealed partial class ConnectorSecrets
     /// <summary>The values of the settings that have variables, each with and without its variables resolved.</summary>
     public IEnumerable<(string Raw, string Resolved)> VariableSettings => _uses.Select(use => (_raw[use.Setting], Resolved[use.Setting]));
 
-    /// <summary>For a configuration whose variables are already resolved, or cannot be: masks literal passwords only.</summary>
+    /// <summary>
+    /// Creates an instance that masks only literal passwords. Use it if the configuration's variables are already resolved or cannot be resolved.
+    /// </summary>
     public static ConnectorSecrets Unresolved(IReadOnlyDictionary<string, string> configs, ConfigDef? definition) => new(configs, NoProviders, definition);
 
     /// <summary>Logs one warning if variables name providers that the worker does not have. The connector receives such variables literally.</summary>

@@ -30,9 +30,10 @@ internal enum ReferenceScope
 internal sealed record SecretReference(string Name, string Value, bool IsUnique, ReferenceScope Scope);
 
 /// <summary>
-/// Replaces credentials in the text fields of source offsets by references to the connector's configuration, so that an offset such as
-/// the URL of the next page follows a rotation: <c>[template]https://host/?api_key=${url#api_key}</c>. Only a text with that prefix is
-/// resolved. In it, <c>$%{name}</c> is a URL-encoded value and <c>$$</c> is a dollar sign, so a server cannot inject a reference. Immutable.
+/// Replaces credentials in the string fields of source offsets with references to the connector's configuration. An offset such as a next-page URL then stays
+/// valid when the credential is rotated. For example: <c>[template]https://host/?api_key=${url#api_key}</c>. References are resolved only in strings with the
+/// <c>[template]</c> prefix. In such a string, <c>$%{name}</c> is a URL-encoded value. A literal dollar sign is escaped as <c>$$</c>, so that a server cannot
+/// inject a reference. Immutable.
 /// </summary>
 internal sealed partial class OffsetSecrets(IReadOnlyList<SecretReference> references)
 {
@@ -44,16 +45,16 @@ internal sealed partial class OffsetSecrets(IReadOnlyList<SecretReference> refer
     /// <summary>Whether <see cref="Encode"/> or <see cref="Decode"/> could change a field of a serialized offset.</summary>
     public bool MayChange(ReadOnlySpan<byte> offset) => !_stored.IsEmpty || offset.IndexOf("[template]"u8) >= 0;
 
-    /// <summary>Converts a connector's text to the stored form.</summary>
+    /// <summary>Converts an offset field to its stored form by replacing credentials with references.</summary>
     public string Encode(string text) => Apply(_stored, text);
 
-    /// <summary>Converts a stored text to the form of the REST API, which <see cref="Decode"/> accepts too.</summary>
+    /// <summary>Converts a stored offset field to the form that the REST API shows. <see cref="Decode"/> accepts that form too.</summary>
     public string Display(string stored) =>
         !stored.StartsWith(Prefix, StringComparison.Ordinal) || Token().Matches(stored).All(token => token.Value == "$$" || ValueOf(token) is not null)
             ? Apply(_displayed, Decode(stored))
             : stored;
 
-    /// <summary>Converts a stored text to the connector's, with the current values.</summary>
+    /// <summary>Converts a stored offset field to the form that the connector uses, by replacing references with their current values.</summary>
     /// <exception cref="ConnectException">The configuration has no value for a reference.</exception>
     public string Decode(string stored) => stored.StartsWith(Prefix, StringComparison.Ordinal) ? Token().Replace(stored[Prefix.Length..], Resolve) : stored;
 

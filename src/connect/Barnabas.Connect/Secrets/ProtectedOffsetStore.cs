@@ -5,10 +5,10 @@ using Barnabas.Connect.Stores;
 namespace Barnabas.Connect.Secrets;
 
 /// <summary>
-/// The offsets of one connector. A source partition field that contains the value of a variable is stored as a digest. Unlike
-/// the variable's name, the digest changes with the value, so the offset of one file or table is never applied to another.
-/// Credentials in offset values are stored as references (<see cref="OffsetSecrets"/>). An offset is found whether it is stored in the
-/// current form or an outdated one; the task that reads it converts it with <see cref="ConvertAsync"/>. Thread-safe.
+/// Stores the offsets of one connector without their secrets. If a source partition field contains the value of a config provider variable, the field is stored
+/// as a digest. A digest is used instead of the variable's name because it changes with the value, so the offset of one file or table is never applied to
+/// another. Credentials in offset values are stored as references (<see cref="OffsetSecrets"/>). Reads also find offsets that are stored in an outdated form;
+/// the reading task rewrites them with <see cref="ConvertAsync"/>. Thread-safe.
 /// </summary>
 internal sealed class ProtectedOffsetStore(IOffsetStore inner, string connector, ConnectorSecrets secrets) : IOffsetStore
 {

@@ -12,10 +12,10 @@ internal sealed record Secret(string Text, string Replacement)
 
     private const int LongWordLength = 12;
 
-    /// <summary>Whether it matches only as a whole word, because it could be part of an unrelated one.</summary>
+    /// <summary>Whether the secret is masked only if it appears as a whole word, because it could also be part of an unrelated word.</summary>
     public bool IsWord { get; init; } = Text.Length < DistinctiveLength || IsOrdinaryWord(Text);
 
-    /// <summary>Whether it matches only in the position of a credential, such as <c>user:TEXT@host</c> or <c>token=TEXT</c>.</summary>
+    /// <summary>Whether the secret is masked only if it appears in the position of a credential, such as <c>user:TEXT@host</c> or <c>token=TEXT</c>.</summary>
     public bool IsCredentialOnly { get; init; }
 
     /// <summary>Whether a prefix of the secret followed by an ellipsis also matches, because a message may quote a truncated value.</summary>

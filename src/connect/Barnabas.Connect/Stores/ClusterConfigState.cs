@@ -20,7 +20,9 @@ public sealed record ClusterConfigState
     /// <summary>The key for requests between workers; null before a leader has written one.</summary>
     public SessionKey? SessionKey { get; init; }
 
-    /// <summary>How many transactional tasks a connector had when they were last fenced (KIP-618); kept when it is deleted.</summary>
+    /// <summary>
+    /// The number of transactional tasks that each connector had when its tasks were last fenced (KIP-618). An entry is kept after its connector is deleted.
+    /// </summary>
     public IReadOnlyDictionary<string, int> TaskCountRecords { get; init; } = None;
 
     /// <summary>The connectors whose newest tasks must not start before older ones are fenced (KIP-618).</summary>

@@ -9,7 +9,10 @@ namespace Barnabas.Connect.Stores;
 /// <param name="IsWorkerTopic">Whether it is the worker's own offsets topic, reached through another address.</param>
 internal sealed record OpenOffsetTopic(IOffsetStore Store, bool IsWorkerTopic);
 
-/// <summary>The connector-specific offsets topics of a worker. Users share a topic's clients, which close after the last lease. Thread-safe.</summary>
+/// <summary>
+/// The connector-specific offsets topics of a worker. Callers lease a topic and share its Kafka clients, which are closed when the last lease is disposed.
+/// Thread-safe.
+/// </summary>
 internal sealed class ConnectorOffsetTopics(TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     // Covers a task restart, and the steps of one REST request.
@@ -19,7 +22,9 @@ internal sealed class ConnectorOffsetTopics(TimeProvider time, ILogger logger) :
     private readonly Dictionary<string, Entry> _shared = [];
     private readonly List<Entry> _unclosed = [];
 
-    /// <summary>Shares the topic if it is open with the same identity, and otherwise starts to open it.</summary>
+    /// <summary>
+    /// Returns a lease on a topic. Reuses the topic's clients if they are already open with the same identity; otherwise starts opening new clients.
+    /// </summary>
     /// <param name="name">The topic's name.</param>
     /// <param name="identity">Equal for users that can share the clients.</param>
     /// <param name="open">Opens the topic, and releases its clients if that fails.</param>
@@ -95,7 +100,7 @@ internal sealed class ConnectorOffsetTopics(TimeProvider time, ILogger logger) :
         }
     }
 
-    /// <summary>Keeps a topic open until it is disposed, which must happen once.</summary>
+    /// <summary>A lease that keeps a topic's clients open. Dispose it exactly once.</summary>
     internal sealed class Lease : IDisposable
     {
         private readonly ConnectorOffsetTopics _owner;
@@ -119,7 +124,7 @@ internal sealed class ConnectorOffsetTopics(TimeProvider time, ILogger logger) :
                 return _entry.Closing is null ? new Lease(_owner, _entry) : null;
         }
 
-        /// <summary>Makes later users open new clients.</summary>
+        /// <summary>Stops sharing this lease's clients, so that the next caller that acquires the topic opens new clients.</summary>
         public void Invalidate()
         {
             lock (_owner._gate)

@@ -70,7 +70,7 @@ internal sealed class KafkaLogReader(
         return partitions.Count;
     }
 
-    /// <summary>Reads to the high watermarks: the last stable offset would hide committed records that follow an open transaction.</summary>
+    /// <summary>Reads up to the high watermarks. Stopping at the last stable offset would miss committed records that follow an open transaction.</summary>
     public Task ReadToEndAsync(CancellationToken cancellationToken) => ReadUpToAsync(IsolationLevel.ReadUncommitted, cancellationToken);
 
     /// <summary>Like <see cref="ReadToEndAsync"/>, but a <c>read_committed</c> consumer stops at the last stable offsets.</summary>

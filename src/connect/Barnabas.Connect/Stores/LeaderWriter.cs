@@ -34,7 +34,10 @@ internal sealed class LeaderWriter(KafkaLog log, string topic, ProducerOptions? 
         await log.ReadToEndAsync(cancellationToken);
     }
 
-    /// <summary>Like <see cref="WriteAsync"/>, for records that depend on the log: plans them after reading all earlier writes.</summary>
+    /// <summary>
+    /// Like <see cref="WriteAsync"/>, but for records that depend on the topic's contents. Reads all earlier writes first, and then calls the given function to
+    /// build the records.
+    /// </summary>
     public async Task ReadAndWriteAsync(Func<IReadOnlyList<ConfigRecord>> plan, CancellationToken cancellationToken)
     {
         OneThread.LeaveCallersContext();

@@ -14,7 +14,7 @@ internal sealed class LogProgress(TimeProvider time)
     private DateTimeOffset _caughtUpAt = time.GetUtcNow();
     private (string Message, long Since)? _failure;
 
-    /// <summary>The listener has received every record that was written before this time.</summary>
+    /// <summary>The time up to which the reader has caught up: the listener has received every record that was written earlier.</summary>
     public DateTimeOffset CaughtUpAt
     {
         get

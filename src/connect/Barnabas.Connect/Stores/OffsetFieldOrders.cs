@@ -1,8 +1,9 @@
 namespace Barnabas.Connect.Stores;
 
 /// <summary>
-/// The field order of each stored source partition. Keys are compared as bytes, but equal dictionaries can enumerate in different orders. Sorting the
-/// fields would hide existing offsets from Apache Kafka's workers, so a key takes the order that is already stored. Not thread-safe.
+/// Tracks the field order of each stored source partition, so that a key is always serialized in its stored order. The order matters because keys are compared
+/// as bytes, and equal dictionaries can enumerate in different orders. The fields are not sorted, because Apache Kafka's workers would then not find existing
+/// offsets. Not thread-safe.
 /// </summary>
 /// <param name="connector">The connector whose keys are tracked.</param>
 /// <param name="identityOf">Maps all forms of a key with the same field order to one value.</param>

@@ -35,7 +35,9 @@ internal sealed class TaskRecordIndex
         }
     }
 
-    /// <summary>The records of deleted connectors, and those that a later commit with fewer tasks has superseded.</summary>
+    /// <summary>
+    /// Finds obsolete task records. A record is obsolete if its connector was deleted, or if a later commit with fewer tasks no longer includes its task.
+    /// </summary>
     public IReadOnlyList<ConnectorTaskId> FindUnused(ClusterConfigState state)
     {
         lock (_gate)

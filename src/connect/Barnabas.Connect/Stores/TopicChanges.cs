@@ -50,7 +50,10 @@ internal sealed class TopicChanges(KafkaLogOptions options, TimeProvider time)
         }
     }
 
-    /// <summary><see cref="Loss"/>, or a change that will prevent the next startup; null if there is neither.</summary>
+    /// <summary>
+    /// An error message: <see cref="Loss"/> if it is set, or else a description of a topic change that will prevent the next startup. Null if there is no
+    /// problem.
+    /// </summary>
     public string? Problem =>
         Loss
         ?? (

@@ -73,7 +73,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     /// <summary>The context in which the connector defines its transaction boundaries, or null.</summary>
     private protected virtual TransactionContext? Transactions => null;
 
-    /// <summary>The time for one step of the shutdown. It leaves half of the remaining time to the later steps.</summary>
+    /// <summary>The timeout for one shutdown step. It is at most half of the remaining shutdown time, so that later steps can still run.</summary>
     private protected TimeSpan ShutdownStepTimeout =>
         TimerLimits.Clamp(UntilAbandoned / 2 is { } half && half < Setup.FlushTimeout ? half : Setup.FlushTimeout);
 

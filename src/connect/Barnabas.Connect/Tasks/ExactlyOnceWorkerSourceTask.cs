@@ -11,8 +11,9 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>
-/// Runs a source task that writes its records and their offsets in transactions (KIP-618). Delivery is exactly-once if the source returns the same
-/// records again from the same offset. A transaction ends between two polls, or where the connector requests it; anything else is aborted.
+/// Runs a source task that writes its records and their offsets in transactions (KIP-618). Delivery is exactly-once if the source returns the same records
+/// again from the same offset. A transaction is committed only between two polls or at a boundary that the connector requests. A transaction that is
+/// interrupted at any other point is aborted.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandler

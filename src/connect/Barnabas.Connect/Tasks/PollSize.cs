@@ -1,8 +1,8 @@
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>
-/// Limits the polls of a slow sink. A put that exceeds <c>max.poll.interval.ms</c> commits nothing, so the same batch would be delivered indefinitely.
-/// Used by the task's loop.
+/// Limits the number of records per poll for a slow sink. A put that exceeds <c>max.poll.interval.ms</c> commits nothing, so the same batch would be delivered
+/// indefinitely. Used by the task's loop.
 /// </summary>
 internal sealed class PollSize(TimeSpan maxPollInterval)
 {

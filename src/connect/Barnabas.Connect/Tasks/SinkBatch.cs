@@ -10,7 +10,7 @@ internal sealed class SinkBatch
 
     public IReadOnlyList<SinkRecord> Records { get; private set; } = [];
 
-    /// <summary>Whether it has neither records nor offsets. A batch whose records were all dropped or skipped still has offsets.</summary>
+    /// <summary>Whether the batch has neither records nor offsets. A batch whose records were all dropped or skipped still has offsets.</summary>
     public bool IsEmpty => _next.Count == 0;
 
     /// <summary>The offset after the last polled record of each partition, before any transform.</summary>

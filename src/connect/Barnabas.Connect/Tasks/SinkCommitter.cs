@@ -34,7 +34,7 @@ internal sealed class SinkCommitter(
     private bool _isRequested;
     private long? _failedAt;
 
-    /// <summary>The reason why the last periodic commit failed, until one succeeds or nothing remains to commit.</summary>
+    /// <summary>The reason why the last periodic commit failed. Reset to null when a commit succeeds or nothing remains to commit.</summary>
     public string? Problem { get; private set; }
 
     /// <summary>Makes the next <see cref="AdvanceAsync"/> commit the offsets that have changed.</summary>

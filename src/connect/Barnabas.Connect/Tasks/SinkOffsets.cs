@@ -29,7 +29,10 @@ internal sealed class SinkOffsets
     /// <summary>The ID of the topic that a partition's offsets belong to; zero if unknown.</summary>
     public Uuid TopicIdOf(TopicPartition partition) => _partitions[partition].TopicId;
 
-    /// <summary>Records the ID of the topic that a partition is read from, unless it is zero. A different ID discards the deleted topic's progress.</summary>
+    /// <summary>
+    /// Records the ID of the topic that a partition is read from. An ID of zero is ignored. A changed ID means that the topic was re-created, so the
+    /// partition's progress is discarded.
+    /// </summary>
     public void SetTopicId(TopicPartition partition, Uuid topicId)
     {
         var progress = _partitions[partition];
@@ -68,7 +71,7 @@ internal sealed class SinkOffsets
             _partitions[partition].Accepted = offset;
     }
 
-    /// <summary>Records a seek by the sink. A failed flush rewinds to it, whatever was committed before.</summary>
+    /// <summary>Records a seek by the sink. If a flush then fails, the partition is rewound to the seek offset, regardless of earlier commits.</summary>
     public void Seek(TopicPartition partition, long offset)
     {
         var progress = _partitions[partition];
@@ -77,7 +80,10 @@ internal sealed class SinkOffsets
             progress.Durable = null;
     }
 
-    /// <summary>The argument for the sink's pre-commit. Partitions whose position is not known yet are left out.</summary>
+    /// <summary>
+    /// Returns the offset after the last accepted record of each partition, to pass to the sink's pre-commit. Partitions whose position is not known yet are
+    /// left out.
+    /// </summary>
     public Dictionary<TopicPartition, long> Accepted(IEnumerable<TopicPartition> partitions) =>
         partitions
             .Where(partition => _partitions[partition].Accepted is not null)
@@ -150,7 +156,7 @@ internal sealed class SinkOffsets
         /// <summary>The offset after the last accepted record; null until the starting position is known.</summary>
         public long? Accepted { get; set; }
 
-        /// <summary>The latest of the starting position, the last seek and the last durable offset.</summary>
+        /// <summary>The offset to rewind to: the starting position, the last seek or the last durable offset, whichever was set most recently.</summary>
         public long RewindOffset { get; set; }
 
         /// <summary>The last offset from the sink's pre-commit, or else the starting position.</summary>

@@ -21,7 +21,10 @@ internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTa
         context.Assign(partitions);
     }
 
-    /// <summary>Ties the positions of added partitions to their topics' current IDs. Returns the reason if it had to use cached metadata.</summary>
+    /// <summary>
+    /// Associates the positions of newly assigned partitions with the current IDs of their topics. If the metadata refresh fails, uses the cached metadata and
+    /// returns the exception.
+    /// </summary>
     public async Task<Exception?> PinTopicIdsAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
     {
         Exception? failure = null;

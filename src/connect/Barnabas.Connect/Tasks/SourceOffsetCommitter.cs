@@ -67,7 +67,10 @@ internal sealed class SourceOffsetCommitter(
         return WriteAsync(isFinal: true, cancellationToken);
     }
 
-    /// <summary>Keeps a cancelled write from arriving after the task has ended, and overwriting a reset or a successor's offsets. Thread-safe.</summary>
+    /// <summary>
+    /// Discards unconfirmed offset writes. Otherwise, a cancelled write could arrive after the task has ended, and overwrite an offset reset or the offsets of
+    /// the next task instance. Thread-safe.
+    /// </summary>
     public Task DiscardPendingAsync() => _isCommitUnconfirmed || _isConversionUnconfirmed ? store.DiscardPendingAsync() : Task.CompletedTask;
 
     // While writes fail, further offsets stay with the batches, whose limit then stops the polling.

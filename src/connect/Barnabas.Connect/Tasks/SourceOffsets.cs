@@ -5,8 +5,8 @@ using Barnabas.Connect.Stores;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>
-/// The last offset of each source partition in a sequence of records. A null offset is a tombstone, and null is a valid partition;
-/// a record with neither has no position. Not thread-safe.
+/// The last offset of each source partition in a sequence of records. A null offset is a tombstone, and null is a valid partition; a record whose partition and
+/// offset are both null has no position. Not thread-safe.
 /// </summary>
 internal sealed class SourceOffsets
 {

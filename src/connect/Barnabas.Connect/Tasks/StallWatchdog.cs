@@ -26,7 +26,9 @@ internal sealed class StallWatchdog(TimeProvider time, Action<string?> report) :
                 _timer = time.CreateTimer(_ => Sample(), null, Period, Period);
     }
 
-    /// <summary>Watches an operation until the scope is disposed. An inner scope replaces the outer one, whose time then starts again.</summary>
+    /// <summary>
+    /// Watches an operation until the scope is disposed. A nested scope temporarily replaces the outer scope, and the outer scope's timer restarts afterwards.
+    /// </summary>
     /// <param name="reason">A noun phrase for the awaited result; null for an operation that may take any time.</param>
     /// <param name="subject">Replaces <c>{0}</c> in the reason, if the operation stalls.</param>
     /// <param name="after">The time after which the operation counts as stalled; about five seconds by default.</param>

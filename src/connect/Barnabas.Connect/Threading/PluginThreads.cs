@@ -15,7 +15,9 @@ internal sealed class PluginThreads : SynchronizationContext
     private readonly Lock _gate = new();
     private readonly List<PooledThread> _idle = [];
 
-    /// <summary>Runs a call and its continuations on plugin threads, never on the caller's stack. A simulated process keeps its one thread.</summary>
+    /// <summary>
+    /// Runs a call and its continuations on plugin threads, never on the caller's stack. In a simulation, the call stays on the single simulation thread.
+    /// </summary>
     public static async Task<T> RunAsync<T>(Func<Task<T>> call)
     {
         if (OneThread.Here is null)
@@ -35,7 +37,7 @@ internal sealed class PluginThreads : SynchronizationContext
     /// <summary>Runs a synchronous call on a plugin thread.</summary>
     public static Task<T> CallAsync<T>(Func<T> call) => RunAsync(() => Task.FromResult(call()));
 
-    /// <summary>Cancels a token that plugins have seen. Their callbacks may block or throw, so they run on a plugin thread.</summary>
+    /// <summary>Cancels a token that was passed to plugins. The cancellation callbacks run on a plugin thread, because they may block or throw.</summary>
     /// <exception cref="AggregateException">A callback threw.</exception>
     public static Task CancelAsync(CancellationTokenSource source) =>
         CallAsync(() =>

@@ -154,7 +154,7 @@ public sealed class ConnectWorker : IAsyncDisposable
     internal AdminClient GroupAdminFor(string name, IReadOnlyDictionary<string, string> connector) =>
         ClientsOf(connector).CreateGroupAdmin(ConnectorClients.AdminClientId(name));
 
-    /// <summary>The offsets of one connector, stored without the values of its variables.</summary>
+    /// <summary>Returns a connector's offset store, which keeps the values of config provider variables out of the stored offsets.</summary>
     internal ValueTask<ProtectedOffsetStore> OffsetsForAsync(string name, ConnectorSecrets secrets, CancellationToken cancellationToken) =>
         _sources.OffsetsForAsync(name, secrets, cancellationToken);
 

@@ -64,7 +64,7 @@ internal sealed class SourceTaskFactory(
     public ValueTask<IOffsetStore> OffsetsForAsync(IReadOnlyDictionary<string, string> connector, CancellationToken cancellationToken) =>
         cancellationToken.IsCancellationRequested ? ValueTask.FromCanceled<IOffsetStore>(cancellationToken) : new(StoreOf(connector));
 
-    /// <summary>The offsets of one connector, stored without the values of its variables.</summary>
+    /// <summary>Returns a connector's offset store, which keeps the values of config provider variables out of the stored offsets.</summary>
     public async ValueTask<ProtectedOffsetStore> OffsetsForAsync(string name, ConnectorSecrets secrets, CancellationToken cancellationToken) =>
         new(await OffsetsForAsync(secrets.Resolved, cancellationToken), name, secrets);
 

@@ -27,10 +27,12 @@ public sealed class TopicCreation(IReadOnlyDictionary<string, string> connector,
     /// <summary>Whether topic creation is configured, which requires an admin client.</summary>
     internal bool IsConfigured => _isConfigured;
 
-    /// <summary>Starts a scope for the time in which a topic is being created, so that the task's status can show a stall.</summary>
+    /// <summary>
+    /// A callback that starts watching the creation of a topic, so that the task's status can show a stall. Disposing its result ends the watch.
+    /// </summary>
     internal Func<string, IDisposable>? Watch { get; set; }
 
-    /// <summary>The producer's connection settings, with which a topic is looked up if the admin client may not describe it.</summary>
+    /// <summary>Returns the producer's connection settings. They are used to look up a topic if the admin client is not authorized to describe it.</summary>
     internal Func<AdminClientOptions>? ProducerConnection { get; init; }
 
     /// <summary>

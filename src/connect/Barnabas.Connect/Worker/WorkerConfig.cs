@@ -370,7 +370,7 @@ public sealed class WorkerConfig
             ? value
             : null;
 
-    /// <summary>Whether a setting that clients also have applies to the worker alone.</summary>
+    /// <summary>Whether a setting applies only to the worker, even though Kafka clients have a setting of the same name.</summary>
     internal static bool IsWorkerOnly(string name) => WorkerOnlyKeys.Contains(name);
 
     private static WorkerConfig Parse(ConfigDef keys, IReadOnlyDictionary<string, string> properties, bool isDistributed)

@@ -101,7 +101,10 @@ internal sealed class Connections(IDatabaseDialect dialect, ConfigValues values,
         }
     }
 
-    /// <summary>Runs a task's cleanup, and leaves it in the background if the database does not respond. Drivers may block in it.</summary>
+    /// <summary>
+    /// Runs a task's cleanup, during which the driver may block. If the database does not respond in time, returns and lets the cleanup continue in the
+    /// background.
+    /// </summary>
     public async Task CloseAsync(Func<Task> close)
     {
         var closing = RunAsync();

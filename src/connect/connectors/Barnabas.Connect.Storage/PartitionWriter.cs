@@ -81,7 +81,10 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     /// <summary>Whether the last commit before the close has been attempted.</summary>
     public bool IsClosing { get; set; }
 
-    /// <summary>Returns the offset for the group: the consumer's position, or the first record that is not stored.</summary>
+    /// <summary>
+    /// Returns the offset to commit for the consumer group: the consumer's position or the offset of the first record that is not stored yet, whichever is
+    /// lower.
+    /// </summary>
     public long PreCommit(long position)
     {
         var offset = Math.Min(position, _batch?.FirstOffset ?? (_hasSought ? _position : long.MaxValue));
@@ -89,7 +92,10 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         return offset;
     }
 
-    /// <summary>Completes an interrupted commit, rotates by the wall clock, claims the partition if necessary, and follows a re-created topic.</summary>
+    /// <summary>
+    /// Prepares for a put. As needed, completes an interrupted commit, rotates files whose wall-clock deadline has passed, claims the partition, and switches
+    /// to a re-created topic.
+    /// </summary>
     public async ValueTask BeginPutAsync(long now, CancellationToken cancellationToken)
     {
         (_offered, _hasSought) = (0, false);

@@ -1,6 +1,6 @@
 namespace Barnabas.Connect.Storage;
 
-/// <summary>The times of a partition's open files, in Unix epoch milliseconds.</summary>
+/// <summary>The timestamps that determine when a partition's open files are rotated, in Unix epoch milliseconds.</summary>
 /// <param name="FirstTimestamp">The extracted timestamp of the first record.</param>
 /// <param name="Period">The time partition of the first record.</param>
 /// <param name="ScheduledAt">The wall-clock time of the scheduled rotation.</param>
@@ -28,7 +28,7 @@ internal sealed record RotationPolicy(int FlushSize, long IntervalMs, long Sched
     public bool EndsBefore(BatchStart batch, long timestamp, long period) =>
         IntervalMs > 0 && (timestamp - batch.FirstTimestamp >= IntervalMs || period > batch.Period);
 
-    /// <summary>Whether the wall clock ends a batch.</summary>
+    /// <summary>Whether a batch is due for rotation according to wall-clock time.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="idleSince">The start of the wall-clock interval after which a quiet partition is committed.</param>
     /// <param name="now">The wall clock.</param>

@@ -9,9 +9,9 @@ using Response = Barnabas.Protocol.Messages.StreamsGroupHeartbeatResponse;
 namespace Barnabas.Streams.Groups;
 
 /// <summary>
-/// Assigns tasks in a classic group: the leader does what the coordinator of a streams group would do. The members and the leader exchange the
-/// messages of KIP-1071, version 0, as user data, so the rest of the library knows one protocol. Java's members cannot be in such a group.
-/// During a rolling deployment, members whose topology has other tasks than the leader's stay idle until one of them becomes the leader.
+/// Assigns tasks in a classic group, whose leader takes the role that the coordinator has in a streams group. The members and the leader exchange KIP-1071
+/// messages (version 0) as user data, so the rest of the library handles only one protocol. Java instances cannot join such a group. During a rolling
+/// deployment, a member stays idle if its topology has different tasks than the leader's topology, until a member with its topology becomes the leader.
 /// </summary>
 internal sealed class ClassicAssignor(TaskLayout layout, GroupView group, int standbyReplicas, Func<IEnumerable<(TaskId Task, long Offsets)>> onDisk)
     : IPartitionAssignor

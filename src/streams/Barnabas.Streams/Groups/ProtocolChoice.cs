@@ -4,8 +4,9 @@ using Barnabas.Streams.Running;
 namespace Barnabas.Streams.Groups;
 
 /// <summary>
-/// Chooses the group protocol of a stream thread. The default is classic, as in Java, because a streams group (KIP-1071) rejects a changed topology even
-/// when it is empty. A streams group that has members is joined if it accepts the topology, so that a rolling restart works. Not thread-safe.
+/// Chooses the group protocol of a stream thread. The default is classic, as in Java, because a streams group (KIP-1071) rejects a changed topology even when
+/// it is empty. However, the thread joins an existing streams group if that group has members and accepts the topology, so that a rolling restart works. Not
+/// thread-safe.
 /// </summary>
 internal sealed class ProtocolChoice(StreamsInstance instance)
 {

@@ -6,8 +6,8 @@ using Barnabas.Streams.Running;
 namespace Barnabas.Streams.Groups;
 
 /// <summary>
-/// A static member that restarts within its session timeout gets its previous assignment without a rebalance (KIP-345), even if it has another topology or
-/// endpoint now. Such a member is removed from the group before it joins.
+/// Removes a restarting static member from its group before it joins, if its topology or endpoint has changed. Otherwise, a member that restarts within its
+/// session timeout would get its previous assignment without a rebalance (KIP-345).
 /// </summary>
 internal static class StaticMembership
 {

@@ -3,7 +3,7 @@ namespace Barnabas.Streams.Groups;
 /// <summary>The previous and new task assignment of a member of a classic group.</summary>
 internal sealed record MemberTaskAssignment(string Process, IReadOnlySet<TaskId> WasActive, IReadOnlySet<TaskId> WasStandby)
 {
-    /// <summary>The tasks whose stores its process has on disk, each with the sum of their checkpointed offsets.</summary>
+    /// <summary>The tasks for which the member's process has stores on disk. Each task maps to the sum of its stores' checkpointed offsets.</summary>
     public IReadOnlyDictionary<TaskId, long> OnDisk { get; init; } = new Dictionary<TaskId, long>();
 
     public HashSet<TaskId> Active { get; } = [];

@@ -35,7 +35,10 @@ internal static class CollectionComparers
         return isDefault && !changesKind ? null : comparer;
     }
 
-    /// <summary>Makes setters keep the kind and comparer of the collection that the constructor or initializer created.</summary>
+    /// <summary>
+    /// Wraps the setters of collection properties, so that a deserialized collection has the same type and comparer as the one that the constructor or
+    /// initializer created.
+    /// </summary>
     public static void RestoreInSetters(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)

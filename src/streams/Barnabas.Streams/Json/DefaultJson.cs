@@ -63,7 +63,10 @@ internal static class DefaultJson
                 .FirstOrDefault(one => one.IsGenericType && one.GetGenericTypeDefinition() == typeof(IEnumerable<>))
                 ?.GenericTypeArguments[0];
 
-    /// <summary>The exception for a value that must not be written. The serializer would hide the text of a bare NotSupportedException.</summary>
+    /// <summary>
+    /// Creates the exception for a value that must not be serialized. It wraps a NotSupportedException, because the serializer would hide the message of an
+    /// unwrapped one.
+    /// </summary>
     public static SerializationException Unsupported(string message) => new(message, new NotSupportedException(message));
 
     private static JsonSerializerOptions Create(bool isReadBack)

@@ -7,7 +7,7 @@ namespace Barnabas.Streams.Json;
 /// <summary>A part of a value that may not survive a round trip through JSON, although the value's type passes <see cref="RoundTripCheck"/>.</summary>
 internal abstract record ValueTrait
 {
-    /// <summary>The problem and its remedy, if the trait is lost.</summary>
+    /// <summary>Describes the problem that losing this trait causes, and how to fix it.</summary>
     public abstract string Describe();
 }
 
@@ -17,14 +17,14 @@ internal static class ValueTraits
     [ThreadStatic]
     private static List<ValueTrait>? s_found;
 
-    /// <summary>Replaces the traits that this thread has collected, and returns them; null for none.</summary>
+    /// <summary>Replaces the current thread's list of collected traits, and returns the previous list. Null means no traits.</summary>
     public static List<ValueTrait>? Exchange(List<ValueTrait>? traits)
     {
         (traits, s_found) = (s_found, traits);
         return traits;
     }
 
-    /// <summary>Makes a contract report the traits of its values.</summary>
+    /// <summary>Adds callbacks to a type's JSON contract that collect the traits of each value as it is serialized.</summary>
     public static void Observe(JsonTypeInfo contract)
     {
         var type = contract.Type;

@@ -19,8 +19,8 @@ internal interface IAsyncNode
 }
 
 /// <summary>
-/// Runs an asynchronous processor: one call at a time for each key, and a limited number in all. Calls start on the stream thread, and their results are
-/// forwarded on it in input order.
+/// Runs an asynchronous processor, with at most one call in flight per key and a limit on the total number of calls. The stream thread starts the calls and
+/// forwards their results in input order.
 /// </summary>
 /// <param name="name">The name of the node.</param>
 /// <param name="create">Creates the processor.</param>

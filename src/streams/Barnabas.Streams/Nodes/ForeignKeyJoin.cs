@@ -137,7 +137,7 @@ internal sealed class SubscriptionReceiveNode<TKey, TValue, TForeignKey>(string 
     }
 }
 
-/// <summary>Responds to a subscription with the right row that its table last forwarded.</summary>
+/// <summary>Responds to a subscription with the matching row of the right table, using the value that the table last forwarded.</summary>
 internal sealed class SubscriptionJoinNode<TKey, TForeignKey, TForeign>(string name, TableRows<TForeignKey, TForeign> foreign)
     : Node<TKey, SubscriptionResponse<TForeign>>(name),
         IReceiver<TForeignKey, Subscription<TKey>>

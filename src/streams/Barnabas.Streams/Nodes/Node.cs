@@ -57,7 +57,10 @@ internal abstract class Node<TKey, TValue>(string name) : Node(name)
                 ?? throw new TopologyException($"Unknown downstream node: {child} either does not exist or is not connected to {Name}.")
         );
 
-    /// <summary>Joins one of several pairs. A failure skips only this pair, because its cause may be the stored record and not the current one.</summary>
+    /// <summary>
+    /// Calls the joiner for one pair of matching records. A failure skips only this pair, because the cause may be the stored record and not the current
+    /// record.
+    /// </summary>
     /// <returns>False if the joiner threw and the failure handler chose to continue.</returns>
     protected bool TryJoin<TOne, TOther>(Func<TKey, TOne, TOther, TValue> join, TKey key, TOne one, TOther other, out TValue result)
     {

@@ -1,8 +1,8 @@
 namespace Barnabas.Streams.Processing;
 
 /// <summary>
-/// A processor that awaits. Each task has its own instance. Calls for the same key run one after another; calls for different keys, and for records
-/// without a key, run concurrently, so the instance has to be thread-safe. An offset is committed only after the call for its record has completed.
+/// An asynchronous processor. Each task has its own instance. Calls for the same key run one after another; calls for different keys, and for records without a
+/// key, run concurrently, so the instance has to be thread-safe. An offset is committed only after the call for its record has completed.
 /// </summary>
 /// <typeparam name="TKeyIn">The type of the input keys.</typeparam>
 /// <typeparam name="TValueIn">The type of the input values.</typeparam>

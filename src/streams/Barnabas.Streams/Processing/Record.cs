@@ -29,7 +29,10 @@ public readonly struct Record<TKey, TValue>
     /// <summary>The key, or <c>default</c> if there is none.</summary>
     public TKey Key { get; }
 
-    /// <summary>The value. If there is none, the default of its type, or the result of mapping that default to another value type.</summary>
+    /// <summary>
+    /// The value. For a tombstone, this is the default of the type. If a tombstone was mapped to another value type, this is the result of mapping that
+    /// default.
+    /// </summary>
     public TValue Value { get; }
 
     /// <summary>The timestamp, in Unix epoch milliseconds.</summary>

@@ -84,7 +84,9 @@ internal sealed class ActiveTask
         }
     }
 
-    /// <summary>Processes records in the fetch buffer while the time slice lasts, and queues copies of those that have to wait.</summary>
+    /// <summary>
+    /// Processes records directly from the fetch buffer until the time slice ends. Records that cannot be processed yet are copied to a queue.
+    /// </summary>
     public async ValueTask ReadAsync(FetchedRecords records, CancellationToken abort)
     {
         var progress = _partitions[records.TopicPartition.Topic];

@@ -12,7 +12,9 @@ internal sealed class AsyncCalls(List<IAsyncNode> nodes, List<IAsyncNode> bypass
     private readonly ConcurrentQueue<Action> _posted = new();
     private readonly CancellationTokenSource _closing = new();
 
-    /// <summary>Set by <see cref="Post"/>. The thread that runs the task assigns it before the first record.</summary>
+    /// <summary>
+    /// The signal that <see cref="Post"/> sets when it queues work. The thread that runs the task assigns this property before the first record.
+    /// </summary>
     public Signal? Posted { get; set; }
 
     /// <summary>Cancelled when the task is closed. Calls that are still in flight then are not committed.</summary>

@@ -48,7 +48,7 @@ internal sealed class LocalState : IDisposable
 
     public Uuid ProcessId { get; }
 
-    /// <summary>The tasks that have stores on disk, each with the sum of their checkpointed offsets.</summary>
+    /// <summary>The tasks that have stores on disk. Each task maps to the sum of its stores' checkpointed offsets.</summary>
     public IEnumerable<(TaskId Task, long Offsets)> Tasks() =>
         from task in ListTasks()
         let id = TaskId.TryParse(task.Key)

@@ -53,7 +53,7 @@ internal sealed class Restorer(StreamsInstance instance, int thread) : IAsyncDis
     /// <summary>Follows the changelogs of a standby task, starting with the next poll.</summary>
     public void Follow(StreamTask task) => _newStandbys.Add(task);
 
-    /// <summary>Applies what one fetch returned for one changelog.</summary>
+    /// <summary>Polls once, and applies the records fetched from one changelog to its store.</summary>
     /// <returns>Whether there were records.</returns>
     public async ValueTask<bool> PollAsync(TimeSpan timeout, CancellationToken abort)
     {

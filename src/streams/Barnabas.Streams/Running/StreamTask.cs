@@ -179,7 +179,7 @@ internal sealed class StreamTask : IDisposable
     /// <summary>The origin of the current record, or of the earlier record that caused the current work.</summary>
     public RecordOrigin? Origin => _isSourceBorrowed ? CopySource() : _origin;
 
-    /// <summary>The calls of its asynchronous operators; null if it has no such operator.</summary>
+    /// <summary>The in-flight calls of the task's asynchronous operators, or null if the task has no such operator.</summary>
     public AsyncCalls? AsyncCalls { get; }
 
     public bool HasAsyncCalls => AsyncCalls is { IsBusy: true };
@@ -193,7 +193,7 @@ internal sealed class StreamTask : IDisposable
     /// <summary>The timestamp of the current record, in Unix epoch milliseconds, which store writes use. It is 0 outside a processor call.</summary>
     public long RecordTime { get; private set; }
 
-    /// <summary>Raised once, when its processors are closed.</summary>
+    /// <summary>Raised once, when the task's processors are closed.</summary>
     public event Action? Closing;
 
     /// <summary>Whether tables cache updates until a commit.</summary>
@@ -317,7 +317,10 @@ internal sealed class StreamTask : IDisposable
         return processor;
     }
 
-    /// <summary>Creates the exception for an illegal call from another thread. It also fails the task, because the caller may never be awaited.</summary>
+    /// <summary>
+    /// Creates the exception for an illegal call from another thread. Also fails the stream task, because the calling code may never be awaited and the
+    /// exception would then go unnoticed.
+    /// </summary>
     public InvalidOperationException Misuse(string message)
     {
         _misuse ??= new InvalidOperationException(message);

@@ -54,7 +54,7 @@ internal readonly record struct OutputRecord(string Topic, BorrowedBytes Key, Bo
 /// <summary>Receives the output records of a task.</summary>
 internal delegate void SendRecord(in OutputRecord record);
 
-/// <summary>The partition that one store of a task is restored from, and how much of it the store holds.</summary>
+/// <summary>The changelog partition that a task's store is restored from, and the offset that the store has reached in it.</summary>
 /// <param name="Partition">The partition.</param>
 /// <param name="Store">The store's name.</param>
 /// <param name="IsSource">Whether the task reads it as input too: then the store ends at the committed offset.</param>
@@ -63,6 +63,6 @@ internal sealed record Changelog(TopicPartition Partition, string Store, bool Is
     /// <summary>The next offset to restore, or -1 if the store is empty. The producer's loop also writes it, so read it after a flush.</summary>
     public long Offset { get; set; } = -1;
 
-    /// <summary>The number of offsets that the store lacks while it is restoring or a standby.</summary>
+    /// <summary>The number of offsets by which the store is behind its changelog, while the store is restoring or belongs to a standby task.</summary>
     public long Lag { get; set; }
 }

@@ -88,8 +88,8 @@ internal sealed class TaskStore : IDisposable
     private bool IsValidAfterCrash => IsOnDisk && Definition.ToleratesReplay;
 
     /// <summary>
-    /// Empties the stores on disk that were filled from an earlier topic of the same name, while their tasks are not running. After an application reset, a
-    /// changelog may have reached the old offset again, but its topic ID differs. Also logs the stores that were emptied when they were opened.
+    /// Clears each on-disk store that was restored from an earlier topic with the same name. The stores' tasks must not be running. Compares topic IDs, because
+    /// after an application reset the new changelog may have reached the old offset again. Also logs the stores that were cleared when they were opened.
     /// </summary>
     public static async Task VerifyAsync(IReadOnlyCollection<TaskStore> stores, StreamsInstance instance, CancellationToken abort)
     {

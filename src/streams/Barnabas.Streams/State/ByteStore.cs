@@ -46,7 +46,7 @@ internal sealed record Retention(long Milliseconds, Func<ReadOnlySpan<byte>, lon
 
     public long OldestSegment(long newest) => newest <= Milliseconds ? 0 : (newest - Milliseconds) / SegmentMilliseconds;
 
-    /// <summary>Orders keys by time. Sessions that end together are in the order of their starts, which come last in their keys.</summary>
+    /// <summary>Orders keys by time. Sessions with the same end time are ordered by start time, which is the last field of the key.</summary>
     public int CompareByTime(byte[] one, byte[] other) =>
         TimeOf(one).CompareTo(TimeOf(other)) is not 0 and var byTime ? byTime
         : one.AsSpan(^sizeof(long)..).SequenceCompareTo(other.AsSpan(^sizeof(long)..)) is not 0 and var byStart ? byStart

@@ -26,8 +26,8 @@ internal interface IDeferredChangelogStore
 }
 
 /// <summary>
-/// The suppression buffer: the latest change of each key, ordered by the time that it waits for. The changelog has the changes with their record context,
-/// byte for byte as Java's library writes them. Only the oldest few keys are in memory if the store is on disk. Not thread-safe.
+/// The suppression buffer. Holds the latest change of each key, in the order in which the changes become due. The changelog stores each change with its record
+/// context, in the same binary format as Kafka Streams for Java. If the store is on disk, only the oldest few keys are kept in memory. Not thread-safe.
 /// </summary>
 /// <remarks>Data: <c>0, key</c> with the changelog value, whose length is the entry's timestamp, and the source record. Index: <c>1, time, key</c>.</remarks>
 internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> keys, Serde<TValue> values, LogChange? log, string changelog)

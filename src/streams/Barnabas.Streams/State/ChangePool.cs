@@ -29,7 +29,7 @@ internal sealed class ChangePool
         }
     }
 
-    /// <summary>An empty table; null if the pool has none.</summary>
+    /// <summary>Takes an empty hash table from the pool, or returns null if the pool has none.</summary>
     public HashSet<CachedChange>? RentTable()
     {
         lock (_gate)

@@ -83,7 +83,7 @@ internal sealed class UnmatchedRecordStore(ByteStore bytes, string changelog)
     private long _leftFrom;
     private long _rightFrom;
 
-    /// <summary>The topic that keys and values are serialized for.</summary>
+    /// <summary>The name of the changelog topic, which is passed to the key and value serdes.</summary>
     public string Changelog => changelog;
 
     /// <summary>The store key of an unmatched record.</summary>

@@ -133,7 +133,10 @@ internal sealed class SegmentedEntries : IEntries
         return found;
     }
 
-    /// <summary>The entries of all keys between two inclusive times, ordered by <see cref="Retention.CompareByTime"/>. Lazy with an index.</summary>
+    /// <summary>
+    /// The entries of all keys between two inclusive times, ordered by <see cref="Retention.CompareByTime"/>. The entries are read lazily if the store has a
+    /// time index.
+    /// </summary>
     public IEnumerable<Entry> Between(long from, long to) =>
         Segments(from, to)
             .SelectMany(segment =>

@@ -29,7 +29,10 @@ internal abstract class StoreDefinition(string name)
     /// <summary>The topic that a global store is filled from. Its serdes are given this name, as in Java (KAFKA-10179).</summary>
     public string? GlobalTopic { get; set; }
 
-    /// <summary>Whether it is a global store that only copies its topic. Unlike one with a custom processor, it can resume from a checkpoint.</summary>
+    /// <summary>
+    /// Whether this is a global store that copies its topic unchanged. Such a store can resume from a checkpoint, unlike a global store with a custom
+    /// processor.
+    /// </summary>
     public bool IsGlobalTable { get; init; }
 
     /// <summary>Additional configuration for the changelog topic.</summary>
@@ -61,7 +64,10 @@ internal abstract class StoreDefinition(string name)
     /// </summary>
     public virtual bool ToleratesReplay => (IsLogged || IsGlobalTable) && HistoryRetention is null;
 
-    /// <summary>Throws if a default serde would lose data. It is called when the store is added to a topology; null if the serdes were checked.</summary>
+    /// <summary>
+    /// A callback that throws if a default serde would lose data. It is called when the store is added to a topology. Null if the serdes have already been
+    /// checked.
+    /// </summary>
     public Action? CheckSerdes { get; init; }
 
     /// <summary>Whether the given engine may hold this store's entries.</summary>

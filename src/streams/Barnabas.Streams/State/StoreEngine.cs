@@ -2,12 +2,12 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Streams.State;
 
-/// <summary>The storage of an application's state stores. Stores are in memory unless the application is given an engine.</summary>
+/// <summary>The storage backend for an application's state stores. If no engine is configured, stores are kept in memory.</summary>
 public abstract class StoreEngine
 {
     internal StoreEngine() { }
 
-    /// <summary>The objects that the record caches of this engine's stores share.</summary>
+    /// <summary>The pool of reusable record cache objects. All stores of this engine share the pool.</summary>
     internal ChangePool ChangePool { get; } = new();
 
     /// <summary>The names of the stores that the engine has options for.</summary>
@@ -19,7 +19,9 @@ public abstract class StoreEngine
     /// <summary>Deletes the stores of an application. None of them may be open.</summary>
     internal abstract void Delete(string applicationId);
 
-    /// <summary>The memory that the stores of an application share, as opposed to that of each store. Thread-safe.</summary>
+    /// <summary>
+    /// Returns the size of the memory that all stores of an application share, in bytes. Excludes the memory of individual stores. Thread-safe.
+    /// </summary>
     internal virtual long SharedMemoryBytes(string applicationId) => 0;
 
     /// <summary>The tasks that have local state, each with the sum of its stores' checkpointed offsets.</summary>
@@ -34,25 +36,25 @@ public abstract class StoreEngine
     internal virtual (Uuid Id, IDisposable Lock)? LockProcessId(string applicationId, Uuid newId) => null;
 }
 
-/// <summary>One store of one task, as an engine opens it.</summary>
+/// <summary>The parameters that an engine needs to open one store of a task.</summary>
 internal sealed record StoreSpec(string ApplicationId, string Task, string Name)
 {
     public const long DefaultMemoryBytes = 96 * 1024 * 1024;
 
-    /// <summary>Whether no topic can restore the store. The engine then keeps it without a checkpoint.</summary>
+    /// <summary>Whether the store cannot be restored from any topic. If so, the engine keeps the store's data even without a checkpoint.</summary>
     public bool IsOnlyCopy { get; init; }
 
     /// <summary>The memory that the engine may use for all stores of the application together.</summary>
     public long MemoryBytes { get; init; } = DefaultMemoryBytes;
 }
 
-/// <summary>The part of its changelog that a store contains.</summary>
+/// <summary>The changelog position up to which a store is up to date.</summary>
 /// <param name="Offset">The first offset that it lacks.</param>
 /// <param name="TopicId">The changelog's topic ID; zero if unknown.</param>
 /// <param name="FurtherOffsets">For a global table, the offsets of the partitions after the first.</param>
 internal readonly record struct Checkpoint(long Offset, Uuid TopicId = default, long[]? FurtherOffsets = null);
 
-/// <summary>The size of a store. Keys are an estimate, and an engine reports zero for sizes that it does not track.</summary>
+/// <summary>The size of a store. The key count is an estimate, and an engine reports zero for sizes that it does not track.</summary>
 internal readonly record struct StoreSize(long Keys, long DiskBytes, long MemoryBytes);
 
 /// <summary>The entries of a store, in the byte order of their keys. Not thread-safe. Failures are <see cref="StateStoreException"/>.</summary>
@@ -68,7 +70,7 @@ internal interface IEntries : IDisposable
 
     bool IsOnDisk { get; }
 
-    /// <summary>All keys in any order, if a range query would first have to sort them; otherwise null.</summary>
+    /// <summary>All keys in no particular order, if the store has not sorted its keys for range queries yet; otherwise null.</summary>
     IEnumerable<byte[]>? UnsortedKeys => null;
 
     Entry? Find(ReadOnlySpan<byte> key);

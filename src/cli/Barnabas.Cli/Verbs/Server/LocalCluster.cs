@@ -169,7 +169,7 @@ internal sealed class LocalCluster(
         return (files, []);
     }
 
-    /// <summary>Rejects a node's file whose secured listeners this command would replace with its own.</summary>
+    /// <summary>Throws if a node's properties file has secured listeners that this command would overwrite.</summary>
     internal static void CheckEditedListeners(string file, Dictionary<string, string> before, Dictionary<string, string> properties)
     {
         if (before.GetValueOrDefault("listeners") is not { } listeners || listeners == properties["listeners"])

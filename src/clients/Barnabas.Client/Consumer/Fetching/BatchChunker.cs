@@ -34,7 +34,10 @@ internal sealed class BatchChunker : IDisposable
     /// <summary>The total size of the chunks read so far.</summary>
     public long DecompressedBytes { get; private set; }
 
-    /// <summary>Returns null if the batch must be decompressed whole: Snappy, which expands at most 22-fold, and LZ4 with linked blocks.</summary>
+    /// <summary>
+    /// Creates a chunker, or returns null if the batch cannot be decompressed incrementally. That is the case for LZ4 with linked blocks, and for Snappy, whose
+    /// data expands at most 22-fold.
+    /// </summary>
     public static BatchChunker? TryOpen(RecordBatch batch) =>
         batch.Compression switch
         {

@@ -80,7 +80,7 @@ internal sealed class FetchedPartition : IDisposable
     /// <summary>The approximate memory that a copy of <see cref="Record"/> takes.</summary>
     public long RecordMemoryBytes => Record.SizeInBytes + RecordOverheadBytes + ((long)Record.HeaderCount * HeaderOverheadBytes);
 
-    /// <summary>The approximate memory that <see cref="Suspend"/> would release; zero for a batch that is too small to be worth it.</summary>
+    /// <summary>The approximate memory that <see cref="Suspend"/> would release; zero if the batch is too small to be worth releasing.</summary>
     public long ReleasableBytes
     {
         get

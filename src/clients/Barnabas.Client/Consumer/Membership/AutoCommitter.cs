@@ -28,7 +28,9 @@ internal sealed class AutoCommitter(ConsumerContext context, OffsetCommitter com
         _running = CommitInBackgroundAsync();
     }
 
-    /// <summary>The positions to commit. Those of deleted topics are omitted, because they would skip records of a new topic with the same name.</summary>
+    /// <summary>
+    /// Returns the positions to commit. Positions in deleted topics are omitted, because committing them would skip records of a new topic with the same name.
+    /// </summary>
     public CommitOffsets Consumed()
     {
         var metadata = context.Cluster.Metadata;

@@ -15,11 +15,12 @@ internal sealed class BackgroundCommits(ConsumerContext context, OffsetCommitter
     private CommitOffsets? _next;
     private volatile Task<List<TopicPartition>> _last = Task.FromResult<List<TopicPartition>>([]);
 
-    /// <summary>The request of the latest commit. All earlier ones end before it.</summary>
+    /// <summary>The task of the latest commit request. All earlier requests complete before this task does.</summary>
     public Task Last => _last;
 
     /// <summary>
-    /// Commits these offsets, or later ones of the same partitions. An unknown partition fails immediately, so that it delays no later commit.
+    /// Queues offsets for the next commit request. A later call may replace them with newer offsets for the same partitions. A commit for an unknown partition
+    /// fails immediately, so that it does not delay later commits.
     /// </summary>
     public async Task AddAsync(CommitOffsets commit)
     {
@@ -37,7 +38,7 @@ internal sealed class BackgroundCommits(ConsumerContext context, OffsetCommitter
             throw OffsetCommitter.UnknownPartition(unknown);
     }
 
-    /// <summary>Waits briefly for the commits, which would be rejected after the member rejoins or leaves. Never throws.</summary>
+    /// <summary>Waits briefly for the pending commits, because the coordinator would reject them after the member rejoins or leaves. Never throws.</summary>
     public async ValueTask DrainAsync(CancellationToken cancellationToken)
     {
         if (_last is { IsCompleted: false } last)

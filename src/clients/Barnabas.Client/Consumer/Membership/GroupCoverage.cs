@@ -5,8 +5,8 @@ using Barnabas.Protocol.Messages;
 namespace Barnabas.Client.Consumer.Membership;
 
 /// <summary>
-/// A static member that restarts within its session timeout gets its previous assignment without a rebalance (KIP-345), even if it subscribes to more
-/// topics now or partitions were added in the meantime. No member would ever consume those.
+/// Detects subscribed partitions that are not assigned to any group member. A static member that restarts within its session timeout gets its previous
+/// assignment without a rebalance (KIP-345). Topics or partitions that were added in the meantime would then never be consumed.
 /// </summary>
 internal static class GroupCoverage
 {

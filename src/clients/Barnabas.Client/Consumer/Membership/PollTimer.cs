@@ -22,7 +22,9 @@ internal sealed class PollTimer(TimeProvider time, TimeSpan limit)
         Volatile.Write(ref _polling, 0);
     }
 
-    /// <summary>A rebalance listener is the caller's code, so the limit applies to it even inside a poll.</summary>
+    /// <summary>
+    /// Marks the start of a rebalance listener call. The listener is application code, so the poll interval applies to it even though it runs inside a poll.
+    /// </summary>
     public void EnterListener()
     {
         Touch();

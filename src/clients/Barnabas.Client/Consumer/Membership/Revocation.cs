@@ -3,10 +3,10 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Client.Consumer.Membership;
 
-/// <summary>Calls a listener during a rebalance, which has to continue if the listener fails. Otherwise, the whole group would wait for this member.</summary>
+/// <summary>Calls a rebalance listener and lets the rebalance continue if the listener throws. Otherwise, the whole group would wait for this member.</summary>
 internal static class Revocation
 {
-    /// <summary>Throws only if the poll was cancelled. The next poll then calls the listener again.</summary>
+    /// <summary>Calls the listener. Throws only if the poll was cancelled, in which case the next poll calls the listener again.</summary>
     /// <returns>The listener's exception, which the poll throws after it has revoked the partitions.</returns>
     public static async ValueTask<ExceptionDispatchInfo?> NotifyAsync(
         IRebalanceListener? listener,

@@ -28,8 +28,8 @@ internal sealed class PositionUpdater(
     }
 
     /// <summary>
-    /// Starts a pass that reports no errors, because a seek may supersede them before the next poll. A lookup that fails with a non-retriable error
-    /// is left to that poll.
+    /// Starts a position lookup pass that does not report errors, because a seek before the next poll may make them irrelevant. If a lookup fails with a
+    /// non-retriable error, only the next poll repeats it.
     /// </summary>
     /// <returns>False if there is nothing left to look up in the background.</returns>
     public bool StartInBackground()

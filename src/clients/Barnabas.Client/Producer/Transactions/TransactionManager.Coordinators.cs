@@ -134,7 +134,9 @@ internal sealed partial class TransactionManager
         return request;
     }
 
-    /// <summary>Before transaction version 2: adds the partitions that the sender loop waits for.</summary>
+    /// <summary>
+    /// Adds the pending partitions to the transaction, so that the sender loop can send their batches. Used only below transaction version 2.
+    /// </summary>
     private async Task AddPendingPartitionsAsync()
     {
         await Task.Yield();

@@ -120,8 +120,8 @@ internal sealed partial class TransactionManager
     }
 
     /// <summary>
-    /// Ends the open transaction of a closing producer, after a commit or abort that is in progress. It is aborted, unless the coordinator may have received
-    /// its commit. A failure is logged.
+    /// Ends the open transaction when the producer closes, after waiting for any commit or abort in progress. Aborts the transaction, unless the coordinator
+    /// may already have received a commit request. A failure is logged.
     /// </summary>
     public async Task EndIfOpenAsync(CancellationToken cancellationToken)
     {

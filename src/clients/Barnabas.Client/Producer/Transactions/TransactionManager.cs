@@ -121,7 +121,10 @@ internal sealed partial class TransactionManager(ClusterClient cluster, Producer
         }
     }
 
-    /// <summary>Whether a partition's batches may be sent now, and with which producer id and epoch. If not, the missing step is already in progress.</summary>
+    /// <summary>
+    /// Returns whether a partition's batches may be sent now, and the producer id and epoch to use. If the partition must first be added to the transaction,
+    /// starts adding it in the background.
+    /// </summary>
     public bool MaySend(TopicPartition partition, out (long Id, short Epoch) producer)
     {
         lock (_gate)
@@ -199,13 +202,16 @@ internal sealed partial class TransactionManager(ClusterClient cluster, Producer
     /// <summary>The state of one transaction, which a pending call can outlive. Guarded by the manager's lock.</summary>
     private sealed class Transaction
     {
-        /// <summary>The latest offsets that were sent, until the coordinator confirms them. Committing without them would duplicate the output.</summary>
+        /// <summary>
+        /// The latest consumer offsets that were sent to the transaction and that the coordinator has not confirmed yet. Committing the transaction without
+        /// them would cause duplicate output.
+        /// </summary>
         public Dictionary<(string Group, TopicPartition Partition), long> UnconfirmedOffsets { get; } = [];
 
         /// <summary>Whether the coordinator may have received a commit.</summary>
         public bool IsCommitRequested { get; set; }
 
-        /// <summary>Null until the transaction has ended.</summary>
+        /// <summary>Whether the transaction was committed. Null until the transaction has ended.</summary>
         public bool? IsCommitted { get; set; }
     }
 }

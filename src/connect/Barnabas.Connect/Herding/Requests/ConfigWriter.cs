@@ -7,7 +7,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Herding.Requests;
 
-/// <summary>Serializes this worker's writes to the config topic, each with the checks that precede it. Never calls plugin code. Thread-safe.</summary>
+/// <summary>
+/// Runs this worker's writes to the config topic one at a time, each together with its precondition checks. Never calls plugin code. Thread-safe.
+/// </summary>
 internal sealed class ConfigWriter(IConfigStore configs, IWorkerGroup group, ILogger logger)
 {
     private readonly SerialQueue _writes = new();

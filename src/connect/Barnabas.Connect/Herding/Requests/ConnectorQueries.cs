@@ -56,7 +56,7 @@ internal sealed class ConnectorQueries(
         return [.. config.Tasks.Select(secrets.ResolveIfPossible(config.Applied ?? config.Configs).Display)];
     }
 
-    /// <summary>Runs plugin code on the calling thread.</summary>
+    /// <summary>Validates a connector configuration. Runs plugin code on the calling thread.</summary>
     public ValidationResult Validate(IReadOnlyDictionary<string, string> values) => secrets.Validate(values, overrides, options.IsExactlyOnce);
 }
 

@@ -40,7 +40,9 @@ internal sealed class ConnectorRequests(
         return (queries.InfoOf(name, values), isNew);
     }
 
-    /// <summary>Replaces a configuration with one derived from it. Starts over if a concurrent request changes it meanwhile.</summary>
+    /// <summary>
+    /// Applies a patch function to a connector's current configuration. Retries if a concurrent request changes the configuration in the meantime.
+    /// </summary>
     public async Task<ConnectorInfo> PatchAsync(
         string name,
         Func<IReadOnlyDictionary<string, string>, IReadOnlyDictionary<string, string>> patch,

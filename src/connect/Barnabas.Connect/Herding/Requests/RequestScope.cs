@@ -5,7 +5,7 @@ using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Connect.Herding.Requests;
 
-/// <summary>Bounds the duration of requests, and the threads that their plugin calls may block. Thread-safe.</summary>
+/// <summary>Limits the duration of requests and the number of threads that their plugin calls may block. Thread-safe.</summary>
 internal sealed class RequestScope(TimeProvider time, CancellationToken stopping)
 {
     private const int MaxCallsPerPlugin = 128;

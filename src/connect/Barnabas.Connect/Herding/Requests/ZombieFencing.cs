@@ -28,7 +28,7 @@ internal sealed class ZombieFencing(
     // One round per connector at a time: a late round would fence the tasks that an earlier one has admitted.
     private readonly Dictionary<string, Task> _rounds = [];
 
-    /// <summary>The checks before a task's first poll; null unless it is an exactly-once source task.</summary>
+    /// <summary>Returns the checks to run before a task's first poll, or null if the task is not an exactly-once source task.</summary>
     public TaskPreflight? PreflightOf(ConnectorTaskId task, ConnectorConfig config, int generation) =>
         !isExactlyOnce || plugins.ConnectorOf(config.Configs)?.IsSource != true
             ? null

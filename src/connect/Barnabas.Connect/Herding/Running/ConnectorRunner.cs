@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Herding.Running;
 
 /// <summary>
-/// Runs the connector actions of the state machine on plugin threads, one call at a time per instance, and posts their results as events. Every exception
-/// of a connector is its own failure. The public methods are called on the herder loop and return immediately.
+/// Runs the connector actions of the state machine on plugin threads, one call at a time per instance, and posts their results as events. An exception from a
+/// connector fails only that connector. The public methods are called on the herder loop and return immediately.
 /// </summary>
 internal sealed class ConnectorRunner(HerderLoop loop, ConnectWorker worker, SecretResolver secrets, LeaderClient leader, TimeProvider time, ILogger logger)
 {

@@ -68,7 +68,10 @@ internal sealed class ConnectorSupervisor(StatusLedger statuses, List<HerderActi
 
     public void OnStopped(ConnectorInstance instance) => Find(instance)?.Phase = Phase.Idle;
 
-    /// <summary>The task configurations of an instance, for reporting the results of their actions; null if the instance has been replaced.</summary>
+    /// <summary>
+    /// Returns the task configuration tracker of a connector instance, so that action results can be reported to it. Returns null if the instance has been
+    /// replaced.
+    /// </summary>
     public TaskConfigTracker? TasksOf(ConnectorInstance instance) => Find(instance)?.Tasks;
 
     public void Step(ClusterView view)

@@ -34,14 +34,14 @@ internal sealed record PublishTasks(
 /// <summary>Replaces the secrets that an earlier release stored in task configurations with their variables.</summary>
 internal sealed record RestoreVariables(ConnectorInstance Instance, ConnectorConfig Config) : HerderAction;
 
-/// <summary>Starts a task. <paramref name="Generation"/> counts the task configurations of its connector, for zombie fencing.</summary>
+/// <summary>Starts a task. <paramref name="Generation"/> is the generation of the connector's task configurations, which zombie fencing uses.</summary>
 internal sealed record StartTask(TaskInstance Instance, ConnectorConfig Config, int Generation) : HerderAction;
 
 internal sealed record StopTask(TaskInstance Instance) : HerderAction;
 
 internal sealed record SetTaskTarget(TaskInstance Instance, TargetState Target) : HerderAction;
 
-/// <summary>Writes a status. With <paramref name="OnlyIfOwn"/>, a status that another worker has written since is kept.</summary>
+/// <summary>Writes a status. If <paramref name="OnlyIfOwn"/> is true, does not overwrite a status that another worker has written in the meantime.</summary>
 internal sealed record WriteStatus(StatusKey Key, Status Status, bool OnlyIfOwn = false) : HerderAction;
 
 internal sealed record DeleteActiveTopics(string Connector) : HerderAction;

@@ -35,7 +35,7 @@ internal sealed class StatusLedger(string workerId, Func<IReadOnlyDictionary<str
         actions.Add(new WriteStatus(key, _owned[key] = Create(view, key, state) with { Trace = trace, Waiting = waiting }));
     }
 
-    /// <summary>Stops restoring a status until the next report.</summary>
+    /// <summary>Stops rewriting a missing or overwritten status, until this worker reports that status again.</summary>
     public void Suspend(StatusKey key) => _owned.Remove(key);
 
     /// <summary>Writes the last status of a connector or task that no longer runs on this worker.</summary>

@@ -5,8 +5,8 @@ using Barnabas.Connect.Threading;
 namespace Barnabas.Connect.Herding.State;
 
 /// <summary>
-/// Keeps the stored task configurations of one connector instance equal to those that it generated. The stored ones can change without this worker
-/// seeing why: a stop empties them, and a former owner may publish late. Part of <see cref="HerderStateMachine"/>.
+/// Keeps a connector's stored task configurations in sync with those that the connector instance generated. The stored configurations can change unexpectedly:
+/// stopping the connector clears them, and a worker that previously ran the connector may publish its own late. Part of <see cref="HerderStateMachine"/>.
 /// </summary>
 internal sealed class TaskConfigTracker
 {
@@ -42,7 +42,7 @@ internal sealed class TaskConfigTracker
 
     public void OnReconfigurationRequested() => _needsGeneration = true;
 
-    /// <summary>A variable has resolved to a different value than for the previous instance.</summary>
+    /// <summary>Records that a config provider variable has a different value than it had for the previous connector instance.</summary>
     public void OnSecretRotated() => _isSecretRotated = true;
 
     public void OnGenerated(IReadOnlyList<IReadOnlyDictionary<string, string>> tasks)

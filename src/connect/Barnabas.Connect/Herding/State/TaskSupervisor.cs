@@ -31,7 +31,9 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
 
     public bool IsStopping(string connector) => _entries.Any(entry => entry.Key.Connector == connector && entry.Value.Phase == Phase.Stopping);
 
-    /// <summary>Whether a task of a replaced configuration has yet to stop. Valid after a step with that configuration.</summary>
+    /// <summary>
+    /// Whether any task with an outdated configuration has not stopped yet. Valid only after the state machine has taken a step with the given configuration.
+    /// </summary>
     public bool HasOutdated(ClusterConfigState config) => _entries.Any(entry => IsOutdated(entry.Value, config));
 
     public void Restart(Func<ConnectorTaskId, bool> isSelected, bool onlyFailed)
@@ -41,14 +43,14 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
                 entry.IsRestartRequested = true;
     }
 
-    /// <summary>The task is running or paused.</summary>
+    /// <summary>Records that a task is running or paused.</summary>
     public void OnActive(TaskInstance instance, RunState state, Waiting? waiting)
     {
         if (Find(instance) is { Phase: Phase.Active } entry)
             entry.Report = new Report(state, null, waiting);
     }
 
-    /// <summary>The task has failed, during its setup or later. It is restarted after a backoff unless the policy is null.</summary>
+    /// <summary>Records that a task has failed, during its setup or later. The task is restarted after a backoff unless the restart policy is null.</summary>
     public void OnFailed(TaskInstance instance, string trace, RestartPolicy? policy, DateTimeOffset now)
     {
         if (Find(instance) is not { Phase: Phase.Active } entry)

@@ -2,7 +2,10 @@ using System.Data.Common;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
 
-/// <summary>A source dialect whose database does not convert an offset's text to the type of the column that it is compared with.</summary>
+/// <summary>
+/// Implemented by source dialects that must convert offset values to the column's type. Offsets are stored as text, and some databases do not convert that text
+/// when they compare it with a column.
+/// </summary>
 internal interface ITypedOperands
 {
     /// <summary>Whether a column of this type can be a timestamp column.</summary>

@@ -4,7 +4,7 @@ using Barnabas.Connect.Data;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
 
-/// <summary>Builds the SQL of one write: requests of many rows that fit <c>max_allowed_packet</c>, in the order of the rows.</summary>
+/// <summary>Builds the SQL for one write. Groups the rows, in order, into multi-row requests that each fit in <c>max_allowed_packet</c>.</summary>
 internal sealed class MySqlStatements(TableWrite write, MySqlValues values, long maxPacketBytes)
 {
     // The first request is small, so that the server starts early. The next ones grow, so that a distant server needs few round trips.

@@ -9,7 +9,7 @@ namespace Barnabas.Connect.Jdbc.Dialects;
 /// <param name="Remarks">Warnings about URL parameters that have no effect.</param>
 internal sealed record PostgreSqlAddress(string ConnectionString, PostgreSqlTls? Tls, IReadOnlyList<string> Remarks)
 {
-    /// <summary>Its hosts and the database, for messages.</summary>
+    /// <summary>The hosts and the database name, for use in messages.</summary>
     public string Place
     {
         get

@@ -47,7 +47,7 @@ public sealed class JdbcSourceConnector : SourceConnector, IExtensibleConnector
         return errors;
     }
 
-    /// <summary>The incremental modes resume exactly at their offset. <c>bulk</c> has no offset.</summary>
+    /// <summary>Returns true for the incremental modes, which resume exactly at their offset. Returns false for <c>bulk</c>, which has no offset.</summary>
     public override bool? SupportsExactlyOnce(IReadOnlyDictionary<string, string> configs) => configs.GetValueOrDefault("mode", "bulk").Trim() != "bulk";
 
     /// <inheritdoc/>

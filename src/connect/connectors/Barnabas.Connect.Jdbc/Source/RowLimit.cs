@@ -6,8 +6,8 @@ using Barnabas.Connect.Jdbc.Dialects;
 namespace Barnabas.Connect.Jdbc.Source;
 
 /// <summary>
-/// The row limit in <c>query.suffix</c>, which can cut off a group of rows that share an offset. A query therefore requests one extra row, and the last
-/// group of a full result is left to the next query. Not thread-safe.
+/// Handles a row limit in <c>query.suffix</c>. The limit can end a result in the middle of a group of rows that share an offset. Each query therefore requests
+/// one extra row. If the result reaches the limit, its last group is left for the next query. Not thread-safe.
 /// </summary>
 internal sealed partial class RowLimit
 {

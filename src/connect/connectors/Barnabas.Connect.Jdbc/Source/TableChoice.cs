@@ -8,7 +8,10 @@ namespace Barnabas.Connect.Jdbc.Source;
 /// <param name="Ambiguous">The tables that are not read because no table of their name takes precedence.</param>
 internal sealed record TableChoice(IReadOnlyList<TableId> Tables, IReadOnlyList<TableId> Ignored, IReadOnlyList<TableId> Ambiguous)
 {
-    /// <summary>Prefers the table in the first of the URL's schemas, and then the table that is already being read.</summary>
+    /// <summary>
+    /// Chooses one table for each name. If several schemas have a table of that name, prefers the schema that the URL lists first, and otherwise the table that
+    /// is already being read.
+    /// </summary>
     public static TableChoice Of(IReadOnlyList<TableId> matching, IReadOnlyList<string> schemas, IReadOnlyList<TableId> current)
     {
         List<TableId> tables = [],

@@ -15,7 +15,7 @@ namespace Barnabas.Connect.MongoDb.Documents;
 /// <summary>Parses untrusted Extended JSON and BSON. The depth is limited, because the driver's parsers would overflow the stack.</summary>
 internal static partial class BsonParser
 {
-    /// <summary>The driver's limit of 100 levels, less those of the command around a document.</summary>
+    /// <summary>The maximum nesting depth of a document: the driver's limit of 100 levels, minus the levels that the enclosing command uses.</summary>
     public const int MaxDepth = 96;
 
     // BSON has no field name with a NUL, so this name cannot hide another.

@@ -34,7 +34,9 @@ internal sealed class CdcHandler(bool isChangeStream, bool removesNulls)
     /// <exception cref="DataException">The record is not a valid event.</exception>
     public List<WriteModel<BsonDocument>> Handle(SinkDocument document) => isChangeStream ? HandleChangeStream(document.Value ?? []) : HandleDebezium(document);
 
-    /// <summary>Returns another write for an event of a change stream whose write caused a duplicate key, or null if there is none.</summary>
+    /// <summary>
+    /// Returns an alternative write for a change event whose first write failed with a duplicate key error, or null if there is no alternative.
+    /// </summary>
     /// <exception cref="DataException">The event lacks the fields for it.</exception>
     public WriteModel<BsonDocument>? CreateFallback(BsonDocument change, bool isDuplicateId) =>
         OperationOf(change) switch

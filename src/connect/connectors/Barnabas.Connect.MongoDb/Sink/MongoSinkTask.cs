@@ -7,8 +7,8 @@ using Barnabas.Protocol;
 namespace Barnabas.Connect.MongoDb.Sink;
 
 /// <summary>
-/// Writes one batch in the background while the worker fetches and converts the next. A put accepts its records only after the previous batch is
-/// complete, and throws that batch's error otherwise. A retry reuses the pending writes, so generated IDs stay the same during an outage.
+/// Writes one batch in the background while the worker fetches and converts the next. A put accepts its records only after the previous batch has been written.
+/// If that batch failed, the put throws its error. A retry reuses the pending writes, so generated IDs stay the same during an outage.
 /// </summary>
 internal sealed class MongoSinkTask : SinkTask
 {

@@ -91,7 +91,9 @@ internal sealed class TopicConfig
         }
     }
 
-    /// <summary>Returns another write for a change event whose write caused a duplicate key, or null if there is none.</summary>
+    /// <summary>
+    /// Returns an alternative write for a change event whose first write failed with a duplicate key error, or null if there is no alternative.
+    /// </summary>
     public WriteModel<BsonDocument>? CreateFallback(SinkRecord record, bool isDuplicateId)
     {
         try

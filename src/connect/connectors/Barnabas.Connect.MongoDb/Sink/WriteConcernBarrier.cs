@@ -5,7 +5,10 @@ using MongoDB.Driver;
 
 namespace Barnabas.Connect.MongoDb.Sink;
 
-/// <summary>Waits until earlier writes satisfy a write concern that no read concern can verify: a number of members, a tag or the journal.</summary>
+/// <summary>
+/// Waits until earlier writes satisfy a write concern. Used for write concerns that require a number of members, a tag or journaling, because no read concern
+/// can verify those.
+/// </summary>
 internal static class WriteConcernBarrier
 {
     /// <exception cref="IOException">The write concern is not satisfied.</exception>

@@ -6,7 +6,7 @@ using MongoDB.Driver;
 
 namespace Barnabas.Connect.MongoDb.Sink;
 
-/// <summary>Rejects a write that the driver cannot serialize. The driver would fail its whole batch without naming it.</summary>
+/// <summary>Rejects a write that the driver cannot serialize. Otherwise the driver would fail the whole batch without identifying the invalid write.</summary>
 internal static class WriteLimits
 {
     private const int MaxDocumentBytes = 16 * 1024 * 1024;

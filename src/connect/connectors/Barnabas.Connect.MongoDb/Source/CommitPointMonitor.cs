@@ -17,7 +17,9 @@ internal sealed class CommitPointMonitor(MongoConnection connection, TimeProvide
     private BsonValue? _laggingCommitPoint;
     private bool _isStalled;
 
-    /// <summary>Returns the reason for the status if the commit point lagged and did not move between two checks. Checks at most once per interval.</summary>
+    /// <summary>
+    /// Returns a message for the task's status if the commit point is lagging and has not moved between two checks. Checks at most once per interval.
+    /// </summary>
     public async Task<string?> CheckAsync(CancellationToken cancellationToken)
     {
         if (time.GetElapsedTime(_checkedAt) >= Interval)

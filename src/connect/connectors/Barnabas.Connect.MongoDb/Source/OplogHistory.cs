@@ -7,8 +7,8 @@ using MongoDB.Driver;
 namespace Barnabas.Connect.MongoDb.Source;
 
 /// <summary>
-/// Detects that a position is not part of the oplog's history, as after a restore from files. The server only detects an oplog that has rolled over: it
-/// accepts any time before the initiation of its replica set. Not thread-safe.
+/// Detects that a resume position is not part of the oplog's history, for example after the database was restored from files. The server detects this only if
+/// the oplog has rolled over; it does not reject a position from before the replica set was initiated. Not thread-safe.
 /// </summary>
 internal sealed class OplogHistory(MongoConnection connection, SourceConfig config, ILogger logger)
 {

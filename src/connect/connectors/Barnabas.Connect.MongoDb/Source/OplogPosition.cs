@@ -30,7 +30,9 @@ internal sealed partial record OplogPosition(string Data, BsonTimestamp Time, bo
     [GeneratedRegex("(?<=^.{22}2C0100(?:29|2B..|2C.{4}|2D.{6}))6F")]
     private static partial Regex InvalidateFlag { get; }
 
-    /// <summary>Returns the position of the drop or rename that caused an invalidate event, and otherwise the same position.</summary>
+    /// <summary>
+    /// If this is the position of an invalidate event, returns the position of the drop or rename that caused it. Otherwise returns the same position.
+    /// </summary>
     public OplogPosition WithoutInvalidate() => this with { Data = InvalidateFlag.Replace(Data, "6E") };
 
     /// <summary>Returns null if the token has an unknown format.</summary>

@@ -35,7 +35,9 @@ internal sealed class PublishFailures(bool canSkip)
 
     public void ProbeEnded(bool isAcknowledged) => _acknowledgedProbes = isAcknowledged ? _acknowledgedProbes + 1 : 0;
 
-    /// <summary>A record was acknowledged or rejected. Its failures do not count against the next one.</summary>
+    /// <summary>
+    /// Called when a record is acknowledged or rejected. Resets the failure count, so that this record's failures do not count against the next record.
+    /// </summary>
     public void RecordEnded()
     {
         if (IsIsolating)

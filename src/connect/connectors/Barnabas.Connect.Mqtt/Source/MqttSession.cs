@@ -4,8 +4,8 @@ using Barnabas.Connect.Sdk;
 namespace Barnabas.Connect.Mqtt.Source;
 
 /// <summary>
-/// A session that a task opens. MQTT can neither list a session's subscriptions nor move its queued messages, so the filters of a persistent session
-/// are stored as a source offset, and a filter stays in its session when the number of tasks changes.
+/// An MQTT session that a task opens. The topic filters of a persistent session are stored as a source offset, because MQTT cannot list a session's
+/// subscriptions. A filter stays in the same session when the number of tasks changes, because MQTT cannot move queued messages between sessions.
 /// </summary>
 /// <param name="ClientId">The session's client ID.</param>
 /// <param name="Filters">The filters to subscribe to.</param>

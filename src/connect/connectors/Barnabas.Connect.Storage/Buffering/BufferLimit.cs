@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Storage.Buffering;
 
 /// <summary>
-/// The size of the rows that a task may buffer. The capacity of the spill directory is unknown and shared with other programs, so each failure to write
-/// there halves the limit, until the task needs no disk at all. Not thread-safe.
+/// The limit on the total size of the rows that a task buffers. The spill directory's capacity is unknown and is shared with other programs. Each failed write
+/// to that directory therefore halves the limit, until the task buffers only in memory. Not thread-safe.
 /// </summary>
 internal sealed class BufferLimit(BufferUsage usage, long memoryBytes, ILogger logger)
 {

@@ -8,7 +8,7 @@ internal sealed class OutputFile(string directory, RowSchema? schema, long first
 {
     public string Directory => directory;
 
-    /// <summary>Null for the formats that have no schema.</summary>
+    /// <summary>The file's schema, or null if the format has no schema.</summary>
     public RowSchema? Schema => schema;
 
     public long FirstOffset => firstOffset;

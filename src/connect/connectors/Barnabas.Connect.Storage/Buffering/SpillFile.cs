@@ -34,7 +34,7 @@ internal sealed class SpillFile(string directory) : IDisposable
         }
     }
 
-    /// <summary>Returns the position of the bytes.</summary>
+    /// <summary>Appends bytes to the file and returns the position at which they start.</summary>
     public long Append(ReadOnlySpan<byte> bytes)
     {
         _file ??= CreateTemporary(directory);

@@ -6,10 +6,10 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Storage.Commits;
 
 /// <summary>
-/// Publishes the files of one Kafka partition exactly once. Files are staged under unique names, then an entry with their names and the next offset is
-/// written by compare-and-swap, and then they are moved into place. The entry is the commit point: a new owner repeats its moves, and its own entry
-/// fences the previous owner. A file is moved only to the path in an entry; if that is taken, a further entry names the next path. Nothing depends on a
-/// replay producing the same files. Not thread-safe, except for concurrent staging.
+/// Publishes the files of one Kafka partition exactly once. A commit first stages the files under unique names. It then writes a log entry with the file names
+/// and the next offset, using compare-and-swap. Finally, it moves the files into place. Writing the entry is the commit point. A new owner of the partition
+/// repeats the moves of the last entry, and fences the previous owner by writing an entry of its own. A file is moved only to a path that an entry names; if
+/// that path is taken, another entry names the next path. Replayed records need not produce the same files. Not thread-safe, except for concurrent staging.
 /// </summary>
 internal sealed class CommitLog(IFileStore store, FileLayout layout, string directory, ILogger logger)
 {

@@ -3,7 +3,7 @@ using Barnabas.Connect.Storage.Stores;
 
 namespace Barnabas.Connect.Storage.Commits;
 
-/// <summary>Publishes a file without destroying data: only a file that is a prefix of the new one is replaced.</summary>
+/// <summary>Publishes a file without destroying data. An existing file is replaced only if its content is a prefix of the new file's content.</summary>
 internal static class FileTargets
 {
     private const int ComparedChunkBytes = 1 << 20;

@@ -4,12 +4,13 @@ using Barnabas.Connect.Storage.Stores;
 namespace Barnabas.Connect.Storage.Commits;
 
 /// <summary>
-/// Numbers the histories of a partition whose offsets are unrelated: re-created topics, topics of the same name on other clusters, and the records after
-/// a truncation. The number is part of the file names. All connectors share one file per number, which contains the topic ID.
+/// Assigns a generation number to each independent sequence of offsets in a partition. A re-created topic, a topic of the same name on another cluster, and a
+/// log truncation each start a new generation. The number is part of the data file names. Each generation is recorded in one file, which contains the topic ID
+/// and is shared by all connectors.
 /// </summary>
 internal sealed class Generations(IFileStore store, string directory, string? topicId)
 {
-    /// <summary>Lower than every generation.</summary>
+    /// <summary>The value that means that no generation is assigned. It is lower than every generation number.</summary>
     public const int Unassigned = -1;
 
     private readonly byte[] _owner = Encoding.UTF8.GetBytes($"{topicId}\n");

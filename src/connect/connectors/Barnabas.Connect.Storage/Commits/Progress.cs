@@ -40,7 +40,10 @@ internal sealed record Progress(
     bool HasSuccessor = false
 )
 {
-    /// <summary>Limits the size of an entry. Dropping the lowest range can only cause duplicates, and only after a rewind.</summary>
+    /// <summary>
+    /// The maximum number of offset ranges, which limits the size of a commit entry. Dropping the lowest range loses no data; at worst, it causes duplicates
+    /// after a rewind.
+    /// </summary>
     public const int MaxRanges = 1000;
 
     [JsonIgnore]

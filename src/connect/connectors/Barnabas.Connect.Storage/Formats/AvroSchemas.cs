@@ -28,7 +28,7 @@ internal sealed class AvroSchemas
 
     public static string ToJson(Schema schema, bool isInferred, AvroDefaults defaults) => new AvroSchemas(isInferred, defaults).Required(schema).ToJsonString();
 
-    /// <summary>Returns a valid name that differs from those of a record's earlier fields, and adds it to them.</summary>
+    /// <summary>Returns a valid Avro field name that differs from the record's earlier field names, and adds it to the set of earlier names.</summary>
     public static string FieldName(string name, HashSet<string> earlier) => Unique(Sanitize(name), earlier);
 
     // Avro names are limited to ASCII letters, digits and underscores. Any other character becomes _x and its code.

@@ -6,7 +6,7 @@ using Barnabas.Connect.Storage.Stores;
 
 namespace Barnabas.Connect.Storage.Schemas;
 
-/// <summary>Returns whether the connector has stored offsets for the dataset in a directory, so that its other tasks may be using the schema.</summary>
+/// <summary>Returns whether the connector has stored offsets for the dataset in a directory. If so, its other tasks may be using the schema.</summary>
 internal delegate Task<bool> DatasetUseCheck(string dataDirectory, CancellationToken cancellationToken);
 
 /// <summary>

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Barnabas.Connect.Storage.Settings;
 
-/// <summary>Hashes of the settings that show whether two connectors write the same dataset.</summary>
+/// <summary>Hashes of a connector's settings. Comparing them shows whether two connectors write the same dataset.</summary>
 /// <param name="Location">Covers the format and the directories below a topic's directory.</param>
 /// <param name="Content">Also covers the transforms, which can route, change and drop records.</param>
 internal sealed record DatasetIds(string Location, string Content)

@@ -98,7 +98,10 @@ internal sealed record FileLayout(string TopicsDirectory, string Delimiter, int 
 
     public string SchemaDirectory(string topic, string location) => StorePaths.Join(TopicsDirectory, StateDirectory, "schemas", TopicSegment(topic), location);
 
-    /// <summary>The directories that need their own permissions above a state file, outermost first. Empty for any other path.</summary>
+    /// <summary>
+    /// Returns the ancestor directories of a state file that need their own permissions, outermost first. Returns an empty list if the path is not a state
+    /// file.
+    /// </summary>
     public List<(string Path, DirectoryAccess Access)> StateDirectoriesOf(string path)
     {
         var root = StateRoot;

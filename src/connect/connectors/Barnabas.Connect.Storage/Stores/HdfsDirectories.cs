@@ -20,8 +20,8 @@ internal enum DirectoryAccess
 internal delegate Task<byte[]?> HdfsOperation(HttpMethod method, string path, string operation, CancellationToken cancellationToken);
 
 /// <summary>
-/// Creates the state directories in HDFS. The parents that CREATE adds would have the mode of <c>topics.dir</c> without its sticky bit and its ACL.
-/// Thread-safe.
+/// Creates the state directories in HDFS explicitly. If the WebHDFS CREATE operation created them implicitly, they would get the mode of <c>topics.dir</c> but
+/// not its sticky bit or its ACL. Thread-safe.
 /// </summary>
 internal sealed class HdfsDirectories(string user, HdfsOperation send)
 {

@@ -57,7 +57,9 @@ internal static class StoreErrors
 
 internal static class StorePaths
 {
-    /// <summary>A name that no other writer uses. It is not seeded, because two workers must never produce the same one.</summary>
+    /// <summary>
+    /// Generates a random name that no other writer uses. It does not use a seeded generator, because two workers must never produce the same name.
+    /// </summary>
     public static string UniqueName() => RandomNumberGenerator.GetHexString(24, lowercase: true);
 
     public static string Join(params IEnumerable<string> parts) => string.Join('/', parts.Where(part => part.Length > 0));

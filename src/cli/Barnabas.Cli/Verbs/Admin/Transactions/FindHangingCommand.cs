@@ -104,7 +104,10 @@ internal sealed class FindHangingCommand
         return open;
     }
 
-    /// <summary>A transaction hangs when its producer has no transactional id any more, or its coordinator does not know the partition.</summary>
+    /// <summary>
+    /// Finds the open transactions that are hanging. A transaction hangs if its producer no longer has a transactional id, or if its coordinator does not list
+    /// the partition as part of the transaction.
+    /// </summary>
     private static async Task<List<OpenTransaction>> HangingAsync(VerbContext context, AdminClient admin, List<OpenTransaction> open)
     {
         var listings = await admin.ListTransactionsAsync(

@@ -35,7 +35,7 @@ internal sealed class IndexFileReader
     /// <summary>Timestamp of an entry of a time index.</summary>
     public long Timestamp(int entry) => BinaryPrimitives.ReadInt64BigEndian(_bytes.AsSpan(entry * EntryBytes));
 
-    /// <summary>Position of the last entry of an offset index whose offset is not past the given one.</summary>
+    /// <summary>Finds the last offset index entry at or below the given offset, and returns that entry's position in the log file.</summary>
     public int Lookup(long offset)
     {
         var position = 0;

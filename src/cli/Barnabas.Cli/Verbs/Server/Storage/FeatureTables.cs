@@ -50,7 +50,7 @@ internal static class FeatureTables
         }
     }
 
-    /// <summary>The metadata version of a release such as <c>4.0</c> or <c>4.0-IV3</c>; the latest for null.</summary>
+    /// <summary>Parses a release such as 4.0 or 4.0-IV3 into its metadata version. Returns the latest production version if the release is null.</summary>
     /// <exception cref="VerbException">There is no such release.</exception>
     public static MetadataVersion ParseRelease(string? release)
     {
