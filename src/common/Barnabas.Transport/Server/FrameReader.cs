@@ -17,6 +17,10 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     private const int GrowthFactor = 4;
     private const long NotReserved = long.MinValue;
 
+    // Frames up to this size, which covers the clients' default limits, are reserved in one step. Otherwise slow uploads would fill the memory with
+    // partial reservations and then complete one at a time.
+    private const int MaxSingleReservationBytes = 2 * 1024 * 1024;
+
     private readonly int _listenerMaxFrameBytes = maxFrameBytes;
     private FrameBuffer? _buffer;
     private int _start;
@@ -129,6 +133,8 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     private async ValueTask ReserveAsync(int totalBytes, CancellationToken cancellationToken)
     {
         Volatile.Write(ref _reservedAt, NotReserved);
+        if (TryReadLength(out var length) && length <= MaxSingleReservationBytes)
+            totalBytes = PrefixBytes + length;
         if (_reservedBytes == 0)
             Volatile.Write(ref _firstRequestedAt, time.GetTimestamp());
         await memory.ReserveAsync(this, totalBytes - _reservedBytes, cancellationToken);

@@ -111,6 +111,18 @@ public sealed class RequestMemoryTests
     }
 
     [Fact]
+    public async Task A_partly_received_request_reserves_enough_memory_to_complete()
+    {
+        await using var server = await ServerFixture.StartAsync(sockets: false, Options);
+        await using var peer = await server.ConnectAsync();
+
+        await ServerFixture.SendAsync(peer, ServerFixture.Frame(new byte[RequestBytes])[..100_000]);
+
+        await UntilAsync(() => _memory.ReservedBytes > 0);
+        Assert.Equal(RequestBytes + sizeof(int), _memory.ReservedBytes);
+    }
+
+    [Fact]
     public async Task Memory_is_released_when_a_peer_closes_in_the_middle_of_a_request()
     {
         await using var server = await ServerFixture.StartAsync(sockets: false, Options);
