@@ -22,7 +22,7 @@ internal enum ReferenceScope
     Storage,
 }
 
-/// <summary>A value of a connector's configuration that an offset can refer to.</summary>
+/// <summary>A configuration secret that source offsets store as a placeholder.</summary>
 /// <param name="Name">A password setting, <c>setting#parameter</c> for a credential inside a setting, or a variable without its braces.</param>
 /// <param name="Value">Its current value.</param>
 /// <param name="IsUnique">Whether the value is recognizable outside the position of a credential.</param>

@@ -16,7 +16,7 @@ internal static partial class StateLogMessages
     [LoggerMessage(63, LogLevel.Warning, "Failed to list the local state of {ApplicationId}. It is ignored for this task assignment or cleanup.")]
     public static partial void NotListed(ILogger logger, string applicationId, Exception error);
 
-    [LoggerMessage(64, LogLevel.Warning, "Store {Store} of task {Task} belongs to an earlier topic named {Topic}. Restoring the store from the start.")]
+    [LoggerMessage(64, LogLevel.Warning, "Store {Store} of task {Task} is outdated because topic {Topic} was re-created. Restoring the store.")]
     public static partial void TopicReplaced(ILogger logger, string store, string task, string topic);
 
     [LoggerMessage(65, LogLevel.Warning, "Deleted the damaged store {Store} of task {Task}: {Reason}. Restoring it from {Topic}.")]
