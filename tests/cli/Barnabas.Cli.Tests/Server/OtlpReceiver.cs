@@ -14,6 +14,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
     private readonly HttpListener _listener = new();
     private readonly Channel<(string Path, Field Root)> _posts = Channel.CreateUnbounded<(string, Field)>();
     private readonly Task _serving;
+    private volatile bool _isStopping;
 
     public OtlpReceiver()
     {
@@ -44,6 +45,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _isStopping = true;
         _listener.Stop();
         await _serving;
         _listener.Close();
@@ -64,7 +66,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
                 _posts.Writer.TryWrite((context.Request.Url!.AbsolutePath, new Field(0, body.ToArray(), 0)));
             }
         }
-        catch (Exception error) when (error is HttpListenerException or ObjectDisposedException)
+        catch (Exception error) when (error is HttpListenerException or ObjectDisposedException || (error is InvalidOperationException && _isStopping))
         {
             _posts.Writer.TryComplete();
         }

@@ -1,6 +1,6 @@
-using Barnabas.Cli.Framework;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Configuration;
+using Barnabas.Server;
 using Barnabas.Server.ZooKeeper;
 
 namespace Barnabas.Cli.Tests.Server;
@@ -44,6 +44,6 @@ public sealed class ZooKeeperSecurityTests
             ZooKeeperSecurity.Check("zookeeper.properties", PropertiesFile.Parse(text), Jvm.Of("zookeeper-server-start", ("SERVER_JVMFLAGS", options)))
         )
             is { } error
-            ? Assert.IsType<VerbException>(error).Message
+            ? Assert.IsType<HostException>(error).Message
             : null;
 }
