@@ -1,5 +1,6 @@
 # A three-node cluster. Start it with: docker compose up -d
 # Clients on this machine use localhost:9092,localhost:9192,localhost:9292. The web console is at http://localhost:8080.
+# The cluster has no authentication, so its ports are published on loopback only.
 x-node: &node
   image: barnabas:0.1.0
   restart: unless-stopped
@@ -20,7 +21,7 @@ x-environment: &environment
 services:
   kafka1:
     <<: *node
-    ports: ["9092:9092", "8080:8080"]
+    ports: ["127.0.0.1:9092:9092", "127.0.0.1:8080:8080"]
     volumes: [kafka1:/var/lib/barnabas]
     environment:
       <<: *environment
@@ -29,7 +30,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: CONTROLLER://kafka1:9093,INSIDE://kafka1:19092,OUTSIDE://localhost:9092
   kafka2:
     <<: *node
-    ports: ["9192:9192"]
+    ports: ["127.0.0.1:9192:9192"]
     volumes: [kafka2:/var/lib/barnabas]
     environment:
       <<: *environment
@@ -38,7 +39,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: CONTROLLER://kafka2:9093,INSIDE://kafka2:19092,OUTSIDE://localhost:9192
   kafka3:
     <<: *node
-    ports: ["9292:9292"]
+    ports: ["127.0.0.1:9292:9292"]
     volumes: [kafka3:/var/lib/barnabas]
     environment:
       <<: *environment

@@ -1,6 +1,5 @@
 # Sourced by tools/package.sh: an image for docker load, podman load and every registry's tools, made without any of them.
-# It has the native program, its launchers, and of Debian what these need: the C library, OpenSSL, certificates, time zones and BusyBox's shell.
-debian_packages=(busybox-static libc6 libssl3 ca-certificates tzdata)
+# It has the Debian packages in packages.txt, their libraries, and what layout.sh installs. Keep its configuration equal to the Dockerfile's.
 
 blob() { # blob FILE: adds it under its digest, which it prints
   local digest; digest=$(sha256sum "$1" | cut -d' ' -f1)
@@ -9,36 +8,64 @@ blob() { # blob FILE: adds it under its digest, which it prints
 }
 described() { printf '{"mediaType":"%s","digest":"sha256:%s","size":%s}' "$1" "$2" "$(stat -c %s "$image/blobs/sha256/$2")"; } # described TYPE DIGEST
 
+# Unpacks the packages without running their installation scripts, so only library dependencies are needed.
+debian_root() { # debian_root DIRECTORY
+  local tree=$1 packages previous= package directory
+  packages=$(cat "$root/deploy/container/packages.txt")
+  while [ "$packages" != "$previous" ]; do
+    previous=$packages
+    packages=$({ echo "$previous"; apt-cache -o Dir::Cache::pkgcache="$work/apt.bin" depends --important $previous \
+      | sed -nE 's/.*Depends: (z?lib.*|gcc-.*-base)$/\1/p'; } | sort -u)
+  done
+  mkdir -p "$work/debs" "$tree"/{etc/ssl/certs,var/lib/dpkg}
+  (cd "$work/debs" && apt-get download $packages > "$work/log" 2>&1) \
+    || { tail -n 3 "$work/log" >&2; fail "cannot download Debian's packages; try apt-get update"; }
+  for directory in bin sbin lib lib64; do mkdir -p "$tree/usr/$directory"; ln -s "usr/$directory" "$tree/"; done
+  for package in "$work"/debs/*.deb; do
+    dpkg-deb --fsys-tarfile "$package" | tar -xp --keep-directory-symlink -C "$tree"
+    # Vulnerability scanners read this list.
+    { dpkg-deb -f "$package"; printf 'Status: install ok installed\n\n'; } >> "$tree/var/lib/dpkg/status"
+  done
+  rm -rf "$tree"/usr/share/{man,info,locale,lintian,bug,zoneinfo/right} "$tree/usr/lib/x86_64-linux-gnu/gconv"
+  find "$tree/usr/share/doc" -mindepth 2 ! -type d ! -name copyright -delete
+  find "$tree/usr/share/ca-certificates" -name '*.crt' -print0 | sort -z | xargs -0 cat > "$tree/etc/ssl/certs/ca-certificates.crt"
+  echo 'root:x:0:0:root:/root:/bin/bash' > "$tree/etc/passwd"
+  echo 'root:x:0:' > "$tree/etc/group"
+  # An engine mounts its own /dev. Under chroot, Bash needs this link for process substitution.
+  ln -s /proc/self/fd "$tree/dev/fd"
+  echo 'hosts: files dns' > "$tree/etc/nsswitch.conf"
+}
+
 container() {
   command -v apt-get > /dev/null && command -v dpkg-deb > /dev/null || fail "the container image takes packages of Debian: make it there"
   linux_x64
-  local tree=$work/rootfs image=$work/image home=$work/rootfs/opt/barnabas
-  mkdir -p "$work/debs" "$image/blobs/sha256" "$home/libexec" "$tree"/{etc/ssl/certs,tmp,bin,root} "$work/data"/{var/lib/barnabas,var/log/barnabas}
-  (cd "$work/debs" && apt-get download "${debian_packages[@]}" > "$work/log" 2>&1) || { tail -n 3 "$work/log" >&2; fail "Debian's packages cannot be had; try apt-get update"; }
-  for package in "$work"/debs/*.deb; do dpkg-deb -x "$package" "$tree"; done
-  rm -rf "$tree"/usr/share/{doc,man,lintian,bug} "$tree/usr/lib/x86_64-linux-gnu/gconv"
-  "$tree/bin/busybox" --list | while read -r applet; do [ -e "$tree/bin/$applet" ] || ln -s busybox "$tree/bin/$applet"; done
-  find "$tree/usr/share/ca-certificates" -name '*.crt' -print0 | sort -z | xargs -0 cat > "$tree/etc/ssl/certs/ca-certificates.crt"
-  printf 'root:x:0:0:root:/root:/bin/sh\nbarnabas:x:1000:1000:barnabas:/var/lib/barnabas:/bin/sh\n' > "$tree/etc/passwd"
-  printf 'root:x:0:\nbarnabas:x:1000:\n' > "$tree/etc/group"
-  chmod 1777 "$tree/tmp"
-  cp -a "$native"/{bin,config,etc,LICENSE,NOTICE} "$home/"; rm -r "$home/bin/windows"
-  cp -r "$native"/libexec/{barnabas,libe_sqlite3.so,console} "$home/libexec/"
+  debian_root "$work/rootfs"
+  bash "$root/deploy/container/layout.sh" "$native" "$work/rootfs" > "$work/owned"
+  image_archive
+}
 
-  local layers=() unpacked=() layer
-  for layer in "rootfs 0 ." "data 1000 var/lib/barnabas var/log/barnabas"; do
-    set -- $layer
-    tar -C "$work/$1" --sort=name --numeric-owner --owner="$2" --group="$2" -cf "$work/$1.tar" "${@:3}"
-    unpacked+=("\"sha256:$(sha256sum "$work/$1.tar" | cut -d' ' -f1)\"")
-    gzip -n "$work/$1.tar"
-    layers+=("$(blob "$work/$1.tar.gz")")
+image_archive() {
+  local image=$work/image layers=() unpacked=() layer
+  mkdir -p "$image/blobs/sha256"
+  # Each layer lists the parents of its entries; an engine would otherwise create them with a default mode, and /tmp would lose its own.
+  (cd "$work/rootfs" && find $(cat "$work/owned") | LC_ALL=C sort -u) > "$work/entries"
+  awk '{ while (sub("/[^/]*$", "")) print }' "$work/owned" | LC_ALL=C sort -u | grep -vxFf "$work/entries" > "$work/parents"
+  local pack=(tar -C "$work/rootfs" --sort=name --numeric-owner --group=0)
+  "${pack[@]}" --owner=0 -cf "$work/rootfs.tar" .
+  "${pack[@]}" --owner=0 -cf "$work/data.tar" --no-recursion -T "$work/parents"
+  "${pack[@]}" --owner=1000 -rf "$work/data.tar" --no-recursion -T "$work/entries"
+  for layer in rootfs data; do
+    unpacked+=("\"sha256:$(sha256sum "$work/$layer.tar" | cut -d' ' -f1)\"")
+    gzip -n "$work/$layer.tar"
+    layers+=("$(blob "$work/$layer.tar.gz")")
   done
   local IFS=, config manifest
   cat > "$work/config" <<J
-{"created":"$(date -u +%Y-%m-%dT%H:%M:%SZ)","architecture":"amd64","os":"linux","config":{"User":"1000:1000","WorkingDir":"/var/lib/barnabas",
-"Env":["PATH=/opt/barnabas/bin:/bin","LOG_DIR=/var/log/barnabas","BARNABAS_IN_CONTAINER=true"],
-"ExposedPorts":{"9092/tcp":{},"8080/tcp":{},"8083/tcp":{}},"Volumes":{"/var/lib/barnabas":{}},
-"Entrypoint":["/opt/barnabas/bin/barnabas"],"Cmd":["start","--in-container","--data","/var/lib/barnabas"],"StopSignal":"SIGTERM",
+{"created":"$(date -u +%Y-%m-%dT%H:%M:%SZ)","architecture":"amd64","os":"linux","config":{"User":"1000:1000","WorkingDir":"/home/appuser",
+"Env":["PATH=/opt/barnabas/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+"KAFKA_HOME=/opt/kafka","LANG=C.UTF-8","LOG_DIR=/var/log/barnabas","BARNABAS_IN_CONTAINER=true"],
+"ExposedPorts":{"9092/tcp":{},"8080/tcp":{},"8083/tcp":{},"2181/tcp":{}},"Volumes":{"/var/lib/barnabas":{}},
+"Entrypoint":["/opt/barnabas/container/entrypoint"],"Cmd":["start","--in-container","--data","/var/lib/barnabas"],"StopSignal":"SIGTERM",
 "Labels":{"org.opencontainers.image.title":"Barnabas","org.opencontainers.image.version":"$version","org.opencontainers.image.licenses":"Apache-2.0"}},
 "rootfs":{"type":"layers","diff_ids":[${unpacked[*]}]}}
 J
