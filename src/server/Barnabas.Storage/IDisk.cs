@@ -26,6 +26,7 @@ public interface IDisk
     IReadOnlyList<DiskEntry> List(string directory);
 
     /// <summary>Renames a file or directory; an existing target file is replaced atomically.</summary>
+    /// <remarks>On Windows, this fails if the target file or any file in the directory is open.</remarks>
     /// <exception cref="FileNotFoundException">The source is absent.</exception>
     void Rename(string from, string to);
 

@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Storage.Compaction;
 using Barnabas.Storage.Loading;
 using Barnabas.Storage.Segments;
 
@@ -30,6 +31,9 @@ internal sealed class LocalLog(LogServices services, LogDirectoryState logDirect
         get => Volatile.Read(ref _segments);
         set => Volatile.Write(ref _segments, value);
     }
+
+    /// <summary>The unfinished output of a compaction, or null. Guarded by the maintenance lock.</summary>
+    public CompactionOutput? CompactionOutput { get; set; }
 
     public LogSegment Active => Segments[^1];
 
@@ -111,13 +115,22 @@ internal sealed class LocalLog(LogServices services, LogDirectoryState logDirect
         return segment;
     }
 
-    /// <summary>Renames the partition directory. The caller flushes the log directory.</summary>
+    /// <summary>Renames the partition directory within <see cref="ChangeFiles"/>. The caller flushes the log directory.</summary>
     public void RenameDirectory(string path)
     {
-        services.Disk.Rename(Directory, path);
-        Directory = path;
+        // Windows cannot rename a directory that contains an open file.
         foreach (var segment in _segments)
-            segment.MovedTo(path);
+            segment.BeginMove();
+        try
+        {
+            services.Disk.Rename(Directory, path);
+            Directory = path;
+        }
+        finally
+        {
+            foreach (var segment in _segments)
+                segment.MovedTo(Directory);
+        }
     }
 
     /// <summary>Runs a disk operation. An I/O error marks the log directory as full or offline.</summary>

@@ -6,8 +6,8 @@ namespace Barnabas.Storage;
 public sealed partial class UnifiedLog
 {
     /// <summary>Creates the segment object for a compaction output, without creating its files.</summary>
-    internal LogSegment NewCleanedSegment(long baseOffset) =>
-        new(_services.Disk, Directory, baseOffset, Config, 0, _services.NowMs, LogFileNames.CleanedSuffix);
+    internal CompactionOutput NewCompactionOutput(long baseOffset) =>
+        _local.CompactionOutput = new(new LogSegment(_services.Disk, Directory, baseOffset, Config, 0, _services.NowMs, LogFileNames.CleanedSuffix));
 
     /// <summary>The batches that compaction must keep to preserve producer state.</summary>
     internal Dictionary<long, LastRecord> LastRecordsOfProducers()
@@ -40,6 +40,7 @@ public sealed partial class UnifiedLog
 
     private void Swap(IReadOnlyList<LogSegment> sources, LogSegment cleaned)
     {
+        _local.CompactionOutput = null;
         var cleanedEnd = cleaned.ReadNextOffset();
         _services.Disk.FlushDirectory(Directory);
         cleaned.ChangeSuffix(LogFileNames.SwapSuffix);

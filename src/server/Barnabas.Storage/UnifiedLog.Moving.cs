@@ -9,6 +9,7 @@ public sealed partial class UnifiedLog
     internal void HandOver(Action replace)
     {
         using var maintenance = Maintenance.EnterAbortingCompaction();
+        _local.CompactionOutput?.Close();
         lock (_flusher.FlushLock)
         {
             lock (_appendLock)
@@ -24,6 +25,7 @@ public sealed partial class UnifiedLog
     internal void CloseAs(string directory)
     {
         using var maintenance = Maintenance.EnterAbortingCompaction();
+        _local.CompactionOutput?.Close();
         lock (_flusher.FlushLock)
         {
             lock (_appendLock)

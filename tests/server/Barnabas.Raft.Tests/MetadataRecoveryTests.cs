@@ -5,7 +5,7 @@ using Barnabas.Raft.Log;
 using Barnabas.Raft.Quorum;
 using Barnabas.Raft.Snapshots;
 using Barnabas.Storage;
-using Barnabas.Storage.Disks;
+using Barnabas.Storage.Simulation;
 using Barnabas.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -20,13 +20,13 @@ public sealed class MetadataRecoveryTests : IDisposable
     private const long EndOffset = 11;
     private readonly ManualTimeProvider _time = new(DateTimeOffset.UnixEpoch.AddYears(50));
     private readonly RecordingNetwork _network = new();
-    private readonly MemoryDisk _disk;
+    private readonly SimulatedDisk _disk;
     private readonly StorageWorkers _workers;
     private readonly RaftDriver _first;
 
     public MetadataRecoveryTests()
     {
-        _disk = new MemoryDisk(_time);
+        _disk = new SimulatedDisk(new Random(1), _time) { WindowsRules = new WindowsFileRules() };
         _workers = new StorageWorkers(_time, NullLogger.Instance, 0);
         _first = Start(voters: 1);
         for (var i = 0; i < 10; i++)
@@ -50,6 +50,7 @@ public sealed class MetadataRecoveryTests : IDisposable
             {
                 byte[] damaged = [.. intact];
                 damaged[batch + position] ^= 0x10;
+                _disk.EndProcess();
                 _disk.WriteAtomically(Segment, damaged);
                 Assert.Contains($"{Segment} is corrupt at position {batch}", Assert.Throws<InvalidDataException>(() => Start(voters: 1)).Message);
                 Assert.Equal(damaged, _disk.ReadAllBytes(Segment));
@@ -68,6 +69,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     [Fact]
     public void Single_voter_fails_to_start_if_a_segment_is_missing()
     {
+        _disk.EndProcess();
         _disk.DeleteFile(Segment);
         Assert.Contains("were committed", Assert.Throws<InvalidDataException>(() => Start(voters: 1)).Message);
     }
@@ -76,6 +78,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     public void Torn_write_after_the_committed_records_is_truncated()
     {
         var intact = _disk.ReadAllBytes(Segment);
+        _disk.EndProcess();
         _disk.WriteAtomically(Segment, [.. intact, .. intact[..70]]);
         Assert.Equal(EndOffset + 1, Start(voters: 1).HighWatermark);
     }
@@ -206,6 +209,7 @@ public sealed class MetadataRecoveryTests : IDisposable
     {
         var bytes = _disk.ReadAllBytes(Segment);
         bytes[bytes.AsSpan().IndexOf("value-4"u8)] ^= 1;
+        _disk.EndProcess();
         _disk.WriteAtomically(Segment, bytes);
     }
 

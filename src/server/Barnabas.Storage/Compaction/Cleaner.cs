@@ -185,7 +185,8 @@ internal sealed class Cleaner(
 
     private IEnumerable<Action?> CleanGroup(List<LogSegment> group, BatchFilter filter, CleanedTransactions transactions)
     {
-        var cleaned = _output = _log.NewCleanedSegment(group[0].BaseOffset);
+        var output = _log.NewCompactionOutput(group[0].BaseOffset);
+        var cleaned = _output = output.Segment;
         cleaned.CreateCleaned();
         transactions.CleanedIndex = cleaned.Transactions;
         yield return null;
@@ -196,7 +197,7 @@ internal sealed class Cleaner(
                 yield return step;
         }
 
-        yield return cleaned.FlushLog;
+        yield return output.Flush;
         cleaned.FinishCleaned(group[^1].LastModifiedMs);
         yield return null;
         _output = null;

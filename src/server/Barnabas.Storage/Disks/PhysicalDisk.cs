@@ -4,7 +4,7 @@ namespace Barnabas.Storage.Disks;
 
 /// <summary>
 /// The local file system. Files are opened with share-delete, so a segment can be renamed or deleted while it is being read. This also works on Windows because
-/// no file is memory-mapped.
+/// no file is memory-mapped. Callers must close a file before they replace it or rename its directory.
 /// </summary>
 public sealed class PhysicalDisk : IDisk
 {
@@ -146,7 +146,7 @@ public sealed class PhysicalDisk : IDisk
         {
             FileDescriptors.Shared.Acquire(() =>
             {
-                action(path);
+                SharingViolations.RetryOnWindows(() => action(path));
                 return true;
             });
             FileDescriptors.Shared.RefillSpares();

@@ -89,7 +89,8 @@ internal sealed class PhysicalDiskFile : IDiskFile
     public void SetLength(long length)
     {
         using var lease = Use();
-        RandomAccess.SetLength(lease.Handle, length);
+        var handle = lease.Handle;
+        SharingViolations.RetryOnWindows(() => RandomAccess.SetLength(handle, length));
     }
 
     // The operating system flushes the file, including what was written through an earlier descriptor.
@@ -161,7 +162,11 @@ internal sealed class PhysicalDiskFile : IDiskFile
     {
         try
         {
-            return _descriptors.Acquire(() => File.OpenHandle(Path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+            SafeFileHandle? handle = null;
+            SharingViolations.RetryOnWindows(() =>
+                handle = _descriptors.Acquire(() => File.OpenHandle(Path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete))
+            );
+            return handle!;
         }
         catch (UnauthorizedAccessException e)
         {

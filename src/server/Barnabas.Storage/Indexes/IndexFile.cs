@@ -21,6 +21,7 @@ internal abstract class IndexFile : IDisposable
     private int _persisted;
     private int _maxBytes;
     private bool _disposed;
+    private bool _isMoving;
 
     protected IndexFile(IDisk disk, string path, long baseOffset, int entrySize, int maxBytes)
     {
@@ -152,13 +153,23 @@ internal abstract class IndexFile : IDisposable
         }
     }
 
+    /// <summary>Closes the file and keeps it closed until <see cref="MovedTo"/>.</summary>
+    public void BeginMove()
+    {
+        lock (_lock)
+        {
+            CloseFile();
+            _isMoving = true;
+        }
+    }
+
     /// <summary>Updates the file path after its directory is renamed.</summary>
     public void MovedTo(string path)
     {
         lock (_lock)
         {
             CloseFile();
-            Path = path;
+            (Path, _isMoving) = (path, false);
         }
     }
 
@@ -345,7 +356,7 @@ internal abstract class IndexFile : IDisposable
 
     private IDiskFile File()
     {
-        ObjectDisposedException.ThrowIf(_disposed, this);
+        ObjectDisposedException.ThrowIf(_disposed || _isMoving, this);
         return _file ??= _disk.Open(Path, DiskFileMode.OpenExisting);
     }
 

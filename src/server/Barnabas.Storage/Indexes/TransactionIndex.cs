@@ -20,6 +20,7 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
     private readonly Lock _lock = new();
     private List<AbortedTransaction>? _entries;
     private int _written;
+    private bool _isMoving;
 
     public string Path { get; private set; } = path;
 
@@ -137,10 +138,17 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
         }
     }
 
+    /// <summary>Prevents loading until <see cref="MovedTo"/>. A file that is missing at its old path would be mistaken for an empty index.</summary>
+    public void BeginMove()
+    {
+        lock (_lock)
+            _isMoving = true;
+    }
+
     public void MovedTo(string path)
     {
         lock (_lock)
-            Path = path;
+            (Path, _isMoving) = (path, false);
     }
 
     public void Delete()
@@ -174,6 +182,7 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
     {
         if (_entries is not null)
             return _entries;
+        ObjectDisposedException.ThrowIf(_isMoving, this);
         if (!disk.FileExists(Path))
             return _entries = [];
         var bytes = disk.ReadAllBytes(Path);

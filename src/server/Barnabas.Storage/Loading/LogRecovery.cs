@@ -177,7 +177,6 @@ internal sealed class LogRecovery(
         Save(segment, damage.Position, resume);
         var length = segment.Size - (resume - damage.Position);
         Copy(segment, segment.LogPath, [(0, damage.Position), (resume, segment.Size)]);
-        segment.ReleaseFile();
         segment.OpenExisting(length, segment.LastModifiedMs);
     }
 
@@ -236,6 +235,8 @@ internal sealed class LogRecovery(
             throw;
         }
 
+        // The copy may replace its source, and Windows cannot replace an open file.
+        source.ReleaseFile();
         _disk.Rename(temporary, path);
         _disk.FlushDirectory(directory);
     }

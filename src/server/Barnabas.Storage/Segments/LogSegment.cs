@@ -19,6 +19,7 @@ internal sealed partial class LogSegment : IDisposable
     private readonly long _createdMs;
     private IDiskFile? _file;
     private bool _disposed;
+    private bool _isMoving;
     private int _size;
     private int _sizeAtOpen;
     private int _reserved;
@@ -196,12 +197,30 @@ internal sealed partial class LogSegment : IDisposable
         Transactions.Rename(NameOf(LogFileNames.TxnIndexSuffix));
     }
 
+    /// <summary>Closes the files and keeps them closed until <see cref="MovedTo"/>. A concurrent read fails, and is retried by its log.</summary>
+    public void BeginMove()
+    {
+        lock (_fileLock)
+        {
+            CloseFile();
+            _isMoving = true;
+        }
+
+        Offsets.BeginMove();
+        Times.BeginMove();
+        Transactions.BeginMove();
+    }
+
     /// <summary>Updates the file paths after the directory is renamed.</summary>
     public void MovedTo(string directory)
     {
         Directory = directory;
         lock (_fileLock)
+        {
             CloseFile();
+            _isMoving = false;
+        }
+
         Offsets.MovedTo(NameOf(LogFileNames.IndexSuffix));
         Times.MovedTo(NameOf(LogFileNames.TimeIndexSuffix));
         Transactions.MovedTo(NameOf(LogFileNames.TxnIndexSuffix));
@@ -252,7 +271,7 @@ internal sealed partial class LogSegment : IDisposable
             return file;
         lock (_fileLock)
         {
-            ObjectDisposedException.ThrowIf(_disposed, this);
+            ObjectDisposedException.ThrowIf(_disposed || _isMoving, this);
             return _file ??= _disk.Open(LogPath, DiskFileMode.OpenExisting);
         }
     }

@@ -50,6 +50,9 @@ public sealed class SimulatedDisk : IDisk
     /// <summary>Called with the path, position and length of each read-ahead hint.</summary>
     public Action<string, long, long>? Advised { get; set; }
 
+    /// <summary>Rejects the renames and deletions that Windows rejects. Null for POSIX semantics.</summary>
+    internal WindowsFileRules? WindowsRules { get; init; }
+
     /// <summary>Simulates a power loss and restart. Open files and locks are released, and only some unflushed changes survive.</summary>
     public void Crash()
     {
@@ -59,6 +62,7 @@ public sealed class SimulatedDisk : IDisk
             _isPoweredOff = false;
             CrashAtOperation = null;
             _locks.Clear();
+            WindowsRules?.OnProcessEnded();
             _root.Crash(_random);
         }
     }
@@ -70,6 +74,7 @@ public sealed class SimulatedDisk : IDisk
         {
             _generation++;
             _locks.Clear();
+            WindowsRules?.OnProcessEnded();
         }
     }
 
@@ -88,14 +93,17 @@ public sealed class SimulatedDisk : IDisk
                     existing.SetLength(0);
                 }
 
+                WindowsRules?.OnOpened(existing);
                 return new OpenFile(this, path, existing);
             }
 
             if (mode == DiskFileMode.OpenExisting)
                 throw new FileNotFoundException($"Could not find file '{path}'.", path);
             BeforeChange(path);
+            WindowsRules?.CheckTarget(parent, name, path);
             var created = new SimulatedFileInode { LastModifiedMs = NowMs };
             parent.Add(name, created);
+            WindowsRules?.OnOpened(created);
             return new OpenFile(this, path, created);
         }
     }
@@ -162,6 +170,8 @@ public sealed class SimulatedDisk : IDisk
             if (!parent.Entries.ContainsKey(oldName))
                 throw new FileNotFoundException($"Could not find file '{from}'.", from);
             BeforeChange(from);
+            WindowsRules?.CheckSource(parent.Entries[oldName], from);
+            WindowsRules?.CheckTarget(parent, newName, to);
             parent.Rename(oldName, newName);
         }
     }
@@ -182,6 +192,7 @@ public sealed class SimulatedDisk : IDisk
                 return false;
             BeforeChange(path);
             var (parent, name) = Parent(path);
+            WindowsRules?.OnDeletingFile(parent, name);
             parent.Remove(name);
             return true;
         }
@@ -196,6 +207,7 @@ public sealed class SimulatedDisk : IDisk
                 return;
             BeforeChange(path);
             var (parent, name) = Parent(path);
+            WindowsRules?.CheckSource(parent.Entries[name], path);
             parent.Remove(name);
         }
     }
@@ -349,7 +361,15 @@ public sealed class SimulatedDisk : IDisk
             }
         }
 
-        public void Dispose() => _isClosed = true;
+        public void Dispose()
+        {
+            lock (disk._lock)
+            {
+                if (!_isClosed && _generation == disk._generation)
+                    disk.WindowsRules?.OnClosed(inode);
+                _isClosed = true;
+            }
+        }
 
         private static int LengthWithoutTrailingZeros(ReadOnlySpan<byte> bytes) => bytes.LastIndexOfAnyExcept((byte)0) + 1;
 

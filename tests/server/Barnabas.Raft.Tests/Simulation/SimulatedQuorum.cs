@@ -4,7 +4,9 @@ using Barnabas.Protocol.Messages;
 using Barnabas.Raft.Driver;
 using Barnabas.Raft.Quorum;
 using Barnabas.Raft.Snapshots;
+using Barnabas.Storage;
 using Barnabas.Storage.Disks;
+using Barnabas.Storage.Simulation;
 using Barnabas.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -170,7 +172,9 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
     /// <summary>A simulated node. Its disk and the flushed part of its log survive a crash.</summary>
     internal sealed class Replica(SimulatedQuorum quorum, int id) : IRaftListener
     {
-        private readonly MemoryDisk _disk = new(quorum.Time);
+        private readonly IDisk _disk = int.IsOddInteger(quorum.Seed)
+            ? new SimulatedDisk(new Random(quorum.Seed), quorum.Time) { WindowsRules = new WindowsFileRules() }
+            : new MemoryDisk(quorum.Time);
         private readonly MemoryLog _log = new();
         private readonly HashSet<TaskCompletionSource<IResponse?>> _inFlight = [];
 
@@ -195,7 +199,10 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
             set
             {
                 _log.IsFull = value;
-                _disk.CapacityBytes = value ? 0 : 1L << 30;
+                if (_disk is MemoryDisk memory)
+                    memory.CapacityBytes = value ? 0 : 1L << 30;
+                else
+                    ((SimulatedDisk)_disk).IsFullAt = _ => value;
             }
         }
 

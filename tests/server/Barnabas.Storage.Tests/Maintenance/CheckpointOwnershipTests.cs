@@ -26,6 +26,7 @@ public sealed class CheckpointOwnershipTests : IDisposable
             _fixture.Manager.BeginDelete(StorageFixture.Partition);
         if (fate == "removed by hand")
         {
+            old.Dispose();
             _fixture.Disk.DeleteDirectory(old.Directory);
             _fixture.Disk.FlushDirectory(StorageFixture.LogDir);
         }

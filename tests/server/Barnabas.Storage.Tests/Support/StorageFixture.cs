@@ -16,7 +16,8 @@ internal sealed class StorageFixture : IDisposable
     public StorageFixture(int seed = 1)
     {
         Random = new Random(seed);
-        Disk = new SimulatedDisk(Random, Time);
+        // Windows' rules only add restrictions, so the default seed uses them.
+        Disk = new SimulatedDisk(Random, Time) { WindowsRules = int.IsOddInteger(seed) ? new WindowsFileRules() : null };
         Services = NewServices();
         Disk.CreateDirectory(LogDir);
         Disk.FlushDirectory("/");
