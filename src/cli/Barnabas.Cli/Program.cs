@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Server.Connect;
+using Barnabas.Server;
 using Barnabas.Server.Jvm;
 
 JvmOptions.Current = JvmOptions.Parse(args.Length > 0 ? args[0] : "", Environment.GetEnvironmentVariable, File.ReadAllText);
@@ -20,7 +21,10 @@ void Handle(PosixSignalContext signal)
 
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Handle);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Handle);
-var exitCode = await VerbRunner.RunAsync(VerbContext.OfProcess(stop.Token), args);
+var context = VerbContext.OfProcess(stop.Token);
+int exitCode;
+using (RunningNodes.Register(context, args, stop.Cancel, context.Error))
+    exitCode = await VerbRunner.RunAsync(context, args);
 if (PluginFailures.HostsPlugins)
     Environment.Exit(exitCode);
 return exitCode;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Barnabas.Server;
 
-/// <summary>Process system calls that .NET does not expose.</summary>
+/// <summary>Unix process system calls that .NET does not expose.</summary>
 internal static partial class NativeProcess
 {
     private const int SigTerm = 15;
@@ -10,6 +10,9 @@ internal static partial class NativeProcess
     /// <summary>Sends SIGTERM to a process.</summary>
     /// <returns>False if the process does not exist or belongs to another user.</returns>
     public static bool Terminate(int processId) => Kill(processId, SigTerm) == 0;
+
+    /// <summary>Whether a process exists and this user may signal it. Sends no signal.</summary>
+    public static bool CanSignal(int processId) => Kill(processId, 0) == 0;
 
     /// <summary>Replaces the process image with execv, keeping the process id, terminal and environment. Returns only on failure.</summary>
     /// <returns>The OS error message.</returns>

@@ -9,6 +9,7 @@ using Barnabas.Server.Memory;
 using Barnabas.Server.Otlp;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
+using Barnabas.Transport;
 using Barnabas.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 
@@ -27,6 +28,7 @@ internal static class NodeRunner
     /// <param name="startServices">Starts an additional in-process service. May be null.</param>
     /// <param name="status">Shows log loading progress. Null if the node logs to the console.</param>
     /// <param name="warning">A warning about the configuration to log first, or null.</param>
+    /// <param name="wrapControllerTransport">Decorates the transport of a dedicated controller. May be null.</param>
     public static async Task<int> RunAsync(
         HostContext context,
         BrokerConfig config,
@@ -35,7 +37,8 @@ internal static class NodeRunner
         Action<BrokerNode>? onStarted = null,
         Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? startServices = null,
         IStartupProgress? status = null,
-        string? warning = null
+        string? warning = null,
+        Func<ITransport, ITransport>? wrapControllerTransport = null
     )
     {
         var levels = LogLevels.Load(Path.Combine(context.Home, "config"), "log4j");
@@ -61,7 +64,7 @@ internal static class NodeRunner
         try
         {
             UnmountedDisks.Check(config);
-            await RunAsync(context, config, loggers, logger, onStarted, startServices, status);
+            await RunAsync(context, config, loggers, logger, onStarted, startServices, status, wrapControllerTransport);
             return 0;
         }
         catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
@@ -91,18 +94,20 @@ internal static class NodeRunner
         ILogger logger,
         Action<BrokerNode>? onStarted,
         Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? startServices,
-        IStartupProgress? status
+        IStartupProgress? status,
+        Func<ITransport, ITransport>? wrapControllerTransport
     )
     {
         // Not the cryptographic generator: OpenSSL would be loaded at each start for one number.
         var random = new Random(Random.Shared.Next());
         ProcessThreading.DisableInlineCompletions();
         ProcessThreading.ReservePoolThreads();
+        var transport = new SocketTransport(NodeSockets.Of(config));
         if (config is { IsController: true, IsBroker: false })
         {
             await using var controller = await ControllerNode.StartAsync(
                 config,
-                new SocketTransport(NodeSockets.Of(config)),
+                wrapControllerTransport is null ? transport : wrapControllerTransport(transport),
                 new PhysicalDisk(),
                 context.Time,
                 random,
@@ -118,7 +123,7 @@ internal static class NodeRunner
         using var disk = new NodeDisk(config, context.Time);
         var node = await BrokerNode.StartAsync(
             config,
-            new SocketTransport(NodeSockets.Of(config)),
+            transport,
             disk.Disk,
             context.Time,
             random,
@@ -129,7 +134,9 @@ internal static class NodeRunner
         try
         {
             status?.Clear();
-            await using var export = OtlpOptions.Of(config) is { } options ? StartExport(options, node.ReadMetrics, context.Time, loggers) : null;
+            await using var export = OtlpOptions.Of(config) is { } options
+                ? StartExport(options, node.ReadMetrics, context.Time, loggers, node.RefreshMetricsAsync)
+                : null;
             using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, recordsAppended: node.CountRecordsAppended);
             ServerLogMessages.Started(logger, config.NodeId);
             await using var services = startServices is null ? null : await startServices(node, loggers);
@@ -157,8 +164,9 @@ internal static class NodeRunner
         OtlpOptions options,
         Func<IReadOnlyList<MetricSample>> readMetrics,
         TimeProvider time,
-        ILoggerFactory loggers
-    ) => OtlpExport.Start(options, readMetrics, time, loggers.CreateLogger("Barnabas.Telemetry"));
+        ILoggerFactory loggers,
+        Func<Task>? refresh = null
+    ) => OtlpExport.Start(options, readMetrics, time, loggers.CreateLogger("Barnabas.Telemetry"), refresh);
 }
 
 /// <summary>Displays the progress of log loading while a node starts.</summary>

@@ -1,84 +1,61 @@
-using System.Diagnostics;
-using System.Globalization;
+using Barnabas.Server.Processes;
 
 namespace Barnabas.Server;
 
-/// <summary>A running node process.</summary>
-/// <param name="ProcessId">The process id.</param>
-/// <param name="File">The configuration file, or null.</param>
-/// <param name="IsZooKeeper">Whether it was started in place of a ZooKeeper server.</param>
-internal sealed record RunningNode(int ProcessId, string? File, bool IsZooKeeper)
-{
-    /// <summary>The node's name, which is the directory name of its configuration file.</summary>
-    public string? Name => Path.GetFileName(Path.GetDirectoryName(File));
-
-    /// <summary>Sends SIGTERM to the node.</summary>
-    /// <exception cref="HostException">It belongs to another user.</exception>
-    public void Stop()
-    {
-        if (!NativeProcess.Terminate(ProcessId))
-            throw new HostException($"Process {ProcessId.ToString(CultureInfo.InvariantCulture)} cannot be stopped: it belongs to another user");
-    }
-
-    /// <summary>Reads the node's configuration file. Returns null if it does not exist.</summary>
-    public Dictionary<string, string>? ReadProperties() => File is not null && System.IO.File.Exists(File) ? Configuration.PropertiesFile.Load(File) : null;
-}
-
-/// <summary>Finds the running nodes of a distribution in the process list.</summary>
+/// <summary>Finds and stops an installation's nodes through the <see cref="ProcessTable"/> if there is one, or else the <see cref="NodeRegistry"/>.</summary>
 internal static class RunningNodes
 {
-    private const string ZooKeeperStart = "zookeeper-server-start";
-
-    public static List<RunningNode> Find(HostContext context)
+    /// <summary>Makes this process known to the stop commands if its arguments start a node.</summary>
+    /// <returns>The registration, or null if there is none.</returns>
+    public static IDisposable? Register(HostContext context, string[] arguments, Action onStopRequested, TextWriter warnings)
     {
-        var found = new List<RunningNode>();
-        string[] installationPaths = [Path.Combine(Path.GetFullPath(context.Home), ""), Path.GetFullPath(context.Launcher)];
-        // A node whose connectors need the .NET runtime runs as "dotnet barnabas.dll start".
-        foreach (var process in Process.GetProcessesByName("barnabas").Concat(Process.GetProcessesByName("dotnet")))
-        {
-            using (process)
-            {
-                if (process.Id != Environment.ProcessId && Inspect($"/proc/{process.Id}", process.Id, installationPaths) is { } node)
-                    found.Add(node);
-            }
-        }
-        return found;
-    }
-
-    /// <summary>Reads the procfs directory of a process.</summary>
-    /// <returns>Null if the process is not a node whose executable starts with one of the paths, or if it exits during the call.</returns>
-    internal static RunningNode? Inspect(string directory, int id, string[] paths)
-    {
+        if (!NodeCommand.StartsNode(arguments))
+            return null;
         try
         {
-            var line = File.ReadAllText(Path.Combine(directory, "cmdline")).Split('\0', StringSplitOptions.RemoveEmptyEntries);
-            var isManaged = line.Length > 2 && Path.GetFileName(line[1]) == "barnabas.dll";
-            if (isManaged)
-                line = line[1..];
-            if (line is not [_, "kafka-server-start" or "server-start" or "start" or ZooKeeperStart, ..])
-                return null;
-            var executable = isManaged ? line[0] : ReadLink(directory, "exe") ?? line[0];
-            if (!paths.Any(path => executable.StartsWith(path, StringComparison.Ordinal)))
-                return null;
-            var file = line.Length > 2 && line[1] != "start" ? Path.Combine(ReadLink(directory, "cwd") ?? "/", line[2]) : null;
-            return new RunningNode(id, file, line[1] == ZooKeeperStart);
+            var (home, command) = (Path.GetFullPath(context.Home), NodeCommand.Parse(arguments, Environment.CurrentDirectory));
+            return NodeRegistry.Default.Register(new NodeRecord(Environment.ProcessId, home, Installation.Resolve(home), command), onStopRequested);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
+            // A container with a read-only file system needs no registry, because it has /proc.
+            if (!ProcessTable.IsAvailable)
+                warnings.WriteLine($"The stop commands will not find this node: {error.Message}");
             return null;
         }
     }
 
-    // Null if the process belongs to another user.
-    private static string? ReadLink(string directory, string name)
+    public static List<RunningNode> Find(HostContext context)
     {
-        try
-        {
-            return File.ResolveLinkTarget(Path.Combine(directory, name), returnFinalTarget: false)?.FullName;
-        }
-        catch (UnauthorizedAccessException)
-        {
-            return null;
-        }
+        var installation = new Installation(context.Home, context.Launcher);
+        if (ProcessTable.IsAvailable)
+            return ProcessTable.Find(installation);
+        // Other PID namespaces can share the registry's directory.
+        return NodeRegistry
+            .Default.Find(installation)
+            .FindAll(node => node.ProcessId != Environment.ProcessId && (OperatingSystem.IsWindows() || NativeProcess.CanSignal(node.ProcessId)));
     }
+
+    /// <summary>Requests a graceful shutdown of the nodes, and reports those that belong to other users.</summary>
+    /// <returns>The nodes that are shutting down.</returns>
+    /// <exception cref="HostException">All of the nodes belong to other users.</exception>
+    public static List<RunningNode> Stop(List<RunningNode> nodes, TextWriter warnings)
+    {
+        var stopping = nodes.FindAll(node => node.TryStop());
+        foreach (var node in nodes.Except(stopping))
+        {
+            var message = $"Process {node.ProcessId} cannot be stopped: it belongs to another user";
+            if (stopping.Count == 0)
+                throw new HostException(message);
+            warnings.WriteLine(message);
+        }
+        return stopping;
+    }
+
+    /// <summary>The program that starts a node as a direct child of this process. A batch file would put cmd.exe in between.</summary>
+    public static string ChildLauncher(HostContext context) => OperatingSystem.IsWindows() ? Environment.ProcessPath! : context.Launcher;
+
+    /// <summary>Requests a graceful shutdown of a node that was started with <see cref="ChildLauncher"/>. Returns false if it cannot be reached.</summary>
+    public static bool StopChild(HostContext context, int processId) =>
+        OperatingSystem.IsWindows() ? Find(context).Exists(node => node.ProcessId == processId && node.TryStop()) : NativeProcess.Terminate(processId);
 }

@@ -26,10 +26,10 @@ internal sealed class LogLevels
         var levels = new LogLevels();
         var yaml = Path.Combine(folder, name + "2.yaml");
         if (File.Exists(yaml))
-            levels.ReadYaml(yaml);
+            levels.Read(yaml, levels.ReadYaml);
         var properties = Path.Combine(folder, name + ".properties");
         if (File.Exists(properties))
-            levels.ReadProperties(properties);
+            levels.Read(properties, levels.ReadProperties);
         return levels;
     }
 
@@ -45,11 +45,11 @@ internal sealed class LogLevels
             if (!File.Exists(file))
                 _problems.Add($"The log4j configuration {file} does not exist; its levels are not applied");
             else if (extension is ".YAML" or ".YML")
-                ReadYaml(file);
+                Read(file, ReadYaml);
             else if (extension is ".XML" or ".JSON")
                 _problems.Add($"The levels in {file} are not applied: only log4j files in YAML or properties format are supported");
             else
-                ReadProperties(file);
+                Read(file, ReadProperties);
         }
         if (rootLevel is { Length: > 0 } && !TrySet(ILoggerLevels.Root, rootLevel.Trim()))
             _problems.Add($"KAFKA_LOG4J_ROOT_LOGLEVEL: {rootLevel} is not a valid level");
@@ -128,6 +128,18 @@ internal sealed class LogLevels
         };
 
     // log4j 1 has log4j.rootLogger=LEVEL, APPENDER and log4j.logger.NAME=..., log4j 2 rootLogger.level, and logger.ID.name with logger.ID.level.
+    private void Read(string path, Action<string> read)
+    {
+        try
+        {
+            read(path);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            _problems.Add($"The levels in {path} are not applied: {error.Message}");
+        }
+    }
+
     private void ReadProperties(string path)
     {
         var entries = PropertiesFile.ReadLeniently(path);

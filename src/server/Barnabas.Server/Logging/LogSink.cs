@@ -30,8 +30,6 @@ internal sealed class LogSink : IAsyncDisposable
         _console = console;
         _path = path;
         _time = time;
-        if (path is not null)
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         _writer = Task.Run(WriteAsync);
     }
 
@@ -84,13 +82,16 @@ internal sealed class LogSink : IAsyncDisposable
             if (_file is null || hour != _hour)
                 Roll(hour);
             _file!.Write(bytes);
-            _file.Flush();
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // A full disk or a missing permission must not stop the node or its console output: the next lines retry the file.
             if (!_hasWarned)
-                _console?.Write(LogLevel.Warning, $"Failed to write {_path}: {error.Message}");
+            {
+                // Reported as an error, because some commands show only errors on the console.
+                _console?.Write(LogLevel.Error, $"Failed to write {_path}: {error.Message.TrimEnd('.')}. Set LOG_DIR to a writable directory.");
+                _console?.Flush();
+            }
             _hasWarned = true;
             _file?.Dispose();
             _file = null;
@@ -100,6 +101,7 @@ internal sealed class LogSink : IAsyncDisposable
     private void Roll(string hour)
     {
         _file?.Dispose();
+        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(_path!))!);
         if (File.Exists(_path))
         {
             var written =
@@ -110,7 +112,8 @@ internal sealed class LogSink : IAsyncDisposable
                 File.Move(_path!, $"{_path}.{written}", overwrite: true);
         }
 
-        _file = new FileStream(_path!, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        // Unbuffered, so that closing the file cannot fail on a full disk.
+        _file = new FileStream(_path!, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
         _hour = hour;
     }
 }

@@ -84,7 +84,8 @@ internal sealed class NodeLoggerFactory(LogLevels levels, ILogLayout layout, Log
                         logLevel,
                         category,
                         eventId,
-                        formatter(state, exception),
+                        // Many messages quote an error text that already ends with a period.
+                        formatter(state, exception).Replace(".. Retrying", ". Retrying", StringComparison.Ordinal),
                         state as IReadOnlyList<KeyValuePair<string, object?>>,
                         exception
                     )

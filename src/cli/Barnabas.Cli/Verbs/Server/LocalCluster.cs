@@ -225,7 +225,7 @@ internal sealed class LocalCluster(
 
     private Process Start(string file, bool formats)
     {
-        var start = new ProcessStartInfo(context.Launcher) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(RunningNodes.ChildLauncher(context)) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.ArgumentList.Add("kafka-server-start");
         start.ArgumentList.Add(file);
         if (formats)
@@ -297,10 +297,10 @@ internal sealed class LocalCluster(
         }
     }
 
-    private static async Task StopAsync(List<Process> processes)
+    private async Task StopAsync(List<Process> processes)
     {
         foreach (var process in processes.Where(process => !process.HasExited))
-            NativeProcess.Terminate(process.Id);
+            RunningNodes.StopChild(context, process.Id);
         using var timeout = new CancellationTokenSource(StopTimeout);
         try
         {

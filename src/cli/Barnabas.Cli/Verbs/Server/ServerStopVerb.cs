@@ -4,7 +4,7 @@ using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Server;
 
-/// <summary>kafka-server-stop: sends SIGTERM to the nodes started from this installation.</summary>
+/// <summary>kafka-server-stop: requests a graceful shutdown of the nodes started from this installation.</summary>
 internal sealed class ServerStopVerb : Verb
 {
     public override Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
@@ -16,21 +16,20 @@ internal sealed class ServerStopVerb : Verb
             return Task.FromResult(0);
         var servers = RunningNodes
             .Find(context)
-            .Where(server =>
-                !server.IsZooKeeper
-                && server.ReadProperties() is var properties
-                && Matches(properties, "process.roles", options.ValueOf(role))
-                && Matches(properties, "node.id", options.ValueOf(node))
-            )
-            .ToList();
+            .FindAll(server => !server.IsZooKeeper && HasRoles(server, options.ValueOf(role)) && HasId(server, options.ValueOf(node)));
         if (servers.Count == 0)
             throw new VerbException("No kafka server to stop");
-        foreach (var server in servers)
-            server.Stop();
+        RunningNodes.Stop(servers, context.Error);
         return Task.FromResult(0);
     }
 
-    private static bool Matches(Dictionary<string, string>? properties, string key, string? expected) =>
-        expected is null
-        || properties is not null && properties.TryGetValue(key, out var value) && value.Split(',', StringSplitOptions.TrimEntries).Contains(expected);
+    private static bool HasRoles(RunningNode server, string? expected) =>
+        expected is null || ((server.Command.Roles ?? Read(server, "process.roles")) is { } roles && !Split(expected).Except(Split(roles)).Any());
+
+    private static bool HasId(RunningNode server, string? expected) =>
+        expected is null || expected == (server.Command.NodeId ?? Read(server, "node.id") ?? Read(server, "broker.id"));
+
+    private static string? Read(RunningNode server, string key) => server.ReadProperties()?.GetValueOrDefault(key)?.Trim();
+
+    private static string[] Split(string roles) => roles.Split(',', StringSplitOptions.TrimEntries);
 }

@@ -30,11 +30,10 @@ internal sealed class StopVerb : Verb
         var selected = arguments.Count == 0 ? running : running.FindAll(node => arguments.Contains(node.Name!));
         if (selected.Count == 0)
             throw new VerbException("No nodes are running");
-        foreach (var node in selected)
-            node.Stop();
+        var stopping = RunningNodes.Stop(selected, context.Error);
         // Wait for the processes to exit, so that a restart finds the ports and directories free.
         var startedAt = context.Time.GetTimestamp();
-        while (RunningNodes.Find(context).Find(node => selected.Exists(one => one.ProcessId == node.ProcessId)) is { } slow)
+        while (stopping.Find(node => node.IsRunning) is { } slow)
         {
             if (context.Time.GetElapsedTime(startedAt) > StopTimeout)
                 throw new VerbException(
@@ -43,6 +42,6 @@ internal sealed class StopVerb : Verb
                 );
             await Task.Delay(PollInterval, context.Time, context.Stop);
         }
-        return 0;
+        return arguments.All(name => stopping.Exists(node => node.Name == name)) ? 0 : 1;
     }
 }

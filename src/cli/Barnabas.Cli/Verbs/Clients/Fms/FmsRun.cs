@@ -18,8 +18,8 @@ internal static class FmsRun
         var status = new StatusLine(context);
         return new FmsContext
         {
-            Launcher = context.Launcher,
-            Terminate = NativeProcess.Terminate,
+            Launcher = RunningNodes.ChildLauncher(context),
+            Terminate = processId => RunningNodes.StopChild(context, processId),
             Environment = ClientEnvironment.ForProgram(new ToolLoggerFactory(LevelOf, context.Error, context.Time)) with { Time = context.Time },
             Output = context.Out,
             IsTerminal = context.IsTerminal,
