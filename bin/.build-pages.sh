@@ -15,7 +15,7 @@ if pages_are_old; then
   trap 'rm -rf "$pages/lock"' EXIT
   trap 'exit 130' INT TERM
   if pages_are_old; then
-    echo "Building the console's pages; this happens on first use and after changes, and takes about a minute ..." >&2
+    echo "Building the console's pages. This happens on first use and after changes, and can take several minutes." >&2
     : > "$pages/begin"
     if ! DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 dotnet publish "$home/src/console/Barnabas.WebConsole.Pages" -c Release -p:RunAnalyzers=false -v q -nologo \
         --artifacts-path "$pages/obj" -o "$pages/next" > "$pages/log" 2>&1; then

@@ -1,4 +1,4 @@
 #!/bin/sh
-self=$0
-[ -h "$self" ] || [ "$self" = "${self#*/}" ] && self=$(readlink -f "$self")
+case $0 in */*) self=$0 ;; *) self=./$0 ;; esac
+while [ -h "$self" ]; do link=$(readlink "$self"); case $link in /*) self=$link ;; *) self=${self%/*}/$link ;; esac; done
 exec "${self%/*}/barnabas" kafka-preferred-replica-election "$@"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Writes the launchers bin/NAME.sh, bin/NAME and bin/windows/NAME.bat of every tool.
-cd "$(dirname "$(readlink -f "$0")")/.." || exit 1
+cd "$(dirname "$0")/.." || exit 1
 for name in connect-distributed connect-mirror-maker connect-plugin-path connect-standalone kafka-acls kafka-broker-api-versions \
   kafka-client-metrics kafka-cluster kafka-configs kafka-console-consumer kafka-console-producer kafka-console-share-consumer \
   kafka-consumer-groups kafka-consumer-perf-test kafka-delegation-tokens kafka-delete-records kafka-dump-log kafka-e2e-latency \
@@ -11,7 +11,9 @@ for name in connect-distributed connect-mirror-maker connect-plugin-path connect
   kafka-verifiable-producer kafka-verifiable-share-consumer trogdor zookeeper-server-start zookeeper-server-stop zookeeper-shell; do
   for file in "bin/$name.sh" "bin/$name"; do
     # A program less to run where the launcher is called by its own path.
-    printf '#!/bin/sh\nself=$0\n[ -h "$self" ] || [ "$self" = "${self#*/}" ] && self=$(readlink -f "$self")\nexec "${self%%/*}/barnabas" %s "$@"\n' "$name" > "$file"
+    printf '%s\n' '#!/bin/sh' 'case $0 in */*) self=$0 ;; *) self=./$0 ;; esac' \
+      'while [ -h "$self" ]; do link=$(readlink "$self"); case $link in /*) self=$link ;; *) self=${self%/*}/$link ;; esac; done' \
+      'exec "${self%/*}/barnabas" '"$name"' "$@"' > "$file"
     chmod +x "$file"
   done
   printf '@echo off\r\ncall "%%~dp0barnabas.bat" %s %%*\r\nexit /b %%ERRORLEVEL%%\r\n' "$name" > "bin/windows/$name.bat"
