@@ -167,6 +167,44 @@ public sealed class RecoveryTests
         await orders.AssertSurvivesFailureOfAsync(cluster[1]);
     }
 
+    [Fact]
+    public async Task The_records_of_a_stray_directory_are_recovered_on_a_temporary_node()
+    {
+        await using var cluster = new Cluster();
+        await Setups.StandardAsync(cluster);
+        await cluster.StartAsync();
+        await using var orders = await EventStream.StartAsync(cluster);
+        // The restart raises the leader epoch above that of a new topic.
+        var node = cluster[(await cluster.DescribeAsync(orders.Topic))[0].Leader!.Id];
+        await node.StopAsync();
+        await orders.WaitForProgressAsync();
+        await orders.StopAsync();
+        await node.StartAsync();
+        await cluster.WaitUntilHealthyAsync();
+        var expected = (await Replicas.ReadAsync(cluster, orders.Topic)).Where(record => record.Partition == 0).ToList();
+        await node.KillAsync();
+        var servers = string.Join(',', cluster.Brokers.Where(broker => broker != node).Select(broker => broker.Address));
+        (await Distribution.Barnabas.RunAsync("kafka-topics", "--bootstrap-server", servers, "--delete", "--topic", orders.Topic)).EnsureSuccess();
+        await node.StartAsync();
+
+        var stray = Assert.Single(Directory.GetDirectories(node.LogDirs[0], "orders-0.*-stray"));
+        var listing = await Manual.RunAsync(cluster, "inspect-strays", node, ("DIR", node.LogDirs[0]));
+        Assert.Matches($@"orders-0\.\w+-stray\ntopic_id: .*\n.* lastOffset: {expected[^1].Offset} ", listing);
+
+        await using var rescue = new Cluster();
+        var temporary = Setups.Shipped(rescue.Add(1));
+        await rescue.StartAsync();
+        await Manual.RunAsync(rescue, "create-rescue-topic");
+        Assert.Empty(await Replicas.ReadAsync(rescue, "recovered"));
+        await temporary.StopAsync();
+        await Manual.RunAsync(rescue, "copy-stray", temporary, ("DIR", temporary.LogDirs[0]), ("STRAY", stray));
+        await rescue.StartAsync();
+        Assert.Equal(string.Concat(expected.Select(record => $"{record.Value}\n")), await Manual.RunAsync(rescue, "read-stray"));
+        await temporary.KillAsync();
+        await rescue.StartAsync();
+        Assert.Equal(expected, await Replicas.ReadAsync(rescue, "recovered"));
+    }
+
     /// <summary>Flips a bit in the first batch of orders-0, and returns the base offset of the second batch.</summary>
     private static async Task<long> CorruptFirstBatchAsync(ClusterNode node)
     {
