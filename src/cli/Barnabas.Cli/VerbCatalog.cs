@@ -7,6 +7,7 @@ using Barnabas.Cli.Verbs.Admin.Configs;
 using Barnabas.Cli.Verbs.Admin.ConsumerGroups;
 using Barnabas.Cli.Verbs.Admin.Features;
 using Barnabas.Cli.Verbs.Admin.Groups;
+using Barnabas.Cli.Verbs.Admin.Maintenance;
 using Barnabas.Cli.Verbs.Admin.Offsets;
 using Barnabas.Cli.Verbs.Admin.Quorum;
 using Barnabas.Cli.Verbs.Admin.Replication;
@@ -43,7 +44,14 @@ internal static class VerbCatalog
         new("stop", null, "stops this installation's nodes: all, or by name (s3)", () => new StopVerb()),
         new("server-start", "kafka-server-start", "runs a node from a configuration file", () => new ServerStartVerb()),
         new("console", null, "runs the web console for a cluster", () => new ConsoleVerb(), ""),
-        new("topics", "kafka-topics", "creates, lists, describes, alters and deletes topics", () => new TopicsVerb(), "topic"),
+        new(
+            "topics",
+            "kafka-topics",
+            "creates, lists, describes, alters and deletes topics",
+            () => new TopicsVerb(),
+            "topic",
+            Extras: [new("set-replication", null, "Change the replication factor of topics.", () => new SetReplicationVerb())]
+        ),
         new("console-consumer", "kafka-console-consumer", "prints the records of topics", () => new ConsoleConsumerVerb(), ""),
         new(
             "console-share-consumer",
@@ -116,9 +124,15 @@ internal static class VerbCatalog
         new(
             "cluster",
             "kafka-cluster",
-            "shows the cluster id and endpoints, and unregisters brokers",
+            "checks health, rebalances, removes nodes, and shows the cluster id and endpoints",
             () => new ClusterVerb(),
-            BrokerPrecedesSubcommand: false
+            BrokerPrecedesSubcommand: false,
+            Extras:
+            [
+                new("health", null, "List problems, or check that a node can stop.", () => new HealthVerb()),
+                new("rebalance", null, "Spread replicas and leaders evenly.", () => new RebalanceVerb()),
+                new("decommission", null, "Move a node's replicas and remove the node.", () => new DecommissionVerb()),
+            ]
         ),
         new("broker-api-versions", "kafka-broker-api-versions", "shows the API versions that brokers support", () => new BrokerApiVersionsVerb(), ""),
         new("features", "kafka-features", "shows and changes feature levels", () => new FeaturesVerb(), BrokerPrecedesSubcommand: true),

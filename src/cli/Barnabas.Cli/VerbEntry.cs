@@ -16,6 +16,7 @@ namespace Barnabas.Cli;
 /// For commands without the positional shorthand, whether --bootstrap-server precedes the subcommand. Null if the option is not supported.
 /// </param>
 /// <param name="SpecifiesBrokers">Tests whether the arguments specify brokers in a command-specific way. May be null.</param>
+/// <param name="Extras">The subcommands that the Kafka tool does not have, or null. See <see cref="ExtraCommands"/>.</param>
 internal sealed record VerbEntry(
     string Name,
     string? Script,
@@ -24,7 +25,8 @@ internal sealed record VerbEntry(
     string? Subject = null,
     IReadOnlyList<string>? Commands = null,
     bool? BrokerPrecedesSubcommand = null,
-    Predicate<IReadOnlyList<string>>? SpecifiesBrokers = null
+    Predicate<IReadOnlyList<string>>? SpecifiesBrokers = null,
+    IReadOnlyList<VerbEntry>? Extras = null
 )
 {
     /// <summary>Whether the command accepts --bootstrap-server.</summary>

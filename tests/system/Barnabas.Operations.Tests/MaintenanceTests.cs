@@ -24,6 +24,7 @@ public sealed class MaintenanceTests
         foreach (var node in cluster.Brokers)
         {
             await orders.WaitForProgressAsync();
+            await Manual.RunAsync(cluster, "can-stop", node);
             await node.StopAsync();
             await orders.WaitForProgressAsync();
             node.Distribution = Distribution.Barnabas;
@@ -77,12 +78,8 @@ public sealed class MaintenanceTests
 
         Manual.Configure(added, "three-machines", [cluster[1], cluster[2], added]);
         await added.StartAsync();
-        if (!isLost)
-            await Manual.RunAsync(cluster, "cordon-broker", old);
-        await Manual.RunAsync(cluster, "move-all-replicas", old, ("BROKERS", "1,2,4"));
+        await Manual.RunAsync(cluster, "decommission", old);
         await old.StopAsync();
-        await Manual.RunAsync(cluster, "remove-voter", old);
-        await Manual.RunAsync(cluster, "unregister-broker", old);
 
         await cluster.WaitForVotersAsync(1, 2, 4);
         Assert.Equal([1, 2, 4], (await cluster.Admin.DescribeClusterAsync(includeFencedBrokers: true)).Nodes.Select(node => node.Id).Order());

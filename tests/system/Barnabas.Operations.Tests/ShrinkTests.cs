@@ -18,9 +18,10 @@ public sealed class ShrinkTests
         await table.StopAsync();
         await using var orders = await EventStream.StartAsync(cluster);
 
-        await Manual.RunAsync(cluster, "cordon-broker", cluster[3]);
-        await Manual.RunAsync(cluster, "lower-replication-factor", cluster[3], ("BROKERS", "1,2"));
-        // Without the cordon, the restart of node 1 would put replicas of the internal topics back on node 3.
+        await Manual.RunAsync(cluster, "shrink", cluster[3], ("OPTIONS", "--keep-voter"));
+        // Node 3 registers again. Without its cordon, the restart of node 1 would put replicas of the internal topics back on it.
+        await cluster[3].StopAsync();
+        await cluster[3].StartAsync();
         foreach (var node in cluster.Brokers.Take(2))
         {
             await node.StopAsync();
@@ -34,11 +35,8 @@ public sealed class ShrinkTests
         await Manual.RunAsync(cluster, "unregister-broker", cluster[3]);
         await AssertOnlyNodesAsync(cluster, orders, 1, 2);
 
-        await Manual.RunAsync(cluster, "cordon-broker", cluster[2]);
-        await Manual.RunAsync(cluster, "lower-replication-factor", cluster[2], ("BROKERS", "1"));
-        await Manual.RunAsync(cluster, "remove-voter", cluster[2]);
+        await Manual.RunAsync(cluster, "shrink", cluster[2], ("OPTIONS", "--allow-below-min-isr"));
         await cluster[2].StopAsync();
-        await Manual.RunAsync(cluster, "unregister-broker", cluster[2]);
         await AssertOnlyNodesAsync(cluster, orders, 1);
 
         await orders.StopAsync();

@@ -18,7 +18,7 @@ internal static class VerbRunner
         catch (UsageException usage)
         {
             await FlushAsync(context);
-            (usage.ToStandardError ? context.Error : context.Out).Write(usage.Message);
+            (usage.ToStandardError ? context.Error : context.Out).Write(usage.Message + ExtraCommands.Help(arguments));
             return usage.ExitCode;
         }
         catch (Exception error) when (Environment.GetEnvironmentVariable("BARNABAS_TRACE") is not "1")
@@ -52,6 +52,7 @@ internal static class VerbRunner
         if (entry.Name is not ("stop" or "server-stop" or "zookeeper-server-stop" or "completion" or "dump-log" or "metadata-shell" or "storage"))
             JvmSecurityProperties.Check(JvmOptions.Current, Environment.GetEnvironmentVariable(JvmSecurityProperties.IgnoreVariable));
         var rest = arguments.Skip(1).ToList();
+        entry = ExtraCommands.Take(ExtraCommands.Of(entry, arguments[0]), rest) ?? entry;
         if (!arguments[0].StartsWith("kafka-", StringComparison.Ordinal))
         {
             PositionalArguments.Translate(entry, rest);

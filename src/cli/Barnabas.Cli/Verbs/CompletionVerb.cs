@@ -86,6 +86,7 @@ internal sealed partial class CompletionVerb : Verb
             .Matches(help)
             .Select(m => m.Value)
             .Concat(commands)
+            .Concat(command is null ? ExtraCommands.Of(verb, words[0]).Select(extra => extra.Name) : [])
             .Distinct(StringComparer.Ordinal)
             .Where(option => option.StartsWith(words[^1], StringComparison.Ordinal))
             .Order(StringComparer.Ordinal);

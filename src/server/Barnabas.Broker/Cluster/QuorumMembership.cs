@@ -23,6 +23,7 @@ internal sealed class QuorumMembership : IAsyncDisposable
     private readonly ControllerChannel _controller;
     private readonly string _clusterId;
     private readonly bool _joins;
+    private readonly bool _isBroker;
     private readonly bool _replacesOwnVoter;
     private readonly TimeSpan _silenceBeforeEviction;
     private readonly TimeProvider _time;
@@ -41,6 +42,7 @@ internal sealed class QuorumMembership : IAsyncDisposable
         _controller = controller;
         _clusterId = clusterId;
         _joins = config.GetBoolean("controller.quorum.auto.join.enable");
+        _isBroker = config.IsBroker;
         _replacesOwnVoter = config.FormatsEmptyDirectories && !config.IsSet("controller.quorum.auto.join.enable");
         _silenceBeforeEviction = 2 * TimeSpan.FromMilliseconds(config.GetInt("controller.quorum.fetch.timeout.ms"));
         _time = time;
@@ -113,6 +115,9 @@ internal sealed class QuorumMembership : IAsyncDisposable
                 FormationLogMessages.StaleVoter(_logger, self.Key.Id, known.Key.DirectoryId);
             return true;
         }
+        // A combined node whose broker is not registered is either starting or decommissioned, and must not count toward the majority.
+        if (_isBroker && _quorum.Loader.Image.Cluster.Broker(self.Key.Id) is null)
+            return false;
         if (known is null)
             await JoinAsync(self);
         else if (await IsDownAsync(known.Key))

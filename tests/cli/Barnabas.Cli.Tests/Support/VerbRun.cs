@@ -15,7 +15,10 @@ internal sealed record VerbRun(int Status, string Out, string Error)
     /// <summary>Runs a command as if on a terminal, which enables progress output.</summary>
     public static Task<VerbRun> RunOnTerminalAsync(params string[] arguments) => RunAsync([], isTerminal: true, arguments);
 
-    private static async Task<VerbRun> RunAsync(byte[] input, bool isTerminal, string[] arguments)
+    /// <summary>Runs a command that the token interrupts, as Ctrl+C does.</summary>
+    public static Task<VerbRun> RunUntilAsync(string[] arguments, CancellationToken stop) => RunAsync([], isTerminal: false, arguments, stop);
+
+    private static async Task<VerbRun> RunAsync(byte[] input, bool isTerminal, string[] arguments, CancellationToken stop = default)
     {
         using var output = new MemoryStream();
         using var error = new StringWriter();
@@ -30,7 +33,7 @@ internal sealed record VerbRun(int Status, string Out, string Error)
                 Home = AppContext.BaseDirectory,
                 LogDirectory = AppContext.BaseDirectory,
                 IsTerminal = isTerminal,
-                Stop = CancellationToken.None,
+                Stop = stop,
             },
             arguments
         );

@@ -29,7 +29,7 @@ internal static partial class Manual
         environment["LOG_DIR"] = cluster.Folder;
         if (node is not null)
             (environment["ID"], environment["CONFIG"]) = ($"{node.Id}", node.WriteConfig());
-        var script = Text(step).Replace("bin/kafka-", $"{Distribution.Barnabas.Home}/bin/kafka-", StringComparison.Ordinal);
+        var script = Tool().Replace(Text(step), tool => $"{Distribution.Barnabas.Home}/{tool.Value}");
         var result = await Command.RunAsync("bash", ["-euo", "pipefail", "-c", $"cd {cluster.Folder}\n{script}"], environment: environment);
         return result.EnsureSuccess().Output;
     }
@@ -57,6 +57,9 @@ internal static partial class Manual
 
     [GeneratedRegex(@"(?:<!-- step: (?<name>[a-z-]+) -->\s*)?```(?:sh|properties)\n(?<text>.*?)```", RegexOptions.Singleline)]
     private static partial Regex Block();
+
+    [GeneratedRegex("bin/(?:kafka-|barnabas)")]
+    private static partial Regex Tool();
 
     [GeneratedRegex(@"server0(?<number>[1-3]):(?<port>\d+)")]
     private static partial Regex Machine();

@@ -53,7 +53,7 @@ internal sealed class Argument
         Kind switch
         {
             ArgumentKind.Flag or ArgumentKind.Version => Names[0],
-            ArgumentKind.Positional => $"[{Names[0]} [{Names[0]} ...]]",
+            ArgumentKind.Positional => Metavar ?? $"[{Names[0]} [{Names[0]} ...]]",
             ArgumentKind.Many => $"{Names[0]} {Metavar} [{Metavar} ...]",
             _ => $"{Names[0]} {Metavar}",
         };

@@ -156,14 +156,15 @@ internal sealed class ArgumentParser
     /// <summary>The option added by <see cref="WithJson"/>, or null.</summary>
     internal Argument? Json { get; private set; }
 
-    /// <summary>Adds positional arguments.</summary>
-    public Argument Positional(string name, string help) =>
+    /// <summary>Adds positional arguments. Unless a usage text is given, the usage shows them as an optional list.</summary>
+    public Argument Positional(string name, string help, string? usage = null) =>
         Add(
             new Argument
             {
                 Names = [name],
                 Kind = ArgumentKind.Positional,
                 Help = help,
+                Metavar = usage,
             }
         );
 

@@ -2,6 +2,8 @@ using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
+using Barnabas.Operations.Health;
+using Barnabas.Operations.Snapshots;
 using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Verbs.Admin.Cluster;
@@ -9,6 +11,8 @@ namespace Barnabas.Cli.Verbs.Admin.Cluster;
 /// <summary>kafka-cluster: shows the cluster id and endpoints, and unregisters decommissioned brokers.</summary>
 internal sealed class ClusterVerb : Verb
 {
+    private static readonly TimeSpan ReplicaCheckTimeout = TimeSpan.FromSeconds(5);
+
     private readonly ArgumentParser _parser = new("kafka-cluster", "The Kafka cluster tool.");
     private readonly Target _id;
     private readonly Target _unregister;
@@ -41,6 +45,9 @@ internal sealed class ClusterVerb : Verb
         }
         else if (target == _unregister)
         {
+            // The warnings go to standard error and need no confirmation, so that scripts written for Kafka's tool keep working.
+            foreach (var warning in await CheckReplicasAsync(context, admin, call))
+                context.Error.WriteLine($"Warning: {warning}");
             await UnregisterAsync(context, admin, call.IntOf(_brokerId));
         }
         else
@@ -49,6 +56,27 @@ internal sealed class ClusterVerb : Verb
         }
 
         return 0;
+    }
+
+    private async Task<List<string>> CheckReplicasAsync(VerbContext context, AdminClient admin, ArgumentSet call)
+    {
+        var brokerId = call.IntOf(_brokerId);
+        var notChecked = $"Cannot check whether broker {brokerId} has the last copy of a partition";
+        if (call.Has(_unregister.BootstrapController))
+            return [$"{notChecked}: the check needs --bootstrap-server."];
+        try
+        {
+            var cluster = await new SnapshotReader(admin, context.Time, ReplicaCheckTimeout).ReadAsync(context.Stop);
+            return
+            [
+                .. HealthChecks.CheckSnapshot(cluster).Select(finding => $"{notChecked}: {finding.Problem}"),
+                .. NodeSafety.CheckUnregister(cluster, brokerId).Select(finding => finding.ToString()),
+            ];
+        }
+        catch (KafkaException error)
+        {
+            return [$"{notChecked}: {error.Message}"];
+        }
     }
 
     private static async Task UnregisterAsync(VerbContext context, AdminClient admin, int brokerId)

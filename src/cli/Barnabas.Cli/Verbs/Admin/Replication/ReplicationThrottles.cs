@@ -2,18 +2,13 @@ using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
+using static Barnabas.Operations.ThrottleKeys;
 
 namespace Barnabas.Cli.Verbs.Admin.Replication;
 
 /// <summary>Sets and clears replication throttles for reassignments (KIP-73).</summary>
 internal sealed class ReplicationThrottles(VerbContext context, AdminClient admin)
 {
-    private const string LeaderRate = "leader.replication.throttled.rate";
-    private const string FollowerRate = "follower.replication.throttled.rate";
-    private const string DirectoryRate = "replica.alter.log.dirs.io.max.bytes.per.second";
-    private const string LeaderReplicas = "leader.replication.throttled.replicas";
-    private const string FollowerReplicas = "follower.replication.throttled.replicas";
-
     /// <summary>Sets the throttle rates. Call before starting the reassignment.</summary>
     /// <param name="requested">The target assignments.</param>
     /// <param name="current">The current assignments.</param>
@@ -104,7 +99,7 @@ internal sealed class ReplicationThrottles(VerbContext context, AdminClient admi
     /// Alters broker configs, skipping offline brokers so that replicas can still be moved off them. An offline broker cannot accept the change and has no
     /// traffic to throttle.
     /// </summary>
-    private async Task AlterBrokersAsync(IEnumerable<int> ids, IReadOnlyList<AlterConfig> changes)
+    public async Task AlterBrokersAsync(IEnumerable<int> ids, IReadOnlyList<AlterConfig> changes)
     {
         var brokers = ids.Intersect(await admin.LiveBrokersAsync(context.Stop))
             .Select(broker => new ConfigResource(ConfigResourceType.Broker, broker.ToString(CultureInfo.InvariantCulture)));

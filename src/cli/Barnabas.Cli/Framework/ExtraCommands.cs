@@ -1,0 +1,25 @@
+namespace Barnabas.Cli.Framework;
+
+/// <summary>Subcommands that Barnabas adds to a Kafka tool. Only <c>barnabas COMMAND</c> has them, so the script's usage stays identical to Kafka's.</summary>
+internal static class ExtraCommands
+{
+    public static IReadOnlyList<VerbEntry> Of(VerbEntry entry, string invokedAs) => invokedAs == entry.Name && entry.Extras is { } extras ? extras : [];
+
+    /// <summary>Removes the subcommand from the arguments and returns it, or returns null. Connection options may precede it.</summary>
+    public static VerbEntry? Take(IReadOnlyList<VerbEntry> extras, List<string> arguments)
+    {
+        var at = 0;
+        while (at < arguments.Count && arguments[at].Split('=', 2) is ["--bootstrap-server" or "--command-config", .. var inlineValue])
+            at += inlineValue.Length > 0 ? 1 : 2;
+        var found = extras.FirstOrDefault(extra => extra.Name == arguments.ElementAtOrDefault(at));
+        if (found is not null)
+            arguments.RemoveAt(at);
+        return found;
+    }
+
+    /// <summary>Returns the text to append to a command's usage. It is empty unless the arguments request the top-level usage.</summary>
+    public static string Help(IReadOnlyList<string> arguments) =>
+        arguments is [_] or [_, "--help" or "-h"] && VerbCatalog.TryFind(arguments[0], out var entry) && Of(entry, arguments[0]) is { Count: > 0 } extras
+            ? $"\nadditional commands of barnabas {entry.Name}:\n{string.Concat(extras.Select(extra => $"    {extra.Name, -21}{extra.Summary}\n"))}"
+            : "";
+}

@@ -1,0 +1,83 @@
+using System.Globalization;
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Operations;
+using Barnabas.Operations.Planning;
+using Barnabas.Operations.Snapshots;
+
+namespace Barnabas.Cli.Verbs.Admin.Maintenance;
+
+/// <summary>barnabas cluster decommission: cordons a broker, moves its replicas, unregisters it and removes its voter. Completed steps are skipped.</summary>
+internal sealed class DecommissionVerb : ChangeVerb
+{
+    private readonly Argument _id;
+    private readonly Argument _keepVoter;
+    private readonly Argument _lowerFactor;
+    private readonly Argument _belowMinIsr;
+
+    public DecommissionVerb()
+        : base("cluster decommission", "Removes a running or lost node: moves its replicas, unregisters its broker and removes its voter.")
+    {
+        _id = Parser.Positional("ID", "The node to remove.", usage: "ID");
+        _keepVoter = Parser.Flag("--keep-voter", "Remove only the broker. The node stays in the controller quorum.");
+        _lowerFactor = Parser.Flag("--lower-replication-factor", "Drop a replica if no other broker can take it. The last copy is never dropped.");
+        _belowMinIsr = AddBelowMinIsrFlag();
+    }
+
+    protected override async Task ChangeAsync(ChangeSession session, ArgumentSet call, PlanOptions options)
+    {
+        if (call.ValuesOf(_id) is not [var text] || !int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+            throw Parser.Error("argument ID: expected one node ID");
+        options = options with { MayLowerFactor = call.Has(_lowerFactor), MayGoBelowMinIsr = call.Has(_belowMinIsr) };
+
+        var cluster = await session.ReadAsync();
+        session.RequireSafe(Plan(cluster));
+        var node = new NodeRemoval(session, id);
+        if (!cluster.HasNode(id))
+        {
+            // Before Apache Kafka 4.0, a fenced broker can be registered without being listed.
+            if (session.IsDryRun || !await node.UnregisterAsync())
+                session.Report.Print($"Node {id} is not a member of this cluster.");
+            return;
+        }
+
+        var broker = cluster.Brokers.GetValueOrDefault(id);
+        if (broker is { AcceptsReplicas: true })
+            await node.CordonAsync();
+        if (!cluster.IsLive(id))
+            await node.CancelIncomingMovesAsync(cluster);
+        if (broker is not null || cluster.PartitionsOn(id).Any())
+        {
+            var executor = new PlanExecutor(session, partition => partition.Replicas.Contains(id));
+            cluster = await executor.RunAsync(session.IsDryRun ? cluster : await session.ReadAsync(), Plan);
+            // The broker goes first, because a Barnabas node whose broker is unregistered does not rejoin the quorum.
+            await node.UnregisterAsync();
+            await executor.ElectPreferredLeadersAsync(cluster, session.Report.Partitions);
+            if (!session.IsDryRun)
+                cluster = await RequireEmptyAsync(session, id, Plan);
+        }
+
+        var voter = cluster.Quorum?.Find(id);
+        if (voter is not null && call.Has(_keepVoter))
+        {
+            session.Report.Print($"Node {id} stays a voter. Restart it with process.roles=controller.");
+            return;
+        }
+        if (voter is not null)
+            await node.RemoveVoterAsync(voter, mayRejoin: voter.IsCaughtUp && broker is not { IsLive: true, AutoJoins: false });
+        if (!session.IsDryRun)
+            session.Report.Print($"Node {id} is decommissioned. Stop it and disable its service: it registers again if it restarts.");
+
+        ReassignmentPlan Plan(ClusterState state) => DecommissionPlanner.Plan(state, id, call.Has(_keepVoter), options);
+    }
+
+    // The protocol has no conditional unregistration, so a topic with a manual assignment can still arrive after the last check.
+    private static async Task<ClusterState> RequireEmptyAsync(ChangeSession session, int id, Func<ClusterState, ReassignmentPlan> plan)
+    {
+        var cluster = await session.ReadAsync();
+        if (cluster.PartitionsOn(id).Select(partition => partition.Id).ToList() is { Count: > 0 } late)
+            throw new VerbException($"Broker {id} was assigned new replicas: {Summaries.Of(late)}. Keep its disks, restart it, and run the command again.");
+        session.RequireSafe(plan(cluster));
+        return cluster;
+    }
+}

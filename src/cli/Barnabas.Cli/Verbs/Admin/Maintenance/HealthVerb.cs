@@ -1,0 +1,78 @@
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Client.Admin;
+using Barnabas.Operations;
+using Barnabas.Operations.Health;
+using Barnabas.Operations.Snapshots;
+using Barnabas.Protocol;
+using Barnabas.Server;
+
+namespace Barnabas.Cli.Verbs.Admin.Maintenance;
+
+/// <summary>barnabas cluster health: reports problems and their remedies, or whether a node can be stopped.</summary>
+internal sealed class HealthVerb : MaintenanceVerb
+{
+    private readonly Argument _canStop;
+
+    public HealthVerb()
+        : base(
+            "cluster health",
+            "Lists the cluster's problems and their remedies. Exits with code 1 on a warning or a critical problem.",
+            defaultTimeoutMs: 10_000
+        ) =>
+        _canStop = Parser.Value(
+            "--can-stop",
+            "Check only whether stopping this node is safe. Exits with code 0 if it is.",
+            type: ArgumentType.Integer,
+            metavar: "ID"
+        );
+
+    protected override async Task<int> RunAsync(VerbContext context, ArgumentSet call, AdminClient admin, SnapshotReader snapshots)
+    {
+        int? nodeId = call.Has(_canStop) ? call.IntOf(_canStop) : null;
+        var (cluster, findings) = await CheckAsync(snapshots, nodeId, context.Stop);
+        var isGood = findings.TrueForAll(finding => finding.Severity == Severity.Info);
+        if (call.Has(Json))
+        {
+            context.Out.WriteLine(ToJson(nodeId, isGood, findings));
+        }
+        else
+        {
+            findings.ForEach(finding => context.Out.WriteLine(FindingFormat.ToText(finding)));
+            var not = isGood ? "" : "not ";
+            context.Out.WriteLine(nodeId is null ? $"The cluster is {not}healthy{Describe(cluster)}." : $"It is {not}safe to stop node {nodeId}.");
+        }
+        return isGood ? 0 : 1;
+    }
+
+    private static async Task<(ClusterState? Cluster, List<Finding> Findings)> CheckAsync(SnapshotReader snapshots, int? nodeId, CancellationToken stop)
+    {
+        try
+        {
+            var cluster = await snapshots.ReadAsync(stop);
+            return (cluster, nodeId is { } id ? NodeSafety.CheckStop(cluster, id) : HealthChecks.Run(cluster));
+        }
+        catch (KafkaException error)
+        {
+            const string remedy = "Check that the brokers and a majority of the controllers are running, and check --bootstrap-server and --command-config.";
+            return (null, [new(Severity.Critical, "unreadable", $"Failed to read the cluster's state: {error.Message}", remedy)]);
+        }
+    }
+
+    private static string Describe(ClusterState? cluster) =>
+        cluster is { Quorum: { } quorum }
+            ? $": {Summaries.Count(cluster.Brokers.Count, "broker")}, {Summaries.Count(quorum.Voters.Count, "voter")}, "
+                + $"{Summaries.Count(cluster.Partitions.Count, "partition")}, active controller {quorum.LeaderId}"
+            : "";
+
+    private static string ToJson(int? nodeId, bool isGood, List<Finding> findings) =>
+        JsonText.Of(json =>
+        {
+            json.WriteStartObject();
+            if (nodeId is { } id)
+                json.WriteNumber("nodeId", id);
+            json.WriteBoolean(nodeId is null ? "healthy" : "canStop", isGood);
+            json.WriteFindings(findings);
+            json.WriteEndObject();
+        });
+}

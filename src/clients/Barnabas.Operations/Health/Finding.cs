@@ -1,0 +1,36 @@
+using Barnabas.Operations.Snapshots;
+using Barnabas.Protocol;
+
+namespace Barnabas.Operations.Health;
+
+internal enum Severity
+{
+    /// <summary>Advice that does not make the cluster unhealthy.</summary>
+    Info,
+
+    /// <summary>Redundancy or capacity is reduced.</summary>
+    Warning,
+
+    /// <summary>Reads, writes or metadata changes fail, or the state of the cluster is unknown.</summary>
+    Critical,
+}
+
+/// <summary>A problem and its remedy. The code is a stable identifier for scripts and translations.</summary>
+internal sealed record Finding(Severity Severity, string Code, string Problem, string Remedy)
+{
+    public IReadOnlyList<int> Nodes { get; init; } = [];
+
+    public IReadOnlyList<TopicPartition> Partitions { get; init; } = [];
+
+    /// <summary>Creates a finding that lists the affected nodes after the title. Returns null if no node is affected.</summary>
+    public static Finding? ForNodes(Severity severity, string code, string title, IEnumerable<int> affected, string remedy) =>
+        affected.Distinct().Order().ToList() is { Count: > 0 } ids ? new(severity, code, $"{title}: {Summaries.Of(ids)}.", remedy) { Nodes = ids } : null;
+
+    /// <summary>Creates a finding that lists the affected partitions after the title. Returns null if no partition is affected.</summary>
+    public static Finding? ForPartitions(Severity severity, string code, string title, IEnumerable<PartitionState> affected, string remedy) =>
+        affected.Select(partition => partition.Id).ToList() is { Count: > 0 } ids
+            ? new(severity, code, $"{title}: {Summaries.Of(ids)}.", remedy) { Partitions = ids }
+            : null;
+
+    public override string ToString() => $"{Problem} {Remedy}";
+}

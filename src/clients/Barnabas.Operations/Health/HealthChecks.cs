@@ -1,0 +1,189 @@
+using Barnabas.Operations.Planning;
+using Barnabas.Operations.Snapshots;
+
+namespace Barnabas.Operations.Health;
+
+/// <summary>Finds the problems of a cluster. Performs no I/O.</summary>
+internal static class HealthChecks
+{
+    private const int MinFreeDiskPercent = 5;
+
+    /// <summary>Returns all findings, the most severe first.</summary>
+    public static List<Finding> Run(ClusterState cluster)
+    {
+        Finding?[] all = [.. CheckSnapshot(cluster), .. CheckNodes(cluster), .. CheckDisks(cluster), .. CheckReplication(cluster), .. CheckPlacement(cluster)];
+        return [.. all.OfType<Finding>().OrderByDescending(finding => finding.Severity)];
+    }
+
+    /// <summary>Returns the reasons why the snapshot may be stale or incomplete.</summary>
+    public static IEnumerable<Finding> CheckSnapshot(ClusterState cluster)
+    {
+        if (cluster.Quorum is null)
+            yield return new(
+                Severity.Critical,
+                "no-quorum",
+                "No active controller responds, so the brokers' metadata may be stale.",
+                "Start a majority of the controllers, and check the network between the nodes."
+            );
+        foreach (var gap in cluster.Gaps)
+            yield return new(Severity.Critical, "incomplete-view", gap, "Correct this first: the checks need the current state of every topic.");
+    }
+
+    private static IEnumerable<Finding?> CheckNodes(ClusterState cluster)
+    {
+        const string startOrRemove = "Start each node. If a node is permanently lost, run: barnabas cluster decommission ID";
+        var brokers = cluster.Brokers.Keys.Union(cluster.Partitions.SelectMany(partition => partition.Replicas));
+        yield return Finding.ForNodes(
+            Severity.Warning,
+            "broker-down",
+            "Brokers that are fenced, unreachable or unregistered",
+            brokers.Where(id => !cluster.IsLive(id)),
+            startOrRemove
+        );
+        yield return Finding.ForNodes(
+            Severity.Info,
+            "broker-cordoned",
+            "Cordoned brokers, which get no new replicas",
+            cluster.Brokers.Values.Where(broker => broker.IsCordoned).Select(broker => broker.Id),
+            "Finish the decommission, or run: barnabas configs alter --entity-type brokers --entity-name ID --delete-config cordoned.log.dirs"
+        );
+        if (cluster.Quorum is not { } quorum)
+            yield break;
+        yield return Finding.ForNodes(
+            Severity.Warning,
+            "voter-down",
+            "Voters that are offline or lagging",
+            quorum.Voters.Where(voter => !voter.IsCaughtUp).Select(voter => voter.Id),
+            startOrRemove
+        );
+        if (quorum.Voters.Count < 3 && cluster.Brokers.Count > 1)
+            yield return new(
+                Severity.Info,
+                "small-quorum",
+                $"A quorum of {Summaries.Count(quorum.Voters.Count, "voter")} tolerates no failure.",
+                "Run three controllers."
+            );
+    }
+
+    private static IEnumerable<Finding> CheckDisks(ClusterState cluster)
+    {
+        foreach (var broker in cluster.Brokers.Values)
+        {
+            foreach (var (path, directory) in broker.Directories)
+            {
+                var name = $"Log directory {path} of broker {broker.Id}";
+                if (directory.Error is not null)
+                    yield return new(Severity.Warning, "log-dir-offline", $"{name} is offline.", "Repair or replace the disk, and restart the broker.")
+                    {
+                        Nodes = [broker.Id],
+                    };
+                else if (directory.UsableBytes is { } free && free < directory.TotalBytes / 100 * MinFreeDiskPercent)
+                    yield return new(
+                        Severity.Warning,
+                        "disk-almost-full",
+                        $"{name} has only {Summaries.Megabytes(free)} free.",
+                        "Lower the retention of large topics, or add a disk or a broker."
+                    )
+                    {
+                        Nodes = [broker.Id],
+                    };
+            }
+        }
+    }
+
+    private static IEnumerable<Finding?> CheckReplication(ClusterState cluster)
+    {
+        const string restoreReplicas = "Start the missing brokers and wait for them to catch up. If they are running, check their logs.";
+        var online = cluster.Partitions.Where(cluster.IsOnline).ToList();
+        var offline = cluster.Partitions.Where(partition => !cluster.IsOnline(partition)).ToList();
+        var electable = offline.SelectMany(partition =>
+            partition.Isr.Count + partition.Elr.Count > 0 ? partition.Isr.Concat(partition.Elr) : partition.Replicas
+        );
+        yield return Finding.ForPartitions(
+            Severity.Critical,
+            "partition-offline",
+            "Offline partitions",
+            offline,
+            $"Restore the brokers that have their records: {Summaries.Of(electable.Distinct().Order())}. An unclean leader election can lose records."
+        );
+        yield return Finding.ForPartitions(
+            Severity.Critical,
+            "under-min-isr",
+            "Partitions below min.insync.replicas, which reject acks=all writes",
+            online.Where(partition => cluster.LiveIsr(partition).Count() < partition.EffectiveMinIsr),
+            restoreReplicas
+        );
+        yield return Finding.ForPartitions(
+            Severity.Warning,
+            "under-replicated",
+            "Under-replicated partitions",
+            online.Where(partition => partition.TargetReplicas.Except(partition.Adding).Except(cluster.LiveIsr(partition)).Any()),
+            restoreReplicas
+        );
+        yield return Finding.ForPartitions(
+            Severity.Info,
+            "reassigning",
+            "Partitions that are being reassigned",
+            cluster.Partitions.Where(partition => partition.IsReassigning),
+            "Wait for the reassignments to complete."
+        );
+        if (!cluster.Partitions.Any(partition => partition.IsReassigning))
+            yield return Finding.ForNodes(
+                Severity.Info,
+                "idle-throttle",
+                "Brokers with a replication throttle although no reassignment is in progress",
+                cluster.Brokers.Values.Where(broker => broker.HasThrottleRate).Select(broker => broker.Id),
+                $"Run the interrupted command again, or delete {ThrottleKeys.LeaderRate} and {ThrottleKeys.FollowerRate} with barnabas configs."
+            );
+    }
+
+    private static IEnumerable<Finding?> CheckPlacement(ClusterState cluster)
+    {
+        const string rebalance = "Run: barnabas cluster rebalance";
+        if (cluster.Brokers.Count < 2)
+            yield break;
+        var factor = Math.Min(3, cluster.Brokers.Count);
+        var single = cluster.Partitions.Where(partition => partition.Replicas.Count == 1).ToLookup(partition => partition.IsInternal);
+        yield return Finding.ForPartitions(
+            Severity.Warning,
+            "internal-single-replica",
+            "Partitions of internal topics with a single replica",
+            single[true],
+            $"Run: barnabas topics set-replication --internal --replication-factor {factor}"
+        );
+        yield return Finding.ForPartitions(
+            Severity.Info,
+            "single-replica",
+            "Partitions with a single replica",
+            single[false],
+            $"Run: barnabas topics set-replication TOPIC --replication-factor {factor}"
+        );
+        yield return Finding.ForPartitions(
+            Severity.Info,
+            "no-spare-replica",
+            "Partitions that need every replica for acks=all writes",
+            cluster.Partitions.Where(partition => partition.Replicas.Count > 1 && partition.MinIsr >= partition.Replicas.Count),
+            "Raise the replication factor, or lower min.insync.replicas."
+        );
+        yield return Finding.ForPartitions(
+            Severity.Info,
+            "leader-not-preferred",
+            "Partitions that are not led by their preferred replica",
+            RebalancePlanner.FindElections(cluster),
+            rebalance
+        );
+        if (cluster.HasMissingRacks)
+            yield return Finding.ForNodes(
+                Severity.Info,
+                "rack-missing",
+                "Brokers without a rack",
+                cluster.Brokers.Values.Where(broker => broker.Rack is null).Select(broker => broker.Id),
+                "Set broker.rack on all brokers or on none."
+            );
+        else if (RebalancePlanner.Plan(cluster, new PlanOptions()) is { Blockers.Count: 0, Moves.Count: > 0 } plan)
+            yield return new(Severity.Info, "unbalanced", "Replicas or preferred leaders are spread unevenly across brokers or racks.", rebalance)
+            {
+                Partitions = [.. plan.Moves.Select(move => move.Partition.Id)],
+            };
+    }
+}

@@ -1,0 +1,122 @@
+using Barnabas.Operations.Snapshots;
+
+namespace Barnabas.Operations.Planning;
+
+/// <summary>A planner's mutable copy of the replica assignment. Reassignments in progress count as completed. Not thread-safe.</summary>
+internal sealed class Placement
+{
+    public Placement(ClusterState cluster, PlanOptions options, int? leavingBroker = null)
+    {
+        var topics = cluster.Partitions.Select(partition => partition.Id.Topic).Distinct().Index().ToDictionary(topic => topic.Item, topic => topic.Index);
+        var racks = cluster.Brokers.Values.Select(broker => broker.Rack).Distinct().ToList();
+        var brokers = new SortedDictionary<int, Broker>();
+        foreach (var id in cluster.Brokers.Keys.Union(cluster.Partitions.SelectMany(partition => partition.Replicas)))
+        {
+            var state = cluster.Brokers.GetValueOrDefault(id);
+            var isTarget = state is { AcceptsReplicas: true } && id != leavingBroker;
+            brokers[id] = new Broker(id, options.IgnoresRacks ? 0 : racks.IndexOf(state?.Rack), isTarget, topics.Count);
+        }
+        TopicCount = topics.Count;
+        Targets = [.. brokers.Values.Where(broker => broker.IsTarget)];
+        foreach (var state in cluster.Partitions.OrderBy(partition => partition.SizeBytes))
+        {
+            var partition = new Partition(state, Partitions.Count, topics[state.Id.Topic]);
+            Partitions.Add(partition);
+            foreach (var id in state.TargetReplicas)
+                partition.Add(brokers[id]);
+        }
+    }
+
+    public int TopicCount { get; }
+
+    /// <summary>The brokers that can take new replicas.</summary>
+    public List<Broker> Targets { get; }
+
+    /// <summary>All partitions, the smallest first.</summary>
+    public List<Partition> Partitions { get; } = [];
+
+    /// <summary>Chooses the broker for a new replica by rack, then by replicas of the topic, then by all replicas. Returns null if no broker is left.</summary>
+    public Broker? ChooseTarget(Partition partition, Broker? replaced = null) =>
+        Targets
+            .Where(broker => !partition.Replicas.Contains(broker))
+            .MinBy(broker => (partition.CountInRack(broker.Rack, replaced), broker.TopicLoad[partition.Topic], broker.Load));
+
+    /// <summary>Returns the differences from the snapshot.</summary>
+    public List<PartitionMove> ToMoves() =>
+        [
+            .. Partitions
+                .Select(partition => new PartitionMove(partition.State, partition.Replicas.ConvertAll(broker => broker.Id)))
+                .Where(move => !move.Replicas.SequenceEqual(move.Partition.TargetReplicas))
+                .OrderBy(move => move.Partition.Id.Topic, StringComparer.Ordinal)
+                .ThenBy(move => move.Partition.Id.Partition),
+        ];
+
+    internal sealed class Broker(int id, int rack, bool isTarget, int topics)
+    {
+        public int Id => id;
+
+        public int Rack => rack;
+
+        public bool IsTarget => isTarget;
+
+        /// <summary>The broker's replicas, as sorted indexes into <see cref="Partitions"/>.</summary>
+        public List<int> Hosted { get; } = [];
+
+        /// <summary>The number of replicas of each topic.</summary>
+        public int[] TopicLoad { get; } = new int[topics];
+
+        public int Load => Hosted.Count;
+    }
+
+    internal sealed class Partition(PartitionState state, int index, int topic)
+    {
+        private readonly int[] _original = [.. state.TargetReplicas];
+
+        public PartitionState State { get; } = state;
+
+        public int Topic => topic;
+
+        public List<Broker> Replicas { get; } = [];
+
+        public bool HadReplicaOn(Broker broker) => _original.Contains(broker.Id);
+
+        public int CountInRack(int rack, Broker? except)
+        {
+            var count = 0;
+            foreach (var broker in Replicas)
+                count += broker.Rack == rack && broker != except ? 1 : 0;
+            return count;
+        }
+
+        /// <summary>Positive if moving the replica spreads the partition more evenly across racks, and negative if less evenly.</summary>
+        public int RackGain(Broker from, Broker to) => from.Rack == to.Rack ? 0 : CountInRack(from.Rack, from) - CountInRack(to.Rack, from);
+
+        public void Add(Broker broker) => Insert(Replicas.Count, broker);
+
+        public void Remove(Broker broker)
+        {
+            Replicas.Remove(broker);
+            broker.Hosted.RemoveAt(broker.Hosted.BinarySearch(index));
+            broker.TopicLoad[topic]--;
+        }
+
+        public void Replace(Broker from, Broker to)
+        {
+            Insert(Replicas.IndexOf(from), to);
+            Remove(from);
+        }
+
+        public void Prefer(Broker leader)
+        {
+            Replicas.Remove(leader);
+            Replicas.Insert(0, leader);
+        }
+
+        private void Insert(int position, Broker broker)
+        {
+            Replicas.Insert(position, broker);
+            broker.Hosted.Insert(~broker.Hosted.BinarySearch(index), index);
+            broker.TopicLoad[topic]++;
+        }
+    }
+}

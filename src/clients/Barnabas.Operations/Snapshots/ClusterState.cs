@@ -1,0 +1,102 @@
+using System.Collections.ObjectModel;
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
+
+namespace Barnabas.Operations.Snapshots;
+
+/// <summary>The state of a cluster: the immutable input of the health checks and planners.</summary>
+/// <param name="Brokers">The registered brokers, by ID.</param>
+/// <param name="Partitions">The partitions that the principal can describe.</param>
+/// <param name="Quorum">The controller quorum, or null if no active controller responded. The other fields may then be stale.</param>
+internal sealed record ClusterState(IReadOnlyDictionary<int, BrokerState> Brokers, IReadOnlyList<PartitionState> Partitions, QuorumState? Quorum)
+{
+    /// <summary>One sentence for each part of the state that could not be read. A snapshot with gaps cannot prove that an action is safe.</summary>
+    public IReadOnlyList<string> Gaps { get; init; } = [];
+
+    /// <summary>The throttled replica lists of the topics that have any.</summary>
+    public IReadOnlyDictionary<string, TopicThrottle> Throttles { get; init; } = ReadOnlyDictionary<string, TopicThrottle>.Empty;
+
+    /// <summary>Whether some of the live brokers have a rack and others do not.</summary>
+    public bool HasMissingRacks => Brokers.Values.Where(broker => broker.IsLive).DistinctBy(broker => broker.Rack is null).Count() > 1;
+
+    public bool IsLive(int brokerId) => Brokers.TryGetValue(brokerId, out var broker) && broker.IsLive;
+
+    public bool IsOnline(PartitionState partition) => partition.Leader is { } leader && IsLive(leader);
+
+    /// <summary>Returns the ISR without brokers that have failed but are not fenced yet.</summary>
+    public IEnumerable<int> LiveIsr(PartitionState partition) => partition.Isr.Where(IsLive);
+
+    /// <summary>Whether the partition's reassignment needs a broker that is down. One that lowers the replication factor needs all target replicas.</summary>
+    public bool IsStalled(PartitionState partition) =>
+        !IsOnline(partition) || !(partition.Adding.Count < partition.Removing.Count ? partition.TargetReplicas : partition.Adding).All(IsLive);
+
+    public IEnumerable<PartitionState> PartitionsOn(int brokerId) => Partitions.Where(partition => partition.Replicas.Contains(brokerId));
+
+    /// <summary>Whether the node is a registered broker or a voter, or is assigned a replica.</summary>
+    public bool HasNode(int nodeId) => Brokers.ContainsKey(nodeId) || Quorum?.Find(nodeId) is not null || PartitionsOn(nodeId).Any();
+}
+
+/// <summary>A registered broker. It is live if it is unfenced and responds. Only a live broker reports directories and settings.</summary>
+internal sealed record BrokerState(int Id, string? Rack, bool IsLive)
+{
+    public IReadOnlyDictionary<string, LogDirectory> Directories { get; init; } = ReadOnlyDictionary<string, LogDirectory>.Empty;
+
+    /// <summary>Whether a replication throttle rate is set for this broker specifically.</summary>
+    public bool HasThrottleRate { get; init; }
+
+    public bool HasAuthorizer { get; init; }
+
+    /// <summary>The value of <c>controller.quorum.auto.join.enable</c>.</summary>
+    public bool AutoJoins { get; init; }
+
+    public int? DefaultReplicationFactor { get; init; }
+
+    public bool IsCordoned => Directories.Count > 0 && Directories.Values.All(directory => directory.IsCordoned || directory.Error is not null);
+
+    public bool AcceptsReplicas => IsLive && !IsCordoned;
+}
+
+/// <summary>A partition. During a reassignment, its replicas include both those being added and those being removed.</summary>
+internal sealed record PartitionState(TopicPartition Id, int? Leader, IReadOnlyList<int> Replicas, IReadOnlyList<int> Isr)
+{
+    /// <summary>The eligible leader replicas (KIP-966), which are outside the ISR but have all committed records.</summary>
+    public IReadOnlyList<int> Elr { get; init; } = [];
+
+    public IReadOnlyList<int> Adding { get; init; } = [];
+
+    public IReadOnlyList<int> Removing { get; init; } = [];
+
+    public int MinIsr { get; init; } = 1;
+
+    /// <summary>The size of the largest replica.</summary>
+    public long SizeBytes { get; init; }
+
+    public bool IsInternal { get; init; }
+
+    public bool IsReassigning => Adding.Count > 0 || Removing.Count > 0;
+
+    /// <summary>The ISR size that acks=all requires. Brokers cap <c>min.insync.replicas</c> at the number of replicas.</summary>
+    public int EffectiveMinIsr => Math.Min(MinIsr, Replicas.Count);
+
+    /// <summary>The replicas after the current reassignment, if any, completes.</summary>
+    public IReadOnlyList<int> TargetReplicas => Removing.Count == 0 ? Replicas : [.. Replicas.Except(Removing)];
+}
+
+/// <summary>The controller quorum. Only a dynamic quorum (KIP-853) can change its voters.</summary>
+internal sealed record QuorumState(int LeaderId, IReadOnlyList<VoterState> Voters, IReadOnlyList<int> Observers, bool IsDynamic)
+{
+    public static int MajorityOf(int voters) => (voters / 2) + 1;
+
+    public VoterState? Find(int nodeId) => Voters.FirstOrDefault(voter => voter.Id == nodeId);
+
+    public int CaughtUpWithout(int nodeId) => Voters.Count(voter => voter.IsCaughtUp && voter.Id != nodeId);
+}
+
+/// <summary>A voter. It is caught up if it fetched at the high watermark while the snapshot was read.</summary>
+internal sealed record VoterState(int Id, Uuid DirectoryId, bool IsCaughtUp);
+
+/// <summary>A topic's throttled replica lists (KIP-73). An unset list is empty.</summary>
+internal sealed record TopicThrottle(string Leaders, string Followers)
+{
+    public static readonly TopicThrottle None = new("", "");
+}

@@ -1,0 +1,121 @@
+using System.Globalization;
+using Barnabas.Client.Admin;
+using Barnabas.Client.Networking;
+using Barnabas.Protocol;
+
+namespace Barnabas.Operations.Snapshots;
+
+/// <summary>Reads a <see cref="ClusterState"/> through the admin protocol. The timeout applies to each request. Thread-safe.</summary>
+internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeSpan timeout)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <exception cref="KafkaException">No broker responds, or the principal lacks Describe or DescribeConfigs on the cluster.</exception>
+    public async Task<ClusterState> ReadAsync(CancellationToken stop)
+    {
+        try
+        {
+            return await ReadClusterAsync(stop);
+        }
+        catch (KafkaException error) when (error.ErrorCode == ErrorCode.ClusterAuthorizationFailed)
+        {
+            throw new KafkaException(error.ErrorCode, "Cluster authorization failed. The principal needs Describe and DescribeConfigs on the cluster.", error);
+        }
+    }
+
+    private async Task<ClusterState> ReadClusterAsync(CancellationToken stop)
+    {
+        admin.Cluster.Metadata.RequestUpdate();
+        var (cluster, listsFencedBrokers) = await DescribeClusterAsync(stop);
+        var readingBrokers = Task.WhenAll(cluster.Nodes.Select(node => ReadBrokerAsync(node, cluster.FencedNodes.Contains(node.Id), stop)));
+        var earlier = await OrNullOnTimeoutAsync(admin.ListPartitionReassignmentsAsync(null, timeout, stop));
+        var described = earlier is null ? null : await OrNullOnTimeoutAsync(admin.DescribeMetadataQuorumAsync(timeout, stop));
+        var quorum = described is null ? null : await OrNullOnTimeoutAsync(new QuorumReader(admin, time, timeout).ReadAsync(described, stop));
+        var brokers = (await readingBrokers).ToDictionary(broker => broker.Id);
+        var topics = new TopicReader(admin, timeout);
+        if (earlier is null || described is null || quorum is null)
+            return await topics.AddTopicsAsync(new ClusterState(brokers, [], null), listsFencedBrokers, stop);
+
+        var gaps = await Task.WhenAll(brokers.Values.Where(broker => broker.IsLive).Select(broker => AwaitMetadataAsync(broker.Id, described, stop)));
+        var snapshot = await topics.AddTopicsAsync(new ClusterState(brokers, [], quorum) { Gaps = [.. gaps.OfType<string>()] }, listsFencedBrokers, stop);
+
+        // Reassignments are listed before and after the topics, so that a transitional replica list is not mistaken for a higher replication factor.
+        var later = await admin.ListPartitionReassignmentsAsync(null, timeout, stop);
+        return snapshot with { Partitions = [.. snapshot.Partitions.Select(WithReassignment)] };
+
+        PartitionState WithReassignment(PartitionState partition) =>
+            later.TryGetValue(partition.Id, out var move) || earlier.TryGetValue(partition.Id, out move)
+                ? partition with
+                {
+                    Replicas = move.Replicas,
+                    Adding = move.AddingReplicas,
+                    Removing = move.RemovingReplicas,
+                }
+                : partition;
+    }
+
+    private async Task<(ClusterDescription Cluster, bool ListsFencedBrokers)> DescribeClusterAsync(CancellationToken stop)
+    {
+        try
+        {
+            return (await admin.DescribeClusterAsync(includeFencedBrokers: true, timeout: timeout, cancellationToken: stop), true);
+        }
+        catch (KafkaException error) when (error.ErrorCode == ErrorCode.UnsupportedVersion)
+        {
+            return (await admin.DescribeClusterAsync(timeout: timeout, cancellationToken: stop), false);
+        }
+    }
+
+    private async Task<BrokerState> ReadBrokerAsync(Node node, bool isFenced, CancellationToken stop)
+    {
+        var down = new BrokerState(node.Id, string.IsNullOrEmpty(node.Rack) ? null : node.Rack, IsLive: false);
+        return isFenced ? down : await OrNullOnTimeoutAsync(QueryBrokerAsync(down, stop)) ?? down;
+    }
+
+    private async Task<BrokerState> QueryBrokerAsync(BrokerState broker, CancellationToken stop)
+    {
+        var resource = new ConfigResource(ConfigResourceType.Broker, broker.Id.ToString(CultureInfo.InvariantCulture));
+        var directories = (await admin.DescribeLogDirsAsync([broker.Id], timeout, stop))[broker.Id].Value;
+        var settings = (await admin.DescribeConfigsAsync([resource], timeout: timeout, cancellationToken: stop))[resource].Value;
+        return broker with
+        {
+            IsLive = true,
+            Directories = directories,
+            HasThrottleRate = settings.Any(entry =>
+                entry is { Name: ThrottleKeys.LeaderRate or ThrottleKeys.FollowerRate, Source: ConfigEntrySource.DynamicBrokerConfig }
+            ),
+            HasAuthorizer = ValueOf("authorizer.class.name") is not "",
+            AutoJoins = ValueOf("controller.quorum.auto.join.enable") is not (null or "false"),
+            DefaultReplicationFactor = int.TryParse(ValueOf("default.replication.factor"), CultureInfo.InvariantCulture, out var factor) ? factor : null,
+        };
+
+        string? ValueOf(string key) => settings.FirstOrDefault(entry => entry.Name == key)?.Value;
+    }
+
+    /// <summary>Waits until a broker has applied all committed metadata, because any broker may describe the topics. Returns a gap on timeout.</summary>
+    private async Task<string?> AwaitMetadataAsync(int brokerId, QuorumDescription quorum, CancellationToken stop)
+    {
+        var started = time.GetTimestamp();
+        while (time.GetElapsedTime(started) < timeout)
+        {
+            // The epoch of the finalized features is the offset of the broker's metadata image.
+            if ((await OrNullOnTimeoutAsync(admin.DescribeFeaturesAsync(brokerId, timeout, stop)))?.FinalizedEpoch >= quorum.HighWatermark - 1)
+                return null;
+            await Task.Delay(PollInterval, time, stop);
+        }
+        return $"Broker {brokerId} has stale metadata.";
+    }
+
+    private static async Task<T?> OrNullOnTimeoutAsync<T>(Task<T> request)
+        where T : class
+    {
+        try
+        {
+            return await request;
+        }
+        catch (KafkaException error) when (error.ErrorCode is ErrorCode.RequestTimedOut or ErrorCode.BrokerNotAvailable)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using System.Globalization;
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
+
+namespace Barnabas.Operations.Snapshots;
+
+/// <summary>
+/// Reads the topics of a snapshot. A Metadata response silently omits the topics that the principal cannot describe, so the names also come from
+/// ListConfigResources and DescribeLogDirs, which are not filtered. Hidden topics become a gap in the snapshot.
+/// </summary>
+internal sealed class TopicReader(AdminClient admin, TimeSpan timeout)
+{
+    private const int TopicsPerRequest = 500;
+
+    public async Task<ClusterState> AddTopicsAsync(ClusterState cluster, bool listsFencedBrokers, CancellationToken stop)
+    {
+        var sizes = new Dictionary<TopicPartition, long>();
+        foreach (var (id, replica) in cluster.Brokers.Values.SelectMany(broker => broker.Directories.Values).SelectMany(directory => directory.Replicas))
+            sizes[id] = Math.Max(sizes.GetValueOrDefault(id), replica.SizeInBytes);
+        var (names, isUnfiltered) = await ListNamesAsync(stop);
+        List<string> gaps = [.. cluster.Gaps];
+        var hasAllDirectories =
+            listsFencedBrokers && cluster.Brokers.Values.All(broker => broker.IsLive && broker.Directories.Values.All(directory => directory.Error is null));
+        if (!isUnfiltered && !hasAllDirectories && cluster.Brokers.Values.Any(broker => broker.HasAuthorizer))
+            gaps.Add("ACLs may hide topics on offline brokers or disks. Listing those topics needs Apache Kafka 4.1 or later.");
+
+        var partitions = new List<PartitionState>();
+        var throttles = new Dictionary<string, TopicThrottle>();
+        var hidden = 0;
+        foreach (var chunk in names.Union(sizes.Keys.Select(id => id.Topic)).Order(StringComparer.Ordinal).Chunk(TopicsPerRequest))
+        {
+            var topics = await admin.DescribeTopicsAsync(chunk, timeout: timeout, cancellationToken: stop);
+            var resources = Array.ConvertAll(chunk, name => new ConfigResource(ConfigResourceType.Topic, name));
+            foreach (var (resource, settings) in await admin.DescribeConfigsAsync(resources, timeout: timeout, cancellationToken: stop))
+            {
+                var error = (topics[resource.Name].Error ?? settings.Error)?.ErrorCode;
+                if (error == ErrorCode.TopicAuthorizationFailed)
+                    hidden++;
+                else if (error != ErrorCode.UnknownTopicOrPartition)
+                    Add(topics[resource.Name].Value, settings.Value);
+            }
+        }
+        if (hidden > 0)
+            gaps.Add($"The principal lacks Describe or DescribeConfigs on {Summaries.Count(hidden, "topic")}.");
+        return cluster with { Partitions = partitions, Throttles = throttles, Gaps = gaps };
+
+        void Add(TopicDescription topic, IReadOnlyList<ConfigEntry> settings)
+        {
+            if (!int.TryParse(ValueOf(settings, "min.insync.replicas"), CultureInfo.InvariantCulture, out var minIsr))
+                gaps.Add($"Topic {topic.Name} does not report min.insync.replicas.");
+            var throttle = new TopicThrottle(ValueOf(settings, ThrottleKeys.LeaderReplicas), ValueOf(settings, ThrottleKeys.FollowerReplicas));
+            if (throttle != TopicThrottle.None)
+                throttles[topic.Name] = throttle;
+            partitions.AddRange(topic.Partitions.Select(partition => ToState(topic, partition, minIsr, sizes)));
+        }
+    }
+
+    private async Task<(IEnumerable<string> Names, bool IsUnfiltered)> ListNamesAsync(CancellationToken stop)
+    {
+        try
+        {
+            return ((await admin.ListConfigResourcesAsync([ConfigResourceType.Topic], timeout, stop)).Select(resource => resource.Name), true);
+        }
+        catch (KafkaException error) when (error.ErrorCode == ErrorCode.UnsupportedVersion)
+        {
+            return ((await admin.ListTopicsAsync(includeInternal: true, timeout, stop)).Select(topic => topic.Name), false);
+        }
+    }
+
+    private static PartitionState ToState(TopicDescription topic, PartitionDescription partition, int minIsr, Dictionary<TopicPartition, long> sizes)
+    {
+        var id = new TopicPartition(topic.Name, partition.Partition);
+        return new(id, partition.Leader?.Id, [.. partition.Replicas.Select(node => node.Id)], [.. partition.InSyncReplicas.Select(node => node.Id)])
+        {
+            Elr = [.. (partition.EligibleLeaderReplicas ?? []).Select(node => node.Id)],
+            MinIsr = minIsr,
+            SizeBytes = sizes.GetValueOrDefault(id),
+            IsInternal = topic.IsInternal,
+        };
+    }
+
+    private static string ValueOf(IReadOnlyList<ConfigEntry> settings, string key) => settings.FirstOrDefault(entry => entry.Name == key)?.Value ?? "";
+}

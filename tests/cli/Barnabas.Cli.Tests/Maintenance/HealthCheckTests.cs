@@ -1,0 +1,68 @@
+using Barnabas.Client.Admin;
+using Barnabas.Operations.Health;
+using Barnabas.Operations.Snapshots;
+using Barnabas.Protocol;
+using static Barnabas.Cli.Tests.Maintenance.ModelClusters;
+
+namespace Barnabas.Cli.Tests.Maintenance;
+
+public sealed class HealthCheckTests
+{
+    private static readonly PartitionState Orders = PartitionOf("orders", 0, [1, 2, 3]) with { MinIsr = 2 };
+
+    [Fact]
+    public void A_node_can_stop_exactly_if_stopping_it_causes_no_critical_problem() =>
+        ForEachSeed(random =>
+        {
+            var cluster = RandomCluster(random);
+            var minIsr = random.Next(1, 3);
+            cluster = cluster with { Partitions = [.. cluster.Partitions.Select(partition => partition with { MinIsr = minIsr })] };
+            foreach (var id in cluster.Brokers.Keys.OrderBy(_ => random.Next()))
+            {
+                var isHarmless = HealthChecks.Run(cluster.Fail(id)).TrueForAll(finding => finding.Severity != Severity.Critical);
+                Assert.Equal(isHarmless, NodeSafety.CheckStop(cluster, id).Count == 0);
+                cluster = isHarmless ? cluster.Fail(id) : cluster;
+            }
+        });
+
+    [Fact]
+    public void Each_failure_has_its_findings()
+    {
+        var cluster = ClusterOf(3, Orders);
+        var full = new LogDirectory(null, new Dictionary<TopicPartition, ReplicaOnDisk>(), 1000, 10, IsCordoned: false);
+        var disks = new Dictionary<string, LogDirectory> { ["/a"] = full, ["/b"] = full with { Error = new KafkaException(ErrorCode.KafkaStorageError) } };
+
+        Assert.Empty(HealthChecks.Run(cluster));
+        Assert.Equal("broker-down voter-down under-replicated", Problems(cluster.Fail(3)));
+        Assert.Equal("no-quorum under-min-isr broker-down under-replicated", Problems(cluster.Fail(3).Fail(2)));
+        Assert.Equal(
+            "disk-almost-full log-dir-offline",
+            Problems(cluster.WithBrokers(broker => broker.Id == 1 ? broker with { Directories = disks } : broker))
+        );
+        Assert.Equal("internal-single-replica", Problems(ClusterOf(3, PartitionOf("__consumer_offsets", 0, [1]) with { IsInternal = true })));
+        Assert.Equal("", Problems(ClusterOf(3, Orders with { Isr = [1, 2], Adding = [3] })));
+
+        static string Problems(ClusterState state) =>
+            string.Join(' ', HealthChecks.Run(state).Where(finding => finding.Severity > Severity.Info).Select(finding => finding.Code));
+    }
+
+    [Fact]
+    public void The_remedy_for_an_offline_partition_names_its_eligible_leader_replicas() =>
+        Assert.Contains("records: 2.", HealthChecks.Run(ClusterOf(3, Orders with { Leader = null, Isr = [], Elr = [2] }))[0].Remedy);
+
+    [Fact]
+    public void An_unreachable_broker_does_not_count_although_it_is_still_in_the_ISR()
+    {
+        var cluster = ClusterOf(3, Orders).WithBrokers(broker => broker with { IsLive = broker.Id != 2 });
+        Assert.Equal("would-be-under-min-isr", Assert.Single(NodeSafety.CheckStop(cluster, 3)).Code);
+    }
+
+    [Fact]
+    public void A_dedicated_controller_can_stop_only_if_a_majority_remains()
+    {
+        var cluster = ClusterOf(1) with { Quorum = ClusterOf(3).Quorum };
+        Assert.Empty(NodeSafety.CheckStop(cluster, 3));
+        Assert.Equal("would-lose-quorum", Assert.Single(NodeSafety.CheckStop(cluster.Fail(2), 3)).Code);
+        Assert.Equal("unknown-node", Assert.Single(NodeSafety.CheckStop(cluster, 4)).Code);
+    }
+}
