@@ -16,13 +16,30 @@ spec:
   maxUnavailable: 1
   selector: { matchLabels: { app: kafka } }
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: kafka }
+spec:
+  podSelector: { matchLabels: { app: kafka } }
+  policyTypes: [Ingress]
+  # No rule admits the web console. Use kubectl port-forward.
+  ingress:
+    # Replication and the controller quorum.
+    - from: [{ podSelector: { matchLabels: { app: kafka } } }]
+      ports: [{ port: 9092 }, { port: 9093 }]
+    # Clients and Prometheus, in any namespace.
+    - from: [{ namespaceSelector: {} }]
+      ports: [{ port: 9092 }, { port: 9404 }]
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: kafka }
 spec:
   serviceName: kafka
   replicas: 3
+  # No pod is ready without a quorum, so OrderedReady would never start the second one.
   podManagementPolicy: Parallel
+  updateStrategy: { type: RollingUpdate }
   selector: { matchLabels: { app: kafka } }
   template:
     metadata:
@@ -30,7 +47,9 @@ spec:
       annotations: { prometheus.io/scrape: "true", prometheus.io/port: "9404" }
     spec:
       terminationGracePeriodSeconds: 300
-      securityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, runAsNonRoot: true }
+      securityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, runAsNonRoot: true }
+      # A service such as kafka-ui would otherwise add KAFKA_ variables.
+      enableServiceLinks: false
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -41,11 +60,16 @@ spec:
           command: ["/bin/sh", "-c"]
           # kafka-0 is node 1, and so on.
           args:
-            - export KAFKA_NODE_ID=$((${HOSTNAME##*-} + 1)) KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://$HOSTNAME.kafka:9092,CONTROLLER://$HOSTNAME.kafka:9093;
+            - export KAFKA_NODE_ID=$((${HOSTNAME##*-} + 1));
               exec barnabas start --in-container --data /var/lib/barnabas
           env:
             - { name: CLUSTER_ID, value: MkU3OEVBNTcwNTJENDM2Qk }
-            - { name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: "1@kafka-0.kafka:9093,2@kafka-1.kafka:9093,3@kafka-2.kafka:9093" }
+            - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
+            - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
+            # Replace cluster.local if your cluster has another DNS domain.
+            - { name: DOMAIN, value: "kafka.$(POD_NAMESPACE).svc.cluster.local" }
+            - { name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD_NAME).$(DOMAIN):9092,CONTROLLER://$(POD_NAME).$(DOMAIN):9093" }
+            - { name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: "1@kafka-0.$(DOMAIN):9093,2@kafka-1.$(DOMAIN):9093,3@kafka-2.$(DOMAIN):9093" }
             - { name: KAFKA_BARNABAS_METRICS_LISTENER, value: "0.0.0.0:9404" }
             - { name: KAFKA_DEFAULT_REPLICATION_FACTOR, value: "3" }
             - { name: KAFKA_MIN_INSYNC_REPLICAS, value: "2" }
@@ -54,12 +78,17 @@ spec:
             - { name: KAFKA_TRANSACTION_STATE_LOG_MIN_ISR, value: "2" }
             - { name: KAFKA_SHARE_COORDINATOR_STATE_TOPIC_REPLICATION_FACTOR, value: "3" }
             - { name: KAFKA_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR, value: "2" }
-          ports: [{ containerPort: 9092 }, { containerPort: 9093 }, { containerPort: 9404 }]
+          ports:
+            - { name: clients, containerPort: 9092 }
+            - { name: controllers, containerPort: 9093 }
+            - { name: metrics, containerPort: 9404 }
+            - { name: console, containerPort: 8080 }
           # A node is live as soon as its process runs, also while it waits for a quorum or recovers its logs.
           startupProbe: { httpGet: { path: /health/live, port: 9404 }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /health/live, port: 9404 }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
           # Ready means serving, in contact with the quorum and in the ISR, so a rolling update waits for each node to catch up.
-          readinessProbe: { httpGet: { path: /health/ready, port: 9404 }, periodSeconds: 5, timeoutSeconds: 5 }
+          # A pod starts unready. Once it is ready, only 30 seconds of failures make it unready, so a brief ISR shrink does not.
+          readinessProbe: { httpGet: { path: /health/ready, port: 9404 }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 15 }
           resources: { requests: { cpu: 250m, memory: 256Mi } }
           volumeMounts: [{ name: data, mountPath: /var/lib/barnabas }]
   volumeClaimTemplates:

@@ -1,4 +1,4 @@
-# kubectl apply -k deploy/kubernetes; clients in the cluster use kafka:9092.
+# kubectl apply -k deploy/kubernetes; clients in the cluster use kafka.NAMESPACE.svc:9092.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [kafka.yaml]

@@ -17,41 +17,7 @@ public sealed class DeploymentTests
 
         """;
 
-    // Emulates a container engine. containers.json lists three containers with their variables and an optional command override. They resolve each other by
-    // name.
-    private const string Containers = """
-        start_containers() {
-          mkdir image root; tar -xf $packages/barnabas-*-container.tar -C image
-          python3 - <<'P' > run
-        import json, shlex
-        image = json.load(open('image/manifest.json'))[0]; config = json.load(open('image/' + image['Config']))['config']
-        for layer in image['Layers']: print('tar -xzf image/%s -C root' % layer)
-        containers = json.load(open('containers.json'))
-        for at, container in enumerate(containers, 1): print('echo 192.168.10.1%d %s | tee -a root/etc/hosts >> /etc/hosts' % (at, container['name']))
-        print('mkdir root/proc root/dev; mount --bind /dev root/dev')
-        for at, container in enumerate(containers, 1):
-            variables = config['Env'] + ['%s=%s' % variable for variable in container['variables'].items()]
-            command = ['chroot', '--userspec=' + config['User'], 'root', 'env', '-i'] + variables + (container['command'] or config['Entrypoint'] + config['Cmd'])
-            mounts = 'mount -t proc proc root/proc; for data in lib log; do mount -t tmpfs -o mode=777 none root/var/$data/barnabas; done; exec '
-            print(shlex.join(['machine', str(at), 'bash', '-c', mounts + shlex.join(command)]))
-        P
-          . ./run
-          for i in 1 2 3; do await machine$i stop; done
-        }
-        use() {
-          tar -xzf $packages/barnabas-*-linux-x64.tar.gz; cd barnabas-*
-          bin/kafka-topics.sh --bootstrap-server $1 --create --topic hello-kafka
-          bin/kafka-topics.sh --bootstrap-server $3 --describe --topic hello-kafka | grep -o 'ReplicationFactor: 3'
-          echo hello | bin/kafka-console-producer.sh --bootstrap-server $2 --topic hello-kafka
-          bin/kafka-console-consumer.sh --bootstrap-server $3 --topic hello-kafka --from-beginning --max-messages 1 2> /dev/null
-          pkill -9 -P ${machines[3]}
-          echo survived | bin/kafka-console-producer.sh --bootstrap-server $2 --topic hello-kafka --command-property retries=1000 --request-timeout-ms 30000
-          bin/kafka-console-consumer.sh --bootstrap-server $1 --topic hello-kafka --from-beginning --max-messages 2 2> /dev/null | grep survived
-        }
-
-        """;
-
-    /// <summary>The step "ansible" of docs/operate.md.</summary>
+    /// <summary>The step "ansible" of docs/ansible.md.</summary>
     [Fact]
     public async Task Ansible_installs_and_starts_three_hosts_and_applies_a_rolling_change()
     {
@@ -63,26 +29,41 @@ public sealed class DeploymentTests
                 for i in 1 2 3; do
                   machine $i bash -c '
                     mkdir /mnt/h'$i'; mount -t tmpfs none /mnt/h'$i'
-                    for folder in opt etc var/lib var/log; do
+                    for folder in opt etc usr/local var/lib var/log; do
                       mkdir -p /mnt/h'$i'/$folder/{new,work}
                       mount -t overlay overlay -o lowerdir=/$folder,upperdir=/mnt/h'$i'/$folder/new,workdir=/mnt/h'$i'/$folder/work /$folder
                     done
                     # An empty home directory: every SSH command would otherwise run the shell startup files of the host.
-                    mount -t tmpfs none /root
+                    mount -t tmpfs none /root; mount -t tmpfs none /tmp
                     exec /usr/sbin/sshd -D -o StrictModes=no -o UsePAM=no -o PermitRootLogin=yes -o AuthorizedKeysFile='$PWD'/key.pub'
                 done
+                on() { nsenter -t $(pgrep -P ${machines[$1]}) -n -m -p env -i PATH=/usr/local/bin:/usr/bin:/bin bash -ec "$2"; }
                 export HOME=$PWD ANSIBLE_HOST_KEY_CHECKING=False ANSIBLE_PIPELINING=True ANSIBLE_PRIVATE_KEY_FILE=$PWD/key
+                export ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3
                 cd /mnt/deploy/ansible
-                play() { ansible-playbook -i hosts kafka_install.yml -e archive=$(ls $packages/barnabas-*-linux-x64.tar.gz) "$@" > played || { cat played; exit 1; }; }
-                play
+                archive=$(ls $packages/barnabas-*-linux-x64.tar.gz)
+                play() { ansible-playbook -i hosts kafka_install.yml -e archive=$archive "$@" > played || { cat played; exit 1; }; }
+                play; grep -c 'not done: systemd is not running' played
                 ./manage_kafka.sh status | grep -o 'runs$'
                 ./manage_topics.sh create orders 3 3
                 ./manage_topics.sh list
                 ./manage_topics.sh describe orders | grep -o 'ReplicationFactor: 3'
-                play; grep -c 'changed=0 .*failed=0' played
-                play -e '{"properties": {"num.partitions": 5}}'; grep -c 'changed=[1-9].*failed=0' played
+                (cd ..; bash ansible/manage_topics.sh create > created; bash ansible/manage_topics.sh 2>&1 | grep -o 'manage_topics.sh create')
+                on 1 'barnabas-service topics --describe --topic sensor-data' | grep -o 'ReplicationFactor: 2'
+                on 1 'seq 100 | kafka-console-producer.sh --bootstrap-server 192.168.10.11:9092 --topic orders'
+                play -e python_client=false; grep -c 'changed=0 .*failed=0' played
+
+                # Host 2 as earlier playbooks left it: another release directory, data owned by root, and a root process under nohup.
+                on 2 'barnabas-service stop; mv $(readlink /opt/barnabas) /opt/barnabas-old; ln -sfn /opt/barnabas-old /opt/barnabas
+                  chown -R root:root /var/lib/barnabas /var/log/barnabas /etc/barnabas.properties
+                  LOG_DIR=/var/log/barnabas /opt/barnabas/bin/kafka-server-start.sh -daemon /etc/barnabas.properties
+                  rm -r /opt/kafka /etc/systemd/system/barnabas.service /usr/local/lib/barnabas-service /var/lib/barnabas-service.started' > downgraded
+                play -e '{"properties": {"num.partitions": 5}, "python_client": false}'; grep -c 'changed=[1-9].*failed=0' played
                 ./manage_topics.sh describe orders | grep -c 'Isr: .,.,.'
-                ansible kafka3 -i hosts -m ansible.builtin.shell -a "pkill -9 -f '[b]arnabas kafka-server-start'" > killed
+                on 2 'ps -o user= -p $(pgrep -f "[b]arnabas kafka-server-start"); find /var/lib/barnabas /opt/kafka/logs/server.log ! -user barnabas'
+                on 2 'kafka-console-consumer.sh --bootstrap-server 192.168.10.12:9092 --topic orders --from-beginning --max-messages 100' | sort -u | wc -l
+
+                on 3 'kill -9 $(pgrep -f "[b]arnabas kafka-server-start")'
                 ./manage_topics.sh create survived 1 2
                 ./manage_kafka.sh stop > stopped
                 ./manage_kafka.sh status | grep -o 'does not run$'
@@ -90,15 +71,20 @@ public sealed class DeploymentTests
         );
         Assert.Equal(
             [
+                "3",
                 "runs",
                 "runs",
                 "runs",
                 "Created topic orders.",
                 "orders",
                 "ReplicationFactor: 3",
+                "manage_topics.sh create",
+                "ReplicationFactor: 2",
                 "3",
                 "3",
                 "3",
+                "barnabas",
+                "100",
                 "Created topic survived.",
                 "does not run",
                 "does not run",
@@ -109,58 +95,140 @@ public sealed class DeploymentTests
     }
 
     [Fact]
-    public async Task The_Compose_containers_form_one_cluster()
+    public async Task The_install_script_sets_up_one_node_and_hands_it_over_to_systemd()
     {
-        Assert.SkipUnless(Command.IsInstalled("docker-compose"), "docker-compose is not installed");
+        Assert.SkipUnless(Command.IsInstalled("systemd-analyze"), "systemd is not installed");
         var output = await IsolatedShell.RunAsync(
-            Machines
-                + Containers
-                + """
-                docker-compose -f /mnt/deploy/container/compose.yaml config --format json > compose.json
-                python3 - <<'P' > containers.json
-                import json
-                services = sorted(json.load(open('compose.json'))['services'].items())
-                print(json.dumps([{'name': name, 'variables': service['environment'], 'command': None} for name, service in services]))
-                P
-                start_containers
-                use kafka1:19092 kafka2:19092 kafka3:19092
-                # Emulate a browser request through a published port.
-                python3 -c "import urllib.request as u; print(u.urlopen(u.Request('http://kafka1:8080/', headers={'Host': 'localhost:8080'})).read().decode())" | grep -o '<title>.*</title>'
-                """
+            """
+            mount -t tmpfs none /run
+            run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz "$@" 2>&1; }
+            node() { pgrep -u barnabas -f 'libexec/barnabas kafka-server-start'; }
+            run --data /var/lib | grep -o 'must not own /var/lib'
+            run --data '/var/lib/kafka data' > first || { cat first; exit 1; }
+            grep -o 'not done: systemd is not running' first
+            systemd-analyze verify /etc/systemd/system/barnabas.service 2>&1
+            which kafka-server-start.sh; stat -c '%U:%G %a' /etc/barnabas.properties; test -s /opt/kafka/logs/server.log
+            ss -Hltn | awk '$4 !~ /127.0.0.1|\[::1\]/'
+            for _ in 1 2; do bash ../deploy/ansible/manage_topics.sh create > created; done
+            echo kept | kafka-console-producer.sh --bootstrap-server localhost:9092 --topic sensor-data
+
+            # Neither a second run nor a rejected change restarts the node.
+            pid=$(node); run > second; sed -n /^changed:/p second
+            run --port 9192 | grep -o 'only to the first installation'
+            install -m 600 /dev/null /etc/node.p12; printf 'ssl.keystore.location = /etc/node.p12\r\n' >> /etc/barnabas.properties
+            run | grep -o 'cannot read /etc/node.p12'
+            sed -i '$d' /etc/barnabas.properties; test $pid = $(node)
+
+            # This systemctl runs the unit's commands.
+            mkdir -p /run/systemd/system
+            cat > /usr/local/bin/systemctl <<'S'
+            #!/bin/bash -e
+            value() { sed -n "s/^$1=+\?//p" /etc/systemd/system/barnabas.service; }
+            case $* in
+              start*) $(value ExecStartPre)
+                eval "exec setpriv --reuid $(value User) --regid $(value User) --init-groups env -i \
+                  $(value Environment) $(value ExecStart)" > /run/journal 2>&1 &
+                echo $! > /run/main ;;
+              stop*) [ ! -e /run/main ] || { kill $(< /run/main); rm /run/main; } ;;
+              *is-active*) test -e /run/main ;;
+            esac
+            S
+            chmod +x /usr/local/bin/systemctl
+            run > third || { cat third /run/journal; exit 1; }
+            test $(< /run/main) = $(node); barnabas-service state
+            barnabas-service topics --list | paste -sd ' '
+            kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic sensor-data --from-beginning --max-messages 1
+            bash ../deploy/ansible/manage_kafka.sh stop
+            mount -t tmpfs none '/var/lib/kafka data'; run | grep -o 'is not formatted'
+            """
         );
         Assert.Equal(
-            ["Created topic hello-kafka.", "ReplicationFactor: 3", "hello", "survived", "<title>Barnabas</title>"],
+            [
+                "must not own /var/lib",
+                "not done: systemd is not running",
+                "/usr/local/bin/kafka-server-start.sh",
+                "root:barnabas 640",
+                "only to the first installation",
+                "cannot read /etc/node.p12",
+                "current",
+                "critical-alerts replicated-topic sensor-alerts sensor-data sensor-filtered sensor-stream test-topic",
+                "kept",
+                "stopped",
+                "is not formatted",
+            ],
             output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );
     }
 
+    /// <summary>Kubernetes' own StatefulSet controller runs the update. It sees only the results of the manifest's probes.</summary>
     [Fact]
-    public async Task Kubernetes_accepts_the_manifests_and_the_pods_form_one_cluster()
+    public async Task Kubernetes_accepts_the_manifests_and_a_rolling_update_under_load_keeps_the_minimum_ISR()
     {
         Assert.SkipUnless(
-            Command.IsInstalled("kube-apiserver") && Command.IsInstalled("kubectl") && Command.IsInstalled("etcd"),
-            "Kubernetes' API server, kubectl and etcd are not installed"
+            Array.TrueForAll(["kube-apiserver", "kube-controller-manager", "kubectl", "etcd"], name => Command.IsInstalled(name)),
+            "Kubernetes' control plane, kubectl and etcd are not installed"
+        );
+        var kubelet = await File.ReadAllTextAsync(
+            Path.Combine(Distribution.Checkout, "tests", "system", "Barnabas.Interop.Tests", "fake_kubelet.py"),
+            TestContext.Current.CancellationToken
         );
         var output = await IsolatedShell.RunAsync(
             Machines
-                + Containers
+                + $"cat > fake_kubelet.py <<'P'\n{kubelet}P\n"
                 + """
+                trap '[ $? = 0 ] || tail -n 15 events controller.log producer.log kafka-?.log' EXIT
                 openssl genrsa -out key 2> /dev/null; echo secret,admin,admin,system:masters > tokens
                 etcd --data-dir etcd > etcd.log 2>&1 &
-                kube-apiserver --etcd-servers=http://127.0.0.1:2379 --service-cluster-ip-range=10.0.0.0/24 --advertise-address=192.168.10.1 --cert-dir=certificates \
-                  --token-auth-file=tokens --service-account-issuer=https://kubernetes --service-account-key-file=key --service-account-signing-key-file=key > api.log 2>&1 &
-                k() { HOME=$PWD kubectl --server https://127.0.0.1:6443 --insecure-skip-tls-verify --token secret "$@"; }
+                kube-apiserver --etcd-servers=http://127.0.0.1:2379 --service-cluster-ip-range=10.0.0.0/24 --advertise-address=192.168.10.1 \
+                  --cert-dir=certificates --token-auth-file=tokens --disable-admission-plugins=ServiceAccount \
+                  --service-account-issuer=https://kubernetes --service-account-key-file=key --service-account-signing-key-file=key > api.log 2>&1 &
+                cat > kubeconfig <<'C'
+                clusters: [{ name: test, cluster: { server: "https://127.0.0.1:6443", insecure-skip-tls-verify: true } }]
+                users: [{ name: test, user: { token: secret } }]
+                contexts: [{ name: test, context: { cluster: test, user: test, namespace: streaming } }]
+                current-context: test
+                C
+                k() { HOME=$PWD kubectl --kubeconfig kubeconfig "$@"; }
+
+                mkdir image root; tar -xf $packages/barnabas-*-container.tar -C image
+                for layer in $(python3 -c "import json; print(*json.load(open('image/manifest.json'))[0]['Layers'])"); do tar -xf image/$layer -C root; done
+                mkdir -p root/proc root/dev; mount --bind /dev root/dev
+                domain=kafka.streaming.svc.cluster.local
+                for i in 0 1 2; do
+                  machine $((i + 1)) true; install -d -g 1000 -m 2775 volume-$i volume-$i/lost+found
+                  echo 192.168.10.1$((i + 1)) kafka-$i.$domain kafka-$i.kafka | tee -a root/etc/hosts >> /etc/hosts
+                done
+                tar -xzf $packages/barnabas-*-linux-x64.tar.gz
+                tool() { barnabas-*/bin/kafka-$1.sh --bootstrap-server kafka-0.$domain:9092,kafka-1.$domain:9092 "${@:2}"; }
+
                 for _ in $(seq 300); do ! k get --raw /readyz > ready 2>&1 || break; sleep 0.2; done
+                k create namespace streaming > applied
                 k apply --validate=strict -k /mnt/deploy/kubernetes
-                k get statefulset kafka -o json > set.json
-                python3 - <<'P' > containers.json
-                import json
-                set = json.load(open('set.json'))['spec']; container = set['template']['spec']['containers'][0]
-                variables = {variable['name']: variable['value'] for variable in container['env']}
-                print(json.dumps([{'name': 'kafka-%d.kafka' % at, 'variables': {**variables, 'HOSTNAME': 'kafka-%d' % at}, 'command': container['command'] + container['args']} for at in range(set['replicas'])]))
-                P
-                start_containers
-                use kafka-0.kafka:9092 kafka-1.kafka:9092 kafka-2.kafka:9092
+                # The volumes are first written with the short names of earlier manifests.
+                k set env statefulset/kafka DOMAIN=kafka > applied
+                kube-controller-manager --kubeconfig kubeconfig --controllers=statefulset --leader-elect=false --secure-port=0 > controller.log 2>&1 &
+                python3 fake_kubelet.py > events 2>&1 &
+                k rollout status statefulset/kafka --timeout=90s > rollout
+                tool topics --create --topic hello-kafka --partitions 6
+                tool topics --describe --topic hello-kafka | grep -o 'ReplicationFactor: 3'
+
+                produce() { tool console-producer --topic hello-kafka --command-property acks=all --command-property retries=1000 --request-timeout-ms 30000; }
+                consume() { tool console-consumer --topic hello-kafka --from-beginning --max-messages $(wc -l < sent) --timeout-ms 60000 | sort -n; }
+                { n=0; until [ -e updated ]; do seq $((n + 1)) $((n += 500)); sleep 0.05; done; } | tee sent | produce > producer.log 2>&1 &
+                producer=$!
+                k apply -k /mnt/deploy/kubernetes > applied
+                k rollout status statefulset/kafka --timeout=120s > rollout
+                touch updated; wait $producer
+                tail -n +4 events | paste -sd,
+                # The metadata log records every ISR change.
+                barnabas-*/bin/kafka-dump-log.sh --cluster-metadata-decoder --files $(find volume-0 -path '*/__cluster_metadata-0/*.log' | paste -sd,) |
+                  grep -o '"isr":\[[0-9,]*' | awk -F, '{ print "smallest ISR: " NF }' | sort | sed -n 1p
+                # A client in another namespace cannot resolve the short names.
+                sed -i 's/ kafka-..kafka$//' /etc/hosts
+                consume | cmp - sent
+                kill -9 $(< kafka-2.pid)
+                echo 1000000000 | tee -a sent | produce
+                consume | cmp - sent
                 """
         );
         Assert.Equal(
@@ -168,10 +236,11 @@ public sealed class DeploymentTests
                 "service/kafka created",
                 "statefulset.apps/kafka created",
                 "poddisruptionbudget.policy/kafka created",
+                "networkpolicy.networking.k8s.io/kafka created",
                 "Created topic hello-kafka.",
                 "ReplicationFactor: 3",
-                "hello",
-                "survived",
+                "kafka-2 stopped,kafka-2 ready,kafka-1 stopped,kafka-1 ready,kafka-0 stopped,kafka-0 ready",
+                "smallest ISR: 2",
             ],
             output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );
