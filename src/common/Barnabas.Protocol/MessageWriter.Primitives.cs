@@ -13,6 +13,13 @@ public sealed partial class MessageWriter
     /// <summary>Writes a big-endian 16-bit integer.</summary>
     public void WriteInt16(short value) => BinaryPrimitives.WriteInt16BigEndian(Claim(2), value);
 
+    /// <summary>Writes an error code, and adds it to <see cref="ErrorCounts"/>.</summary>
+    internal void WriteErrorCode(short code)
+    {
+        ErrorCounts?.Add(code);
+        WriteInt16(code);
+    }
+
     /// <summary>Writes a big-endian unsigned 16-bit integer.</summary>
     public void WriteUInt16(ushort value) => BinaryPrimitives.WriteUInt16BigEndian(Claim(2), value);
 

@@ -45,6 +45,9 @@ public sealed partial class MessageWriter : IDisposable
         }
     }
 
+    /// <summary>Counts the error codes that are written, at any depth of a message. Null disables counting.</summary>
+    internal ErrorCounts? ErrorCounts { get; set; }
+
     /// <summary>Discards the content and keeps the buffer.</summary>
     public void Reset()
     {

@@ -93,8 +93,11 @@ internal sealed class WriteEmitter(CodeWriter code, StructScope scope)
             case TypeKind.String or TypeKind.Bytes or TypeKind.Records:
                 EmitSized(field, compact, nullable, name);
                 return;
+            case TypeKind.Int16 when field.IsErrorCode || field.Name == "PartitionErrorCode":
+                code.Line("writer.WriteErrorCode((short)" + value + ");");
+                return;
             default:
-                code.Line("writer.Write" + FieldText.Method(field.Type) + "(" + (field.IsErrorCode ? "(short)" : "") + value + ");");
+                code.Line("writer.Write" + FieldText.Method(field.Type) + "(" + value + ");");
                 return;
         }
     }

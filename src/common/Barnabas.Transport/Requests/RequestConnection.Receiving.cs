@@ -50,6 +50,7 @@ public sealed partial class RequestConnection
                 var filled = Math.Min(length, end - start);
                 buffer.AsSpan(start, filled).CopyTo(frame);
                 start += filled;
+                Traffic?.CountResponse(sizeof(int) + length);
                 while (filled < length)
                 {
                     var received = await _connection.ReceiveAsync(frame.AsMemory(filled, length - filled), _stopping.Token);

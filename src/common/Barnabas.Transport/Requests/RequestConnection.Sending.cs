@@ -79,6 +79,7 @@ public sealed partial class RequestConnection
             try
             {
                 Gather(batch, segments);
+                Traffic?.CountRequests(batch.Count, segments);
                 await _connection.SendAsync(segments, _stopping.Token);
                 foreach (var pending in batch)
                 {

@@ -52,6 +52,9 @@ public sealed partial class RequestConnection : IAsyncDisposable
 
     private readonly Task _readLoop;
 
+    /// <summary>Counts later requests and responses. Null disables counting.</summary>
+    internal ConnectionTraffic? Traffic { get; set; }
+
     /// <summary>Completes with the reason when the connection closes. Never faults.</summary>
     public Task<string> Closed => _closed.Task;
 

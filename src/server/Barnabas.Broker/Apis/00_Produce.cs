@@ -24,7 +24,7 @@ internal sealed partial class ProduceApi(
     ClientQuotaManager quota,
     TransactionVerifier verifier,
     AppendAdmission admission,
-    TopicMetrics metrics,
+    RequestMetrics metrics,
     TimeProvider time
 ) : ApiHandler<ProduceRequest, ProduceResponse>(ApiKey.Produce)
 {
@@ -94,8 +94,9 @@ internal sealed partial class ProduceApi(
                     partition.ErrorCode = ErrorCode.TopicAuthorizationFailed;
                 else if (await AppendAsync(context, request, image, name, topic.TopicId, data, partition, verified) is { } append)
                     (pending ??= []).Add(append);
-                if (partition.ErrorCode != ErrorCode.None)
-                    metrics.ProduceFailed();
+                // Errors are counted when the response is written, but acks=0 has no response.
+                if (request.Acks == 0 && partition.ErrorCode != ErrorCode.None)
+                    metrics.RecordError(ApiKey.Produce, partition.ErrorCode);
                 if (partition.ErrorCode == ErrorCode.NotLeaderOrFollower && context.ApiVersion >= FirstVersionWithLeaderHints)
                     AddLeader(response, partition, image, name!, context.ListenerName);
             }
@@ -187,6 +188,8 @@ internal sealed partial class ProduceApi(
         {
             result.ErrorCode = replicas.ReportRequestFailure(partition, ApiKey.Produce, e);
         }
+        if (result.ErrorCode != ErrorCode.None)
+            partition?.TopicTraffic.CountAppendError(result.ErrorCode, data.Records?.Length ?? 0);
         return null;
     }
 

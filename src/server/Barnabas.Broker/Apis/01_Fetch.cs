@@ -7,7 +7,6 @@ using Barnabas.Broker.Purgatory;
 using Barnabas.Broker.Quotas;
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Requests;
-using Barnabas.Broker.Telemetry;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
@@ -22,7 +21,6 @@ internal sealed class FetchApi(
     FetchSessionCache sessions,
     FetchLimits limits,
     ClientQuotaManager quota,
-    TopicMetrics metrics,
     FollowerFetches followers,
     TimeProvider time
 ) : ApiHandler<FetchRequest, FetchResponse>(ApiKey.Fetch)
@@ -181,6 +179,7 @@ internal sealed class FetchApi(
 
     private FetchResponse Respond(RequestContext context, MetadataImage image, FetchContext fetch, ReadPass pass, FetchingClient client)
     {
+        CountFetches(pass);
         if (quota.IsEnabled && !client.IsReplica && IsThrottled(context, fetch, pass))
         {
             // Send no data and leave the session unchanged; the client retries after the throttle time.
@@ -198,7 +197,7 @@ internal sealed class FetchApi(
             if (read.Records.Length > 0)
                 pass.Partitions[i]!.CountBytesOut(client.ReplicaId, read.Records.Length);
             else if (read.Error != ErrorCode.None)
-                metrics.FetchFailed();
+                pass.Partitions[i]?.TopicTraffic.CountFetchError(read.Error);
             if (!fetch.RecordRead(target, read))
             {
                 if (client.IsReplica)
@@ -215,6 +214,19 @@ internal sealed class FetchApi(
                 AddEndpoint(response, image, leader.Id, context.ListenerName);
         }
         return response;
+    }
+
+    // Consecutive partitions of a topic are counted together, because all connections contend for the counters.
+    private static void CountFetches(ReadPass pass)
+    {
+        for (var start = 0; start < pass.Reads.Count; )
+        {
+            var (traffic, end) = (pass.Partitions[start]?.TopicTraffic, start + 1);
+            while (end < pass.Reads.Count && pass.Partitions[end]?.TopicTraffic == traffic)
+                end++;
+            traffic?.CountFetches(end - start);
+            start = end;
+        }
     }
 
     private bool IsThrottled(RequestContext context, FetchContext fetch, ReadPass pass)

@@ -12,7 +12,10 @@ internal sealed class EndOffsets(int localId, ReplicaManager replicas, BrokerNet
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <returns>The end offset or error for each partition.</returns>
-    public async Task<IReadOnlyDictionary<TopicPartition, (ErrorCode Error, long Offset)>> ReadAsync(IReadOnlyCollection<TopicPartition> partitions)
+    public async Task<IReadOnlyDictionary<TopicPartition, (ErrorCode Error, long Offset)>> ReadAsync(
+        IReadOnlyCollection<TopicPartition> partitions,
+        TimeSpan? timeout = null
+    )
     {
         var ends = new Dictionary<TopicPartition, (ErrorCode, long)>();
         var lookups = new List<Task<IReadOnlyList<(TopicPartition, ErrorCode, long)>>>();
@@ -20,7 +23,7 @@ internal sealed class EndOffsets(int localId, ReplicaManager replicas, BrokerNet
         {
             if (ofLeader.Key >= 0 && ofLeader.Key != localId)
             {
-                lookups.Add(ListOffsetsAsync(ofLeader.Key, [.. ofLeader]));
+                lookups.Add(ListOffsetsAsync(ofLeader.Key, [.. ofLeader], timeout ?? RequestTimeout));
                 continue;
             }
             foreach (var partition in ofLeader)
@@ -34,7 +37,11 @@ internal sealed class EndOffsets(int localId, ReplicaManager replicas, BrokerNet
         return ends;
     }
 
-    private async Task<IReadOnlyList<(TopicPartition, ErrorCode, long)>> ListOffsetsAsync(int leader, IReadOnlyList<TopicPartition> partitions)
+    private async Task<IReadOnlyList<(TopicPartition, ErrorCode, long)>> ListOffsetsAsync(
+        int leader,
+        IReadOnlyList<TopicPartition> partitions,
+        TimeSpan timeout
+    )
     {
         var request = new ListOffsetsRequest { ReplicaId = -1 };
         foreach (var topic in partitions.GroupBy(partition => partition.Topic))
@@ -55,7 +62,7 @@ internal sealed class EndOffsets(int localId, ReplicaManager replicas, BrokerNet
             );
         try
         {
-            var response = await brokers.SendAsync(leader, request, RequestTimeout, CancellationToken.None);
+            var response = await brokers.SendAsync(leader, request, timeout, CancellationToken.None);
             return
             [
                 .. response.Topics.SelectMany(topic =>

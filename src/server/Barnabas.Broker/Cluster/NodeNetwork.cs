@@ -42,6 +42,9 @@ internal sealed class NodeNetwork : IRaftNetwork, IAsyncDisposable
             : _client;
     }
 
+    /// <summary>The traffic of the connections that carry Raft's fetches and elections.</summary>
+    public ConnectionTraffic RaftTraffic { get; } = new();
+
     public async ValueTask DisposeAsync()
     {
         if (_client.IsValueCreated)
@@ -123,6 +126,8 @@ internal sealed class NodeNetwork : IRaftNetwork, IAsyncDisposable
         try
         {
             var connection = await (channel < 0 ? _fetcherClient : _client).Value.ConnectChannelAsync(host, port, channel, cancellation);
+            if (channel is (int)ApiKey.Fetch or (int)ApiKey.Vote)
+                connection.Requests.Traffic = RaftTraffic;
             if (!_unreachable.IsEmpty && _unreachable.TryRemove((host, port), out _))
                 ClusterLogMessages.NodeBack(_logger, host, port);
             return connection;

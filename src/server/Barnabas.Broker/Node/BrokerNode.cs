@@ -47,7 +47,10 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>The role-independent components, exposed for cluster simulation checks.</summary>
     internal NodeCore Core => _core;
 
-    /// <summary>Returns the current values of all metrics.</summary>
+    /// <summary>Updates the group counts and consumer lag, which involves other brokers and takes at most a few seconds.</summary>
+    public Task RefreshMetricsAsync() => _broker.Metrics.RefreshAsync();
+
+    /// <summary>Returns all metrics. Group counts and consumer lag are as of the last scrape or <see cref="RefreshMetricsAsync"/>.</summary>
     public IReadOnlyList<MetricSample> ReadMetrics() => [.. _broker.Metrics.Read()];
 
     /// <summary>Adds the metrics of another component in this process, such as a Connect worker, to <c>/metrics</c>.</summary>

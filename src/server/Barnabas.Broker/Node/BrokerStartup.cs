@@ -88,7 +88,6 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
             FetchSessions = new FetchSessionCache(Config.GetInt("max.incremental.fetch.session.cache.slots"), Time, core.Environment.NewRandom()),
             AutoTopicCreation = coordinators.AutoTopicCreation,
             ClientTelemetry = new ClientTelemetry(Config.GetInt("telemetry.max.bytes"), core.Services.Decompression, core.Environment.NewRandom(), Time),
-            TopicMetrics = new TopicMetrics(),
         };
 
     private async Task<ListenerSet> BindListenersAsync(BrokerServices services)
@@ -253,7 +252,8 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
     private NodeMetrics CreateMetrics(BrokerServices services, ListenerSet listeners)
     {
         var coordinators = new CoordinatorMetrics(services.Groups, services.Transactions, services.ShareCoordinator);
-        var broker = new BrokerMetrics(services.Replicas, services.FetchSessions, services.TopicMetrics, services.ClientTelemetry, coordinators);
+        var groups = new GroupMetrics(services.Groups, services.EndOffsets, core.Metadata, Config.GetInt("barnabas.metrics.max.group.series"), Time);
+        var broker = new BrokerMetrics(services.Replicas, services.FetchSessions, groups, services.ClientTelemetry, coordinators);
         return new NodeMetrics(core, listeners, broker);
     }
 

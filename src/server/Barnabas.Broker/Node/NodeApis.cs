@@ -49,8 +49,6 @@ internal sealed record BrokerServices
     public required AutoTopicCreation AutoTopicCreation { get; init; }
 
     public required ClientTelemetry ClientTelemetry { get; init; }
-
-    public required TopicMetrics TopicMetrics { get; init; }
 }
 
 /// <summary>The single list of all supported APIs.</summary>
@@ -79,8 +77,8 @@ internal static class NodeApis
         apis.Add(
             new MetadataApi(core.Identity, metadata, broker.AutoTopicCreation),
             new DescribeTopicPartitionsApi(metadata, config.GetInt("max.request.partition.size.limit")),
-            new ProduceApi(metadata, broker.Replicas, core.DynamicConfig, core.Quotas.Produce, verifier, admission, broker.TopicMetrics, time),
-            new FetchApi(metadata, reader, broker.FetchSessions, limits, core.Quotas.Fetch, broker.TopicMetrics, broker.Replicas.FollowerFetches, time),
+            new ProduceApi(metadata, broker.Replicas, core.DynamicConfig, core.Quotas.Produce, verifier, admission, core.RequestMetrics, time),
+            new FetchApi(metadata, reader, broker.FetchSessions, limits, core.Quotas.Fetch, broker.Replicas.FollowerFetches, time),
             new ListOffsetsApi(broker.Replicas),
             new OffsetForLeaderEpochApi(broker.Replicas),
             new DeleteRecordsApi(broker.Replicas, core.Logs, time),
@@ -124,6 +122,7 @@ internal static class NodeApis
         );
         apis.Add(
             ControllerApis.ForClients(
+                core.Config,
                 core.Controller,
                 metadata,
                 core.Authorizer,

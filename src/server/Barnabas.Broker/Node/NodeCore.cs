@@ -14,6 +14,7 @@ using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
 using Barnabas.Transport;
+using Barnabas.Transport.Requests;
 using Barnabas.Transport.Server;
 using Microsoft.Extensions.Logging;
 
@@ -79,6 +80,7 @@ internal sealed class NodeCore
             : null;
         LogLevels = new RuntimeLoggerManager(config.NodeId, (redacting?.Inner ?? environment.Loggers) as ILoggerLevels ?? new FixedLevels(), Logger);
         RequestMetrics = new RequestMetrics(environment.Time);
+        RaftTraffic = network.RaftTraffic;
         Tracing = RequestTracing.Create(config, Metadata);
         SecondClusterGuard = new SecondClusterGuard(config, clusterId, () => isNew && IsAlone(), environment.Disk, environment.Time, Logger);
         Failed = FirstFailureAsync();
@@ -118,6 +120,8 @@ internal sealed class NodeCore
     public RuntimeLoggerManager LogLevels { get; }
 
     public RequestMetrics RequestMetrics { get; }
+
+    public ConnectionTraffic RaftTraffic { get; }
 
     public RequestTracing? Tracing { get; }
 

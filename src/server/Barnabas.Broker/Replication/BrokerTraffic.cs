@@ -37,18 +37,65 @@ internal sealed class BrokerTraffic
     }
 }
 
-/// <summary>Bytes and records since the broker started. Thread-safe.</summary>
+/// <summary>Bytes, records and requests since the broker started. Thread-safe.</summary>
 internal sealed class TrafficCounters(TrafficCounters? total = null)
 {
     private long _bytesIn;
     private long _bytesOut;
     private long _messagesIn;
+    private long _bytesRejected;
+    private long _appends;
+    private long _failedAppends;
+    private long _fetches;
+    private long _failedFetches;
 
     public long BytesIn => Interlocked.Read(ref _bytesIn);
 
     public long BytesOut => Interlocked.Read(ref _bytesOut);
 
     public long MessagesIn => Interlocked.Read(ref _messagesIn);
+
+    public long BytesRejected => Interlocked.Read(ref _bytesRejected);
+
+    public long Appends => Interlocked.Read(ref _appends);
+
+    public long FailedAppends => Interlocked.Read(ref _failedAppends);
+
+    public long Fetches => Interlocked.Read(ref _fetches);
+
+    public long FailedFetches => Interlocked.Read(ref _failedFetches);
+
+    /// <summary>Counts an attempt to append to one partition.</summary>
+    public void CountAppend()
+    {
+        Interlocked.Increment(ref _appends);
+        total?.CountAppend();
+    }
+
+    /// <summary>Counts a rejected append. As in Kafka, leader changes, storage errors, and oversized or corrupt batches are not failed appends.</summary>
+    public void CountAppendError(ErrorCode error, int bytes)
+    {
+        if (error == ErrorCode.MessageTooLarge)
+            Interlocked.Add(ref _bytesRejected, bytes);
+        else if (error is not (ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError or ErrorCode.RecordListTooLarge or ErrorCode.CorruptMessage))
+            Interlocked.Increment(ref _failedAppends);
+        total?.CountAppendError(error, bytes);
+    }
+
+    public void CountFetches(int partitions)
+    {
+        Interlocked.Add(ref _fetches, partitions);
+        total?.CountFetches(partitions);
+    }
+
+    /// <summary>Counts a failed read. As in Kafka, errors that clients routinely handle, such as OFFSET_OUT_OF_RANGE, are not failed fetches.</summary>
+    public void CountFetchError(ErrorCode error)
+    {
+        if (error is not (ErrorCode.UnknownServerError or ErrorCode.CorruptMessage))
+            return;
+        Interlocked.Increment(ref _failedFetches);
+        total?.CountFetchError(error);
+    }
 
     public void CountIn(int bytes, long messages)
     {

@@ -157,6 +157,7 @@ internal sealed partial class Partition
     /// </exception>
     public LogAppendInfo Append(Memory<byte> records, int leaderEpoch, AppendOrigin origin, int minInSyncReplicas, in TransactionAppend transaction = default)
     {
+        TopicTraffic.CountAppend();
         var registration = _registration;
         if (_isRemoved || _isResigning || registration.Leader != _context.LocalId || (leaderEpoch >= 0 && leaderEpoch != registration.LeaderEpoch))
             throw new KafkaException(ErrorCode.NotLeaderOrFollower, $"Leader not local for partition {TopicPartition} on broker {_context.LocalId}");

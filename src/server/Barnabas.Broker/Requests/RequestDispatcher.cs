@@ -176,12 +176,13 @@ internal sealed class RequestDispatcher(
         {
             tracing?.Record(context, handler, request, time.GetUtcNow(), time.GetElapsedTime(context.Arrived));
             Throttle(context, handler, response, startedAt);
-            metrics.Record(handler.Key, context.ApiVersion, context.Arrived);
+            metrics.Record(request, context.ApiVersion, context.Arrived);
             if (response is null)
                 return null;
             // An unsupported ApiVersions version gets a version 0 response.
             var version = handler.Supports(context.ApiVersion) ? context.ApiVersion : (short)0;
-            return ResponseFrame.Create(context.CorrelationId, response, version, handler.Descriptor.ResponseHeaderVersion(version), context.TakeUntilSent());
+            var headerVersion = handler.Descriptor.ResponseHeaderVersion(version);
+            return ResponseFrame.Create(context.CorrelationId, response, version, headerVersion, context.TakeUntilSent(), metrics.ErrorsOf(handler.Key));
         }
         finally
         {

@@ -21,13 +21,21 @@ internal sealed class ResponseFrame : IOutgoingFrame
 
     public long LengthInBytes => _writer.WrittenLength;
 
-    public static ResponseFrame Create(int correlationId, IResponse response, short version, short headerVersion, List<IDisposable>? owners)
+    public static ResponseFrame Create(
+        int correlationId,
+        IResponse response,
+        short version,
+        short headerVersion,
+        List<IDisposable>? owners,
+        ErrorCounts? errors = null
+    )
     {
         if (Pool.TryDequeue(out var frame))
             Interlocked.Decrement(ref pooled);
         else
             frame = new ResponseFrame();
         frame._owners = owners;
+        frame._writer.ErrorCounts = errors;
         try
         {
             var mark = frame._writer.BeginFrame();

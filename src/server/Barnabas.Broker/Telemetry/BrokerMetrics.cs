@@ -1,6 +1,7 @@
 using Barnabas.Broker.Coordination;
 using Barnabas.Broker.Fetching;
 using Barnabas.Broker.Replication;
+using Barnabas.Metadata.Image;
 
 namespace Barnabas.Broker.Telemetry;
 
@@ -8,57 +9,16 @@ namespace Barnabas.Broker.Telemetry;
 internal sealed class BrokerMetrics(
     ReplicaManager replicas,
     FetchSessionCache fetchSessions,
-    TopicMetrics topics,
+    GroupMetrics groups,
     ClientTelemetry clientTelemetry,
     CoordinatorMetrics coordinators
 )
 {
-    public IEnumerable<MetricSample> Read() => Topics().Concat(Partitions()).Concat(Replicas()).Concat(coordinators.Read()).Concat(clientTelemetry.Read());
+    /// <inheritdoc cref="GroupMetrics.RefreshAsync"/>
+    public Task RefreshAsync() => groups.RefreshAsync();
 
-    private IEnumerable<MetricSample> Topics()
-    {
-        foreach (var partition in replicas.Partitions.DistinctBy(p => p.TopicPartition.Topic).OrderBy(p => p.TopicPartition.Topic, StringComparer.Ordinal))
-        {
-            foreach (var sample in Of(partition.TopicTraffic, ("topic", partition.TopicPartition.Topic)))
-                yield return sample;
-        }
-        var traffic = replicas.Traffic;
-        foreach (var sample in Of(traffic.Clients))
-            yield return sample;
-        yield return MetricSample.Counter(
-            "kafka_server_brokertopicmetrics_replicationbytesin_total",
-            "Bytes fetched from leaders.",
-            traffic.Replication.BytesIn
-        );
-        yield return MetricSample.Counter(
-            "kafka_server_brokertopicmetrics_replicationbytesout_total",
-            "Bytes sent to followers.",
-            traffic.Replication.BytesOut
-        );
-        yield return MetricSample.Counter(
-            "kafka_server_brokertopicmetrics_reassignmentbytesin_total",
-            "Bytes fetched for replicas that a reassignment adds.",
-            traffic.Reassignment.BytesIn
-        );
-        yield return MetricSample.Counter(
-            "kafka_server_brokertopicmetrics_reassignmentbytesout_total",
-            "Bytes sent to replicas that a reassignment adds.",
-            traffic.Reassignment.BytesOut
-        );
-        yield return MetricSample.Counter(
-            "kafka_server_brokertopicmetrics_failedproducerequests_total",
-            "Failed partition appends.",
-            topics.FailedProduceRequests
-        );
-        yield return MetricSample.Counter("kafka_server_brokertopicmetrics_failedfetchrequests_total", "Failed partition fetches.", topics.FailedFetchRequests);
-
-        static IEnumerable<MetricSample> Of(TrafficCounters counts, params (string, string)[] labels)
-        {
-            yield return MetricSample.Counter("kafka_server_brokertopicmetrics_bytesin_total", "Bytes appended as leader.", counts.BytesIn, labels);
-            yield return MetricSample.Counter("kafka_server_brokertopicmetrics_bytesout_total", "Bytes sent to consumers.", counts.BytesOut, labels);
-            yield return MetricSample.Counter("kafka_server_brokertopicmetrics_messagesin_total", "Records appended as leader.", counts.MessagesIn, labels);
-        }
-    }
+    public IEnumerable<MetricSample> Read() =>
+        TopicMetrics.Read(replicas).Concat(Partitions()).Concat(Replicas()).Concat(coordinators.Read()).Concat(groups.Read()).Concat(clientTelemetry.Read());
 
     private IEnumerable<MetricSample> Partitions()
     {
@@ -70,7 +30,6 @@ internal sealed class BrokerMetrics(
                 ("partition", partition.TopicPartition.Partition.ToString(System.Globalization.CultureInfo.InvariantCulture)),
             ];
             var log = partition.Log;
-            var registration = partition.Registration;
             yield return MetricSample.Gauge("kafka_log_log_size", "Log size in bytes.", log.SizeInBytes, labels);
             yield return MetricSample.Gauge("kafka_log_log_logstartoffset", "Log start offset.", log.LogStartOffset, labels);
             yield return MetricSample.Gauge("kafka_log_log_logendoffset", "Log end offset.", log.LogEndOffset, labels);
@@ -81,27 +40,29 @@ internal sealed class BrokerMetrics(
                 log.HighWatermark - log.LastStableOffset,
                 labels
             );
-            yield return MetricSample.Gauge(
-                "kafka_cluster_partition_underreplicated",
-                "1 if the partition is under-replicated.",
-                MetricSample.Flag(registration.Isr.Length < registration.Replicas.Length),
-                labels
-            );
-            yield return MetricSample.Gauge("kafka_cluster_partition_insyncreplicascount", "Number of in-sync replicas.", registration.Isr.Length, labels);
-            yield return MetricSample.Gauge("kafka_cluster_partition_replicascount", "Replicas.", registration.Replicas.Length, labels);
+            yield return OnLeader("underreplicated", "1 on the leader if the partition is under-replicated.", MetricSample.Flag(IsUnderReplicated(partition)));
+            var spareReplicas = InSyncBeyondMinimum(partition);
+            yield return OnLeader("underminisr", "1 on the leader if the ISR is below min.insync.replicas.", MetricSample.Flag(spareReplicas < 0));
+            yield return OnLeader("atminisr", "1 on the leader if the ISR is at min.insync.replicas.", MetricSample.Flag(spareReplicas == 0));
+            yield return OnLeader("insyncreplicascount", "Number of in-sync replicas; 0 on a follower.", partition.Registration.Isr.Length);
+            yield return OnLeader("replicascount", "Replication factor; 0 on a follower.", ReplicationFactor(partition.Registration));
+
+            // Followers report 0, so that a sum over all brokers counts each partition once.
+            MetricSample OnLeader(string name, string help, double value) =>
+                MetricSample.Gauge("kafka_cluster_partition_" + name, help, partition.IsLeader ? value : 0, labels);
         }
     }
 
     private IEnumerable<MetricSample> Replicas()
     {
-        var partitions = replicas.Partitions;
-        yield return MetricSample.Gauge("kafka_server_replicamanager_partitioncount", "Partitions on this broker.", partitions.Count);
+        var partitions = replicas.Partitions.Where(p => !p.Log.LogDirectory.IsOffline).ToList();
+        yield return MetricSample.Gauge("kafka_server_replicamanager_partitioncount", "Partitions on this broker.", partitions.Count + replicas.OfflineCount);
         yield return MetricSample.Gauge("kafka_server_replicamanager_leadercount", "Partitions that this broker leads.", partitions.Count(p => p.IsLeader));
         yield return MetricSample.Gauge("kafka_server_replicamanager_offlinereplicacount", "Replicas that are offline.", replicas.OfflineCount);
         yield return MetricSample.Gauge(
             "kafka_server_replicamanager_underreplicatedpartitions",
             "Under-replicated partitions led by this broker.",
-            partitions.Count(p => p.IsLeader && p.Registration.Isr.Length < p.Registration.Replicas.Length)
+            partitions.Count(p => p.IsLeader && IsUnderReplicated(p))
         );
         yield return MetricSample.Gauge(
             "kafka_server_replicamanager_underminisrpartitioncount",
@@ -148,7 +109,7 @@ internal sealed class BrokerMetrics(
         yield return MetricSample.Gauge(
             "kafka_server_replicaalterlogdirsmanager_failedpartitionscount",
             "Replicas whose move to another log directory is failing.",
-            partitions.Count(p => p.HasMoveFailed),
+            replicas.Partitions.Count(p => p.HasMoveFailed),
             ("clientId", "ReplicaAlterLogDirs")
         );
         yield return MetricSample.Gauge(
@@ -159,6 +120,12 @@ internal sealed class BrokerMetrics(
         );
         yield return MetricSample.Gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Fetch sessions.", fetchSessions.Count);
     }
+
+    // The replicas that a reassignment is still adding do not make a partition under-replicated.
+    private static int ReplicationFactor(PartitionRegistration registration) => registration.Replicas.Length - registration.AddingReplicas.Length;
+
+    private static bool IsUnderReplicated(Partition partition) =>
+        partition.Registration is var registration && registration.Isr.Length < ReplicationFactor(registration);
 
     private static int InSyncBeyondMinimum(Partition partition) =>
         partition.Registration.Isr.Length - Math.Min(partition.MinInSyncReplicas, partition.Registration.Replicas.Length);

@@ -17,6 +17,8 @@ namespace Barnabas.Broker.Telemetry;
 internal sealed class ClientTelemetry(int maxBytes, BufferPool decompression, Random random, TimeProvider time) : IMetadataPublisher
 {
     private const string JmxReporter = "org.apache.kafka.common.metrics.JmxReporter";
+    private const int MaxExportedSeries = 100_000;
+    private const int MaxClientIdLabelLength = 255;
     private const int MaxInstances = 2_000;
     private const int MaxDecompressedFactor = 20;
     private static readonly TimeSpan MinKept = TimeSpan.FromMinutes(5);
@@ -110,8 +112,15 @@ internal sealed class ClientTelemetry(int maxBytes, BufferPool decompression, Ra
     {
         Forget();
         yield return new("kafka_server_client_metrics_instance_count", MetricKind.Gauge, "Clients that may push metrics.", _instances.Count);
+        foreach (var sample in PushedSamples().Take(MaxExportedSeries))
+            yield return sample;
+    }
+
+    private IEnumerable<MetricSample> PushedSamples()
+    {
         foreach (var instance in _instances.Values)
         {
+            var clientId = string.Concat(instance.Attributes.GetValueOrDefault("client_id", "").Take(MaxClientIdLabelLength));
             List<(OtlpPoint Point, double Value)> series;
             lock (instance)
                 series = [.. instance.Series()];
@@ -119,12 +128,13 @@ internal sealed class ClientTelemetry(int maxBytes, BufferPool decompression, Ra
             {
                 (string, string)[] labels =
                 [
-                    ("client_id", instance.Attributes.GetValueOrDefault("client_id", "")),
+                    ("client_id", clientId),
                     ("client_instance_id", instance.Id.ToString()),
+                    // Prometheus rejects the whole scrape if one label name is repeated, reserved or invalid.
                     .. point
-                        .Labels.Where(l => l.Name is not ("client_id" or "client_instance_id"))
-                        .DistinctBy(l => NameOf(l.Name))
-                        .Select(l => (NameOf(l.Name), l.Value)),
+                        .Labels.Select(l => (Name: NameOf(l.Name), l.Value))
+                        .Where(l => l.Name is not ("client_id" or "client_instance_id" or "" or ['_', '_', ..] or [>= '0' and <= '9', ..]))
+                        .DistinctBy(l => l.Name),
                 ];
                 yield return new(
                     "kafka_client_"

@@ -37,7 +37,7 @@ internal sealed class NodeHealth
         {
             try
             {
-                var endpoint = await TelemetryEndpoint.StartAsync(address, environment.Transport, ReadMetrics, () => _state.NotReady(), time, logger);
+                var endpoint = await TelemetryEndpoint.StartAsync(address, environment.Transport, ReadMetricsAsync, () => _state.NotReady(), time, logger);
                 shutdown.Add(endpoint.DisposeAsync);
                 EndPoint = endpoint.LocalEndPoint;
             }
@@ -73,7 +73,12 @@ internal sealed class NodeHealth
 
     public void MarkStopping() => _state = new(() => "shutting down", Metrics: null);
 
-    private string? ReadMetrics() => _state.Metrics is { } metrics ? PrometheusText.Write(metrics.Read().Concat(AdditionalMetrics())) : null;
+    private async Task<string?> ReadMetricsAsync()
+    {
+        if (_state.Metrics is { } refreshing)
+            await refreshing.RefreshAsync();
+        return _state.Metrics is { } metrics ? PrometheusText.Write(metrics.Read().Concat(AdditionalMetrics())) : null;
+    }
 
     /// <summary>
     /// Whether the quorum lists this node as a voter although it lacks the controller role. Such a node replicates the metadata log like a healthy voter,

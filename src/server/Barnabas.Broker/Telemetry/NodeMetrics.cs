@@ -10,56 +10,20 @@ internal sealed class NodeMetrics(NodeCore core, ListenerSet listeners, BrokerMe
 {
     private readonly ProcessMetrics _process = new(core.Environment.Time);
 
-    public IEnumerable<MetricSample> Read() =>
-        Requests().Concat(broker?.Read() ?? []).Concat(LogDirectories()).Concat(Controller()).Concat(Quorum()).Concat(Network()).Concat(_process.Read());
+    /// <inheritdoc cref="GroupMetrics.RefreshAsync"/>
+    public Task RefreshAsync() => broker?.RefreshAsync() ?? Task.CompletedTask;
 
-    private IEnumerable<MetricSample> Requests()
-    {
-        foreach (var (key, version, summary) in core.RequestMetrics.Read())
-        {
-            var request = key.ToString();
-            var counted = ("version", version.ToString(System.Globalization.CultureInfo.InvariantCulture));
-            yield return MetricSample.Counter(
-                "kafka_network_requestmetrics_requests_total",
-                "Completed requests.",
-                summary.Count,
-                ("request", request),
-                counted
-            );
-            yield return MetricSample.Counter(
-                "kafka_network_requestmetrics_totaltimems_count",
-                "Completed requests.",
-                summary.Count,
-                ("request", request),
-                counted
-            );
-            yield return MetricSample.Counter(
-                "kafka_network_requestmetrics_totaltimems_sum",
-                "Total request time in milliseconds.",
-                summary.SumMs,
-                ("request", request),
-                counted
-            );
-            foreach (
-                var (quantile, value) in new[]
-                {
-                    ("0.50", summary.P50),
-                    ("0.75", summary.P75),
-                    ("0.95", summary.P95),
-                    ("0.99", summary.P99),
-                    ("0.999", summary.P999),
-                }
-            )
-                yield return MetricSample.Gauge(
-                    "kafka_network_requestmetrics_totaltimems",
-                    "Recent request latency from arrival to response, in milliseconds.",
-                    value,
-                    ("request", request),
-                    counted,
-                    ("quantile", quantile)
-                );
-        }
-    }
+    public IEnumerable<MetricSample> Read() =>
+        [
+            .. core.RequestMetrics.Read(),
+            .. broker?.Read() ?? [],
+            .. LogDirectories(),
+            .. Controller(),
+            .. QuorumMetrics.Read(core.Quorum.Raft, core.RaftTraffic),
+            .. Network(),
+            .. _process.Read(),
+            .. LinuxProcessMetrics.Read(),
+        ];
 
     private IEnumerable<MetricSample> LogDirectories()
     {
@@ -163,23 +127,6 @@ internal sealed class NodeMetrics(NodeCore core, ListenerSet listeners, BrokerMe
             );
     }
 
-    private IEnumerable<MetricSample> Quorum()
-    {
-        var quorum = core.Quorum.Raft.Describe();
-        yield return MetricSample.Gauge(
-            "kafka_server_raft_metrics_current_leader",
-            "The id of the quorum leader, or -1 if unknown.",
-            quorum.Leader.LeaderId ?? -1
-        );
-        yield return MetricSample.Gauge("kafka_server_raft_metrics_current_epoch", "The quorum's epoch.", quorum.Leader.Epoch);
-        yield return MetricSample.Gauge(
-            "kafka_server_raft_metrics_high_watermark",
-            "The offset below which the metadata log is committed.",
-            core.Quorum.Raft.HighWatermark ?? -1
-        );
-        yield return MetricSample.Gauge("kafka_server_raft_metrics_number_of_voters", "Voters of the quorum.", quorum.Voters.Count);
-    }
-
     private IEnumerable<MetricSample> Network()
     {
         foreach (var listener in listeners.Listeners)
@@ -189,16 +136,10 @@ internal sealed class NodeMetrics(NodeCore core, ListenerSet listeners, BrokerMe
                 listener.ConnectionCount,
                 ("listener", listener.Name)
             );
+        const string idleHelp = "Fraction of total CPU time not used by this process.";
         var idle = _process.IdleRatio;
-        yield return MetricSample.Gauge(
-            "kafka_network_socketserver_networkprocessoravgidlepercent",
-            "Fraction of total CPU time not used by this process.",
-            idle
-        );
-        yield return MetricSample.Gauge(
-            "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
-            "Fraction of total CPU time not used by this process.",
-            idle
-        );
+        yield return MetricSample.Gauge("kafka_network_socketserver_networkprocessoravgidlepercent", idleHelp, idle);
+        yield return MetricSample.Gauge("kafka_network_socketserver_networkprocessoravgidle_percent", idleHelp, idle);
+        yield return MetricSample.Gauge("kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent", idleHelp, idle);
     }
 }

@@ -31,11 +31,11 @@ public sealed class TelemetryEndpoint : IHttpHandler, IAsyncDisposable
         RequestLevel = LogLevel.Debug,
     };
 
-    private readonly Func<string?> _metrics;
+    private readonly Func<Task<string?>> _metrics;
     private readonly Func<string?>? _notReady;
     private HttpServer? _server;
 
-    private TelemetryEndpoint(IPEndPoint endPoint, Func<string?> metrics, Func<string?>? notReady)
+    private TelemetryEndpoint(IPEndPoint endPoint, Func<Task<string?>> metrics, Func<string?>? notReady)
     {
         _metrics = metrics;
         _notReady = notReady;
@@ -54,10 +54,20 @@ public sealed class TelemetryEndpoint : IHttpHandler, IAsyncDisposable
     /// <param name="logger">The log.</param>
     /// <exception cref="Barnabas.Configuration.ConfigException">The address is invalid.</exception>
     /// <exception cref="TransportException">The address cannot be bound.</exception>
-    public static async Task<TelemetryEndpoint> StartAsync(
+    public static Task<TelemetryEndpoint> StartAsync(
         string address,
         ITransport transport,
         Func<string?> metrics,
+        Func<string?>? notReady,
+        TimeProvider time,
+        ILogger logger
+    ) => StartAsync(address, transport, () => Task.FromResult(metrics()), notReady, time, logger);
+
+    /// <summary>Binds and serves metrics that are collected asynchronously.</summary>
+    internal static async Task<TelemetryEndpoint> StartAsync(
+        string address,
+        ITransport transport,
+        Func<Task<string?>> metrics,
         Func<string?>? notReady,
         TimeProvider time,
         ILogger logger
@@ -76,11 +86,11 @@ public sealed class TelemetryEndpoint : IHttpHandler, IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _server!.DisposeAsync();
 
-    Task<HttpAnswer> IHttpHandler.AnswerAsync(HttpRequest request, CancellationToken stop) => Task.FromResult(Handle(request));
+    Task<HttpAnswer> IHttpHandler.AnswerAsync(HttpRequest request, CancellationToken stop) => HandleAsync(request);
 
     HttpAnswer IHttpHandler.Refuse(HttpException error) => Text(error.Status, error.Message);
 
-    private HttpAnswer Handle(HttpRequest request)
+    private async Task<HttpAnswer> HandleAsync(HttpRequest request)
     {
         if (request.Method is not ("GET" or "HEAD"))
         {
@@ -90,7 +100,7 @@ public sealed class TelemetryEndpoint : IHttpHandler, IAsyncDisposable
         }
         return request.Path switch
         {
-            "/metrics" => _metrics() is { } metrics
+            "/metrics" => await _metrics() is { } metrics
                 ? new HttpAnswer { ContentType = PrometheusText.ContentType, Body = Encoding.UTF8.GetBytes(metrics) }
                 : Text(503, _notReady?.Invoke() ?? "starting"),
             _ when _notReady is null => Text(404, "/metrics is served here"),

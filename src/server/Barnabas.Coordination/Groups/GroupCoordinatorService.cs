@@ -27,6 +27,8 @@ public sealed class GroupCoordinatorService(
     /// <summary>Applies the broker's current defaults and bounds to group settings. If unset, the defaults in <see cref="Config"/> apply.</summary>
     internal GroupSettingResolver? ResolveSetting { get; init; }
 
+    internal GroupCounters Counters { get; } = new();
+
     /// <inheritdoc/>
     public override void OnMetadataUpdate(MetadataDelta delta, MetadataImage image, int localId)
     {
@@ -68,6 +70,9 @@ public sealed class GroupCoordinatorService(
             e => Logger.OffsetsOfDeletedTopicsKept(e, string.Join(", ", topics.Select(topic => topic.Name)))
         );
 
+    /// <summary>Copies the groups of each shard. The task of a shard that is not loaded fails with a <see cref="KafkaException"/>.</summary>
+    internal IReadOnlyList<Task<List<GroupSummary>>> SummarizeShards(int maxOffsets) => Runtime.ReadAllAsync(shard => GroupSummary.Of(shard, maxOffsets));
+
     /// <inheritdoc/>
-    protected override GroupCoordinatorShard CreateShard(CoordinatorShardContext context) => new(context, config, () => _topics);
+    protected override GroupCoordinatorShard CreateShard(CoordinatorShardContext context) => new(context, config, () => _topics, Counters);
 }

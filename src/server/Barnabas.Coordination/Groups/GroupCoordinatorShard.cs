@@ -19,16 +19,20 @@ public sealed class GroupCoordinatorShard : ICoordinatorShard
 
     private readonly CoordinatorShardContext _context;
     private readonly GroupCoordinatorConfig _config;
+    private bool _isLoaded;
 
     /// <summary>Creates an empty shard.</summary>
     /// <param name="context">The runtime services available to the shard.</param>
     /// <param name="config">The broker's configuration.</param>
     /// <param name="topics">Returns the current topic metadata.</param>
     public GroupCoordinatorShard(CoordinatorShardContext context, GroupCoordinatorConfig config, Func<IGroupTopics> topics)
+        : this(context, config, topics, new GroupCounters()) { }
+
+    internal GroupCoordinatorShard(CoordinatorShardContext context, GroupCoordinatorConfig config, Func<IGroupTopics> topics, GroupCounters counters)
     {
         _context = context;
         _config = config;
-        Groups = new GroupRegistry(context);
+        Groups = new GroupRegistry(context, counters);
         Classic = new ClassicGroupProtocol(context, Groups, config);
         Consumer = new ConsumerGroupProtocol(context, Groups, config, Classic, topics);
         Share = new ShareGroupProtocol(context, Groups, config.Share, topics);
@@ -122,6 +126,7 @@ public sealed class GroupCoordinatorShard : ICoordinatorShard
     /// <inheritdoc/>
     public void OnLoaded()
     {
+        _isLoaded = true;
         Classic.OnLoaded();
         Consumer.OnLoaded();
         Share.OnLoaded();
@@ -135,6 +140,8 @@ public sealed class GroupCoordinatorShard : ICoordinatorShard
     /// <inheritdoc/>
     public void Replay(long offset, long producerId, CoordinatorRecord record)
     {
+        if (_isLoaded)
+            Groups.Counters.CountRecord(record);
         switch (record.Key)
         {
             case OffsetCommitKey key:

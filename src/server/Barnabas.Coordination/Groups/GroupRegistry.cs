@@ -6,11 +6,13 @@ using Barnabas.Protocol;
 namespace Barnabas.Coordination.Groups;
 
 /// <summary>The groups of one shard. Accessed only on the shard's thread.</summary>
-internal sealed class GroupRegistry(CoordinatorShardContext context)
+internal sealed class GroupRegistry(CoordinatorShardContext context, GroupCounters counters)
 {
     private readonly TimelineDictionary<string, Group> _groups = new(context.Rollback);
 
     public IEnumerable<Group> All => _groups.Values;
+
+    public GroupCounters Counters => counters;
 
     public int Count => _groups.Count;
 

@@ -22,6 +22,7 @@ internal sealed class FollowerFetcher(
     RequestSender sender,
     EventLoop loop,
     ActionExecutor executeActions,
+    RaftMetrics metrics,
     ILogger logger
 )
 {
@@ -234,6 +235,7 @@ internal sealed class FollowerFetcher(
                 if (storage.Log.EndOffset == from)
                     return false;
             }
+            metrics.FetchedRecords.Record(storage.Log.EndOffset - from);
             // The next fetch acknowledges that all records below its offset are durable.
             if (node.IsVoter)
                 storage.Log.Flush();

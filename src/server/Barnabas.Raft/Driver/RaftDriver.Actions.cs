@@ -51,6 +51,7 @@ public sealed partial class RaftDriver
                     _storage.Log.UpdateHighWatermark(advance.Offset);
                     _recovery.RecordCommitted(advance.Offset);
                     _status.SetHighWatermark(advance.Offset);
+                    Metrics.OnCommitted(advance.Offset);
                     _listeners.NotifyAll(written);
                     _fetchHandler.CompleteDelayedFetches(all: false);
                     // A leader that was removed from the voter set resigns once the removal is committed.
@@ -75,6 +76,7 @@ public sealed partial class RaftDriver
     {
         RaftDriverLogMessages.LeaderChanged(_logger, leader.LeaderId is { } id ? $"{id}" : "unknown", leader.Epoch);
         _appends.ChangeLeader(leader);
+        Metrics.OnLeaderChanged();
         _fetchHandler.CompleteDelayedFetches(all: true);
         _listeners.NotifyAll();
         if (leader.IsLeader(_options.NodeId))
@@ -128,6 +130,7 @@ public sealed partial class RaftDriver
             {
                 // Offsets were assigned in this order, and there is no other writer while this node is the leader.
                 var bytes = append.Build(now);
+                Metrics.OnAppending(append.BaseOffset, append.LastOffset);
                 _storage.Log.Append(bytes, append.Epoch);
                 if (append is PendingAppend.Voters change)
                     ApplyVoterChange(change);

@@ -53,6 +53,7 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
         _status = new QuorumStatus(options.NodeId, _clock);
         _storage = new ReplicaStorage(options, log, disk, decompression);
         _stateStore = new QuorumStateStore(options, disk, _storage.VoterHistory, logger);
+        Metrics = new RaftMetrics(_node, _storage, _stateStore, time);
         _recovery = new ReplicaRecovery(options, _node, _storage, disk, logger);
         _cleaner = new SnapshotCleaner(options, _storage, _status, _loop, time, logger);
         _peers = new PeerEndpoints(options, _node.Self, _storage.VoterHistory, _status, logger);
@@ -65,7 +66,7 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
         _electionTimer = new ElectionTimer(options, _node, _stateStore, _loop, execute);
         _voteRequester = new VoteRequester(options, _node, _storage, _stateStore, _peers, _sender, _loop, execute, logger);
         _leadership = new LeaderLifecycle(options, _node, _peers, _sender, _loop, _clock, execute, logger);
-        _fetcher = new FollowerFetcher(options, _node, _storage, _status, _stateStore, _peers, _sender, _loop, execute, logger);
+        _fetcher = new FollowerFetcher(options, _node, _storage, _status, _stateStore, _peers, _sender, _loop, execute, Metrics, logger);
         _electionHandler = new ElectionRequestHandler(options, _node, _storage, _stateStore, _peers, _invoker, execute, logger);
         _fetchHandler = new FetchRequestHandler(options, _node, _storage, _status, _peers, _directories, _loop, _invoker, _clock, execute);
     }
@@ -108,6 +109,8 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
 
     /// <summary>Completes when the driver is disposed. Faults if the log, the disk or a listener fails.</summary>
     public Task Completion => _loop.Completion;
+
+    internal RaftMetrics Metrics { get; }
 
     /// <summary>Opens the log and checks that this node can take part. Nothing runs before <see cref="Start"/>.</summary>
     /// <exception cref="RaftConfigurationException">The quorum configuration is missing or does not match this node.</exception>

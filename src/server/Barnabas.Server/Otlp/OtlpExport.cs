@@ -17,33 +17,38 @@ internal sealed class OtlpExport : IAsyncDisposable
     private const int ExportTimeoutMs = 10_000;
 
     private readonly Func<IReadOnlyList<MetricSample>> _read;
-    private readonly ResourceBuilder _resource;
+    private readonly Func<Task>? _refresh;
+    private readonly TimeProvider _time;
     private readonly TracerProvider? _traces;
     private readonly OtlpOptions _options;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _exporting;
-    private MetricsBridge _metrics;
+    private readonly OtlpMetricsSender _metrics;
     private bool _isFailing;
 
-    private OtlpExport(OtlpOptions options, Func<IReadOnlyList<MetricSample>> read, TimeProvider time, ILogger logger)
+    private OtlpExport(OtlpOptions options, Func<IReadOnlyList<MetricSample>> read, TimeProvider time, ILogger logger, Func<Task>? refresh)
     {
         _options = options;
         _logger = logger;
         _read = read;
-        _resource = ResourceBuilder
+        _refresh = refresh;
+        _time = time;
+        var resource = ResourceBuilder
             .CreateEmpty()
             .AddService(
                 options.IsWorker ? "barnabas-connect" : "barnabas",
                 serviceVersion: Versions.Barnabas,
                 serviceInstanceId: options.NodeId < 0 ? $"{Environment.MachineName}:{Environment.ProcessId}" : $"{options.NodeId}"
             );
-        _metrics = CreateBridge();
+        var attributes = resource.Build().Attributes.Select(attribute => (attribute.Key, $"{attribute.Value}")).ToList();
+        var encoder = new OtlpMetricsEncoder(options.IsWorker ? "Barnabas.Connect" : "Barnabas", attributes, time.GetUtcNow());
+        _metrics = new OtlpMetricsSender(Exporter("v1/metrics"), encoder);
         if (options.TracesRatio > 0)
         {
             _traces = Sdk.CreateTracerProviderBuilder()
                 .AddSource(RequestTracing.SourceName)
-                .SetResourceBuilder(_resource)
+                .SetResourceBuilder(resource)
                 .SetSampler(new TraceIdRatioBasedSampler(options.TracesRatio))
                 .AddProcessor(
                     new BatchActivityExportProcessor(
@@ -55,12 +60,18 @@ internal sealed class OtlpExport : IAsyncDisposable
                 .Build();
         }
         OtlpLogMessages.Begun(logger, options.DisplayEndpoint, options.Interval.TotalMilliseconds, options.TracesRatio);
-        _exporting = ExportAsync(time);
+        _exporting = ExportPeriodicallyAsync();
     }
 
-    /// <summary>Starts exporting.</summary>
-    public static OtlpExport Start(OtlpOptions options, Func<IReadOnlyList<MetricSample>> read, TimeProvider time, ILogger logger) =>
-        new(options, read, time, logger);
+    /// <summary>Starts exporting. Each export awaits <c>refresh</c>, if set, before it reads the metrics.</summary>
+    public static OtlpExport Start(
+        OtlpOptions options,
+        Func<IReadOnlyList<MetricSample>> read,
+        TimeProvider time,
+        ILogger logger,
+        Func<Task>? refresh = null
+    ) =>
+        new(options, read, time, logger, refresh);
 
     /// <summary>Runs a final export and stops.</summary>
     public async ValueTask DisposeAsync()
@@ -69,19 +80,19 @@ internal sealed class OtlpExport : IAsyncDisposable
         await _exporting;
         // Do not delay shutdown for an unreachable collector.
         if (!_isFailing)
-            Export();
+            await ExportAsync();
         _traces?.Dispose();
         _metrics.Dispose();
         _stopping.Dispose();
     }
 
-    private async Task ExportAsync(TimeProvider time)
+    private async Task ExportPeriodicallyAsync()
     {
-        using var timer = new PeriodicTimer(_options.Interval, time);
+        using var timer = new PeriodicTimer(_options.Interval, _time);
         try
         {
             while (await timer.WaitForNextTickAsync(_stopping.Token))
-                Export();
+                await ExportAsync();
         }
         catch (OperationCanceledException)
         {
@@ -89,18 +100,11 @@ internal sealed class OtlpExport : IAsyncDisposable
         }
     }
 
-    private MetricsBridge CreateBridge() => new(_options.IsWorker ? "Barnabas.Connect" : "Barnabas", new OtlpMetricExporter(Exporter("v1/metrics")), _resource);
-
-    private void Export()
+    private async Task ExportAsync()
     {
-        var samples = _read();
-        if (_options.IsWorker && !_metrics.Fits(samples))
-        {
-            _metrics.Dispose();
-            _metrics = CreateBridge();
-        }
-
-        var succeeded = _metrics.Export(samples);
+        if (_refresh is not null)
+            await _refresh();
+        var succeeded = await _metrics.TrySendAsync(_read(), _time.GetUtcNow());
         if (!succeeded && !_isFailing)
             OtlpLogMessages.Failed(_logger, _options.DisplayEndpoint, _options.Interval.TotalMilliseconds);
         else if (succeeded && _isFailing)

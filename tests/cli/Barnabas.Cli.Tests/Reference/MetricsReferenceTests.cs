@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using Barnabas.Cli.Tests.Support;
+using Barnabas.Client.Admin;
 using Barnabas.Client.Telemetry;
+using Barnabas.Protocol;
 using Barnabas.Streams;
 using Barnabas.Testing;
 using static Barnabas.Cli.Tests.Reference.ReferencePage;
@@ -14,10 +16,17 @@ public sealed class MetricsReferenceTests
     [Fact]
     public async Task Metrics_page_matches_the_metrics_of_a_node_and_the_libraries()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The page includes metrics that exist only on Linux");
         // A node reports request and partition metrics only after it has handled a request and hosts a partition.
-        await using var broker = await TestBroker.StartAsync();
+        var properties = new Dictionary<string, string> { ["barnabas.metrics.listener"] = "localhost:0" };
+        await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = properties });
         var produce = await VerbRun.RunWithAsync("record\n", "console-producer", "--bootstrap-server", broker.BootstrapServers, "--topic", "orders");
         Assert.Equal(0, produce.Status);
+        // Group metrics need a committed offset and a scrape.
+        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [broker.BootstrapServers] });
+        await admin.AlterGroupOffsetsAsync("group", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(0) });
+        using var http = new HttpClient();
+        await http.GetStringAsync($"http://localhost:{broker.MetricsEndPoint!.Port}/metrics");
 
         var page = new ReferencePage("metrics");
         page.AddBlock("## Brokers and controllers");

@@ -47,6 +47,29 @@ public sealed class OtlpExportTests
     }
 
     [Fact]
+    public async Task Each_export_has_exactly_the_current_series_with_the_same_start_time()
+    {
+        await using var receiver = new OtlpReceiver();
+        var (exports, options) = (0, new OtlpOptions(receiver.Endpoint, TimeSpan.FromMilliseconds(100), 0, 1));
+        IReadOnlyList<MetricSample> Read() =>
+            [
+                .. Enumerable
+                    .Range(0, exports == 2 ? 3000 : exports)
+                    .Select(index => new MetricSample("rows", MetricKind.Counter, "Rows.", 1, ("topic", $"{exports}-{index}"))),
+            ];
+        await using var export = OtlpExport.Start(options, Read, TimeProvider.System, new RecordingLogger(), () => Task.FromResult(++exports));
+
+        HashSet<ulong> startTimes = [];
+        foreach (var count in (int[])[1, 3000, 3])
+        {
+            var post = await receiver.WaitAsync("/v1/metrics", root => root.At(1, 2, 2, Sum, 1).Count() == count);
+            startTimes.UnionWith(post.At(1, 2, 2, Sum, 1, 2).Select(field => field.Value));
+        }
+
+        Assert.Single(startTimes);
+    }
+
+    [Fact]
     public async Task Sampled_requests_are_exported_as_spans_with_messaging_attributes()
     {
         await using var receiver = new OtlpReceiver();

@@ -93,6 +93,24 @@ public sealed class ClientTelemetryTests
         }
     }
 
+    [Theory]
+    [InlineData("client.id")]
+    [InlineData("__name__")]
+    [InlineData("")]
+    public async Task A_pushed_label_cannot_make_the_scrape_invalid(string label)
+    {
+        await using var broker = await StartAsync();
+        await using var raw = await RawClient.ConnectAsync(broker, "app-1");
+        await SubscribeAsync(raw, "all", ("metrics", "*"));
+        var subscription = await raw.CallAsync(new GetTelemetrySubscriptionsRequest(), 0);
+
+        await raw.CallAsync(Push(subscription, Metrics("records", 5, isDelta: true, label), CompressionType.None), 0);
+
+        var names = broker.ReadMetrics().Single(sample => sample.Name == "kafka_client_records").Labels.Select(pair => pair.Name).ToList();
+        Assert.Distinct(names);
+        Assert.All(names, name => Assert.Matches("^(?!__)[a-z_][a-z0-9_]*$", name));
+    }
+
     private static Task<TestBroker> StartAsync(params (string, string)[] properties) =>
         Brokers.StartAsync([("barnabas.metrics.listener", "localhost:0"), .. properties]);
 
@@ -128,9 +146,9 @@ public sealed class ClientTelemetryTests
     }
 
     /// <summary>MetricsData of one sum with one point.</summary>
-    private static byte[] Metrics(string name, long value, bool isDelta)
+    private static byte[] Metrics(string name, long value, bool isDelta, string label = "node.id")
     {
-        var attribute = Message((1, Encoding.UTF8.GetBytes("node.id")), (2, Message((1, Encoding.UTF8.GetBytes("7")))));
+        var attribute = Message((1, Encoding.UTF8.GetBytes(label)), (2, Message((1, Encoding.UTF8.GetBytes("7")))));
         byte[] point = [(6 << 3) | 1, .. BitConverter.GetBytes(value), .. Field(7, attribute)];
         byte[] sum = [.. Field(1, point), 2 << 3, (byte)(isDelta ? 1 : 2), 3 << 3, 1];
         var metric = Message((1, Encoding.UTF8.GetBytes(name)), (7, sum));

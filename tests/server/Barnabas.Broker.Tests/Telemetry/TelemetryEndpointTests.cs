@@ -1,6 +1,8 @@
 using System.Net.Http;
 using System.Text;
 using Barnabas.Broker.Tests.Support;
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
 using Barnabas.Testing;
 using Barnabas.Transport;
 using Barnabas.Transport.Sockets;
@@ -47,6 +49,8 @@ public sealed class TelemetryEndpointTests
         await using var client = await TopicClient.CreateAsync(broker, "orders");
         await client.ProduceAsync(Records.Batch("one"));
         await client.FetchAsync(0);
+        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [broker.BootstrapServers] });
+        await admin.AlterGroupOffsetsAsync("group", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(0) });
         var metrics = await GetAsync(broker, "/metrics");
         var asked = System
             .Text.RegularExpressions.Regex.Matches(
@@ -58,6 +62,33 @@ public sealed class TelemetryEndpointTests
             .ToList();
         Assert.InRange(asked.Count, 5, 50);
         Assert.All(asked, name => Assert.Contains($"\n# TYPE {name} ", "\n" + metrics, StringComparison.Ordinal));
+    }
+
+    // The kafka_ metrics that strimzi-kafka.json and strimzi-kraft.json query, with the labels that they select or group by.
+    [Theory]
+    [InlineData("server_replicamanager", "", "leadercount partitioncount underreplicatedpartitions")]
+    [InlineData("controller", "", "kafkacontroller_activecontrollercount kafkacontroller_offlinepartitionscount controllerstats_uncleanleaderelections_total")]
+    [InlineData("cluster_partition", "{topic=\"orders\",partition=\"0\"}", "atminisr underminisr replicascount")]
+    [InlineData("log_log", "{topic=\"orders\",partition=\"0\"}", "size")]
+    [InlineData("server_brokertopicmetrics", "{topic=\"orders\"}", "bytesin_total messagesin_total totalproducerequests_total failedproducerequests_total")]
+    [InlineData("server_brokertopicmetrics", "{topic=\"orders\"}", "bytesout_total totalfetchrequests_total failedfetchrequests_total")]
+    [InlineData("network_socketserver", "", "networkprocessoravgidle_percent")]
+    [InlineData("server_kafkarequesthandlerpool", "", "requesthandleravgidle_percent")]
+    [InlineData("server_kafkaserver_linux", "", "disk_read_bytes disk_write_bytes")]
+    [InlineData("server_socket_server_metrics", "{listener=\"PLAINTEXT\"}", "connection_count")]
+    [InlineData("server_raftmetrics", "", "append_records_rate fetch_records_rate commit_latency_avg")]
+    [InlineData("server_raftmetrics", "", "current_leader current_vote current_epoch high_watermark log_end_offset")]
+    [InlineData("server_raftmetrics", "{current_state=\"leader\"}", "current_state")]
+    [InlineData("server_raftchannelmetrics", "", "incoming_byte_total outgoing_byte_total request_total response_total")]
+    public async Task The_series_of_the_Strimzi_dashboards_exist(string prefix, string labels, string names)
+    {
+        Assert.SkipWhen(prefix.EndsWith("linux", StringComparison.Ordinal) && !File.Exists("/proc/self/io"), "This system has no /proc/self/io");
+        await using var broker = await StartAsync();
+        await using var client = await TopicClient.CreateAsync(broker, "orders");
+
+        var metrics = await GetAsync(broker, "/metrics");
+
+        Assert.All(names.Split(' '), name => Assert.True(Value(metrics, $"kafka_{prefix}_{name}{labels}") >= 0));
     }
 
     [Fact]

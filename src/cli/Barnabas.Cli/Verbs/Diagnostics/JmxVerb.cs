@@ -108,8 +108,12 @@ internal sealed class JmxVerb : Verb
         var metric = bean.Groups[3].Value;
         if (metric.EndsWith("PerSec", StringComparison.Ordinal))
             metric = metric[..^"PerSec".Length];
+        // These two are exported only under the names that Strimzi's rules give them.
+        if (metric == "RequestHandlerAvgIdlePercent")
+            metric = "RequestHandlerAvgIdle_percent";
+        var type = bean.Groups[2].Value == "raft-channel-metrics" ? "raftchannelmetrics" : bean.Groups[2].Value;
         var text = Regex
-            .Replace($"{bean.Groups[1].Value}_{bean.Groups[2].Value}_{metric}", "[^A-Za-z0-9_*]", "_")
+            .Replace($"{bean.Groups[1].Value}_{type}_{metric}", "[^A-Za-z0-9_*]", "_")
             .Replace("*", "[a-z0-9_]*", StringComparison.Ordinal);
         var labels = string.Concat(
             bean.Groups[4]

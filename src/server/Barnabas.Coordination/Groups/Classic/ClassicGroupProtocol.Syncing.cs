@@ -71,6 +71,7 @@ internal sealed partial class ClassicGroupProtocol
             member.Assignment = assignments.GetValueOrDefault(member.MemberId, []);
         SendSyncResponses(group, ErrorCode.None);
         group.TransitionTo(ClassicGroupState.Stable);
+        groups.Counters.CountRebalance(GroupType.Classic);
     }
 
     private void AbandonAssignment(ClassicGroup group, KafkaException failure)

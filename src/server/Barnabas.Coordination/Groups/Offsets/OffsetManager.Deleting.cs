@@ -66,7 +66,7 @@ internal sealed partial class OffsetManager
             return !HasOpenTransactions(group.GroupId);
         var expiration = group.OffsetExpiration;
 
-        var allExpired = true;
+        var (allExpired, before) = (true, records.Count);
         foreach (var (topic, partitions) in topics)
         {
             var isSubscribed = group.IsSubscribedToTopic(topic);
@@ -80,6 +80,7 @@ internal sealed partial class OffsetManager
             }
         }
 
+        groups.Counters.CountOffsetExpirations(records.Count - before);
         return allExpired && !HasOpenTransactions(group.GroupId);
     }
 

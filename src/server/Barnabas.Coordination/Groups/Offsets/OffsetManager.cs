@@ -23,6 +23,13 @@ internal sealed partial class OffsetManager(
     /// <summary>The committed offset, or null.</summary>
     public OffsetAndMetadata? Find(string groupId, string topic, int partition) => _offsets.TryGet(groupId, topic, partition, out var offset) ? offset : null;
 
+    /// <summary>The number of a group's committed offsets.</summary>
+    public int CountOf(string groupId) => _offsets.TopicsOf(groupId)?.Values.Sum(partitions => partitions.Count) ?? 0;
+
+    /// <summary>A group's committed offsets, excluding those of open transactions.</summary>
+    public IEnumerable<(TopicPartition Partition, OffsetAndMetadata Offset)> AllOf(string groupId) =>
+        _offsets.TopicsOf(groupId)?.SelectMany(topic => topic.Value.Select(entry => (new TopicPartition(topic.Key, entry.Key), entry.Value))) ?? [];
+
     /// <summary>Replays an offset record, creating its group if needed.</summary>
     public void Replay(long recordOffset, long producerId, OffsetCommitKey key, OffsetCommitValue? value)
     {
