@@ -1,17 +1,32 @@
-# Prometheus alerting rules. docs/operate.md describes how to respond.
+# Prometheus alerting rules. Scrape every broker and controller of a cluster under one job. docs/monitoring.md describes how to respond.
 groups:
   - name: barnabas
     rules:
+      - alert: KafkaQuorumLost
+        expr: sum by (job) (kafka_controller_kafkacontroller_activecontrollercount) == 0
+        for: 1m
+        annotations: { summary: "There is no active controller, so failed leaders are not replaced" }
+      - alert: KafkaNodeWithoutQuorumContact
+        expr: barnabas_quorum_contact_age_seconds > 30 or barnabas_quorum_contact_age_seconds < 0
+        for: 2m
+        annotations: { summary: "{{ $labels.instance }} cannot reach the active controller" }
+      - alert: KafkaUncleanLeaderElection
+        expr: sum by (job) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m])) > 0
+        annotations: { summary: "An unclean leader election may have lost records; the controller's log names the partitions" }
+      - alert: KafkaLeaderImbalance
+        expr: max by (job) (kafka_controller_kafkacontroller_preferredreplicaimbalancecount) > 0
+        for: 15m
+        annotations: { summary: "{{ $value }} partitions are not led by their preferred replica" }
       - alert: KafkaPartitionsWithoutLeader
-        expr: max(kafka_controller_kafkacontroller_offlinepartitionscount) > 0
+        expr: max by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 1m
         annotations: { summary: "{{ $value }} partitions have no leader" }
       - alert: KafkaBelowMinInsyncReplicas
-        expr: sum(kafka_server_replicamanager_underminisrpartitioncount) > 0
+        expr: sum by (job) (kafka_server_replicamanager_underminisrpartitioncount) > 0
         for: 1m
         annotations: { summary: "{{ $value }} partitions are below min.insync.replicas and reject acks=all writes" }
       - alert: KafkaPartitionsLackReplicas
-        expr: sum(kafka_server_replicamanager_underreplicatedpartitions) > 0
+        expr: sum by (job) (kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 10m
         annotations: { summary: "{{ $value }} partitions are under-replicated" }
       - alert: KafkaLogDirectoryFull
@@ -37,10 +52,7 @@ groups:
         for: 5m
         annotations: { summary: "{{ $labels.instance }} has {{ $value }} offline replicas" }
       - alert: KafkaCoordinatorPartitionsFailed
-        expr: >-
-          kafka_server_group_coordinator_metrics_num_partitions{state="failed"} > 0
-          or kafka_server_transaction_coordinator_metrics_num_partitions{state="failed"} > 0
-          or kafka_server_share_coordinator_metrics_num_partitions{state="failed"} > 0
+        expr: sum without (state) ({__name__=~".+_coordinator_metrics_num_partitions",state="failed"}) > 0
         for: 5m
         annotations: { summary: "{{ $labels.instance }} failed to load {{ $value }} coordinator partitions" }
       - alert: KafkaPartitionsUncleanable
@@ -48,7 +60,7 @@ groups:
         for: 10m
         annotations: { summary: "{{ $labels.instance }} cannot compact {{ $value }} partitions, which keep growing" }
       - alert: KafkaLogCleanerStalled
-        expr: kafka_log_logcleanermanager_time_since_last_run_ms > 6 * 3600 * 1000 or kafka_log_logcleaner_deadthreadcount > 0
+        expr: kafka_log_logcleanermanager_time_since_last_run_ms > 3600 * 1000 or kafka_log_logcleaner_deadthreadcount > 0
         for: 10m
         annotations: { summary: "The log cleaner of {{ $labels.instance }} has stalled" }
       - alert: KafkaLogMaintenanceFailing

@@ -1,0 +1,220 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Serialization;
+using Barnabas.Protocol;
+using Barnabas.Storage;
+
+namespace Barnabas.Testing.Tests.Monitoring;
+
+/// <summary>Causes the condition of each alert in deploy/monitoring/alerts.yml, and checks that no other alert fires.</summary>
+public sealed class AlertTests
+{
+    private const string Offsets = "__consumer_offsets";
+
+    private static readonly (Func<MonitoredCluster> Cause, string[] Alerts)[] Faults =
+    [
+        (LoseQuorum, ["KafkaQuorumLost", "KafkaNodeWithoutQuorumContact", "KafkaNodeDown"]),
+        (LoseBroker, ["KafkaNodeDown", "KafkaPartitionsWithoutLeader", "KafkaBelowMinInsyncReplicas", "KafkaPartitionsLackReplicas"]),
+        (ElectUncleanly, ["KafkaUncleanLeaderElection"]),
+        (RestartWithoutLeaderRebalance, ["KafkaLeaderImbalance"]),
+        (FillDisk, ["KafkaLogDirectoryFull"]),
+        (FailDiskDuringMove, ["KafkaLogDirectoryFailed", "KafkaReplicasOffline", "KafkaReplicaMoveFailed", "KafkaPartitionsWithoutLeader"]),
+        (ReplicateCorruptLog, ["KafkaReplicationFailed", "KafkaLogCorruption"]),
+        (CorruptOffsetsLog, ["KafkaCoordinatorPartitionsFailed", "KafkaLogCorruption", "KafkaPartitionsUncleanable", "KafkaLogMaintenanceFailing"]),
+        (StallCompaction, ["KafkaLogCleanerStalled"]),
+    ];
+
+    public static TheoryData<string> FaultNames => new(Faults.Select(fault => fault.Cause.Method.Name));
+
+    [Fact]
+    public void Every_alert_is_tested_and_documented()
+    {
+        var alerts = Regex.Matches(File.ReadAllText(Promtool.PathOf("alerts.yml")), @"alert: (\w+)").Select(match => match.Groups[1].Value).ToHashSet();
+        var manual = File.ReadAllText(Path.Combine(Repository.Root, "docs", "monitoring.md"));
+
+        Assert.Equal(alerts, Faults.SelectMany(fault => fault.Alerts).ToHashSet());
+        Assert.All(alerts, alert => Assert.Contains($"| `{alert}` |", manual, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [MemberData(nameof(FaultNames))]
+    public async Task A_fault_fires_exactly_its_alerts(string name)
+    {
+        Promtool.Require();
+        var (cause, alerts) = Faults.Single(fault => fault.Cause.Method.Name == name);
+
+        await Promtool.AssertAsync(cause().History, alerts);
+    }
+
+    [Fact]
+    public async Task A_healthy_cluster_fires_no_alert_through_a_restart_and_a_reassignment_and_fills_every_dashboard_panel()
+    {
+        Promtool.Require();
+        var cluster = new MonitoredCluster(3);
+        var scenario = cluster.Scenario;
+        scenario.Create("words", [1, 2]);
+        scenario.Produce("words", 5);
+        cluster.Observe(1);
+        scenario.Stop(cluster[1]);
+        Start(cluster, 1);
+        scenario.ConfigureTopic("words", "follower.replication.throttled.replicas=*");
+        scenario.ConfigureBroker(3, "follower.replication.throttled.rate=1");
+        scenario.Produce("words", 4, 900_000);
+        scenario.Reassign("words", 1, 2, 3);
+        cluster.Commit("group", "words", 2);
+        Consume(cluster, "words");
+
+        cluster.Observe(17);
+
+        Assert.NotEmpty(scenario.Registration("words").AddingReplicas);
+        var dashboard = (await File.ReadAllTextAsync(Promtool.PathOf("grafana.json")))
+            .Replace("$instance", ".*", StringComparison.Ordinal)
+            .Replace("$__rate_interval", "4m", StringComparison.Ordinal);
+        var targets = JsonNode.Parse(dashboard)!["panels"]!.AsArray().SelectMany(panel => panel!["targets"]!.AsArray());
+        await Promtool.AssertAsync(cluster.History, [], [.. targets.Select(target => (string)target!["expr"]!)]);
+    }
+
+    private static MonitoredCluster LoseQuorum()
+    {
+        var cluster = new MonitoredCluster(3);
+        // The active controller survives, so it has to notice the loss itself.
+        var active = cluster.Scenario.Cluster.Controller;
+        foreach (var node in cluster.Scenario.Cluster.Nodes.Where(node => node.Id != active))
+            node.Kill();
+        cluster.Observe(3);
+        return cluster;
+    }
+
+    private static MonitoredCluster LoseBroker()
+    {
+        var cluster = new MonitoredCluster(3);
+        cluster.Scenario.Create("replicated", [1, 3]);
+        cluster.Scenario.Create("single", [3]);
+        cluster[3].Kill();
+        cluster.Observe(11);
+        return cluster;
+    }
+
+    private static MonitoredCluster ElectUncleanly()
+    {
+        var cluster = new MonitoredCluster(5, "min.insync.replicas=1");
+        var scenario = cluster.Scenario;
+        int[] replicas = [.. Enumerable.Range(1, 5).Where(id => id != scenario.Cluster.Controller).Take(2)];
+        scenario.Create("words", replicas);
+        cluster.Observe(1);
+        scenario.Stop(cluster[replicas[1]]);
+        scenario.Produce("words", 1);
+        scenario.Stop(cluster[replicas[0]]);
+        Start(cluster, replicas[1]);
+        scenario.Admin(admin => admin.ElectLeadersAsync(ElectionType.Unclean, [new TopicPartition("words", 0)]));
+        cluster.Observe(1);
+        return cluster;
+    }
+
+    private static MonitoredCluster RestartWithoutLeaderRebalance()
+    {
+        var cluster = new MonitoredCluster(3, "auto.leader.rebalance.enable=false");
+        cluster.Scenario.Create("words", [1, 2]);
+        cluster.Scenario.Stop(cluster[1]);
+        Start(cluster, 1);
+        cluster.Observe(16);
+        return cluster;
+    }
+
+    private static MonitoredCluster FillDisk()
+    {
+        var cluster = new MonitoredCluster(1, "metadata.log.dir=/metadata");
+        cluster.Scenario.Create("words", [1]);
+        cluster[1].Disk.IsFullAt = path => path.StartsWith("/data", StringComparison.Ordinal);
+        cluster.Observe(2);
+        return cluster;
+    }
+
+    private static MonitoredCluster FailDiskDuringMove()
+    {
+        var cluster = new MonitoredCluster(1, "log.dirs=/data,/other");
+        var scenario = cluster.Scenario;
+        foreach (var (topic, directory) in new[] { ("moving", "/data"), ("lost", "/other") })
+        {
+            scenario.Create(topic, [1]);
+            scenario.Move(1, topic, directory);
+            scenario.Await(() => scenario.Replica(1, topic)!.Log.LogDirectory.Path == directory);
+        }
+        scenario.Produce("moving", 5);
+        scenario.ConfigureBroker(1, "replica.alter.log.dirs.io.max.bytes.per.second=0");
+        scenario.Move(1, "moving", "/other");
+        cluster[1].Disk.FailsAt = path => path.StartsWith("/other", StringComparison.Ordinal);
+        _ = scenario.StartProducing("lost", 1);
+        cluster.Observe(7);
+        return cluster;
+    }
+
+    private static MonitoredCluster ReplicateCorruptLog()
+    {
+        var cluster = new MonitoredCluster(3, "min.insync.replicas=1", "log.index.interval.bytes=1");
+        cluster.Scenario.Create("words", [1]);
+        cluster.Scenario.Produce("words", 10);
+        CorruptFirstBatch(cluster, "words");
+        cluster.Scenario.Reassign("words", 1, 2);
+        cluster.Observe(7);
+        return cluster;
+    }
+
+    private static MonitoredCluster CorruptOffsetsLog()
+    {
+        var cluster = WithDirtyOffsetsLog("log.cleaner.backoff.ms=90000");
+        CorruptFirstBatch(cluster, Offsets);
+        cluster.Observe(13);
+        return cluster;
+    }
+
+    private static MonitoredCluster StallCompaction()
+    {
+        var cluster = WithDirtyOffsetsLog("log.cleaner.io.max.bytes.per.second=1");
+        cluster.Observe(72);
+        return cluster;
+    }
+
+    private static MonitoredCluster WithDirtyOffsetsLog(string setting)
+    {
+        var cluster = new MonitoredCluster(1, "offsets.topic.num.partitions=1", "log.index.interval.bytes=1", "log.roll.ms=1000", setting);
+        cluster.Scenario.Create("words", [1]);
+        for (var offset = 0; offset < 20; offset++)
+            cluster.Commit(new string('g', 400), "words", offset);
+        return cluster;
+    }
+
+    private static void CorruptFirstBatch(MonitoredCluster cluster, string topic)
+    {
+        var path = $"/data/{topic}-0/00000000000000000000.log";
+        cluster.Scenario.Stop(cluster[1]);
+        var bytes = cluster[1].Disk.ReadAllBytes(path);
+        bytes[70] ^= 1;
+        cluster[1].Disk.WriteAtomically(path, bytes);
+        Start(cluster, 1);
+    }
+
+    private static void Start(MonitoredCluster cluster, int id)
+    {
+        cluster[id].Start();
+        cluster.Scenario.Await(cluster[id].Started);
+        cluster.Scenario.Advance(2);
+    }
+
+    private static void Consume(MonitoredCluster cluster, string topic)
+    {
+        var (process, nodes) = (cluster.Scenario.World.NewProcess("consumer"), cluster.Scenario.Cluster);
+        var environment = nodes.Environment(process, nodes.Network.Add("consumer"));
+        var options = new ConsumerOptions { BootstrapServers = nodes.BootstrapServers, AutoOffsetReset = OffsetReset.Earliest };
+        cluster.Scenario.Await(
+            process.RunAsync(async () =>
+            {
+                await using var consumer = new Consumer<string?, string?>(options, Deserializers.Utf8, Deserializers.Utf8, environment);
+                consumer.Assign([new TopicPartition(topic, 0)]);
+                Assert.NotEmpty(await consumer.PollAsync(TimeSpan.FromSeconds(30)));
+            })
+        );
+    }
+}
