@@ -22,7 +22,8 @@ internal static class Readiness
 
     /// <summary>
     /// A broker is ready if it is unfenced and in the ISR of its partitions. Replicas that cannot be expected to catch up soon do not count: those
-    /// without a leader, those that a reassignment is adding, and those that are offline.
+    /// without a leader, those that a reassignment is adding, and those that are offline. A replica that a reassignment is removing does count:
+    /// the partition needs it for <c>min.insync.replicas</c> until its replacement has caught up.
     /// </summary>
     public static string? OfBroker(MetadataImage image, int brokerId, Func<TopicPartition, bool> isOffline)
     {
@@ -44,9 +45,5 @@ internal static class Readiness
     }
 
     private static bool IsCatchingUp(PartitionRegistration partition, int brokerId) =>
-        partition.HasLeader
-        && partition.Replicas.Contains(brokerId)
-        && !partition.Isr.Contains(brokerId)
-        && !partition.AddingReplicas.Contains(brokerId)
-        && !partition.RemovingReplicas.Contains(brokerId);
+        partition.HasLeader && partition.Replicas.Contains(brokerId) && !partition.Isr.Contains(brokerId) && !partition.AddingReplicas.Contains(brokerId);
 }

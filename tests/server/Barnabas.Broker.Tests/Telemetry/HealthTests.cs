@@ -28,6 +28,18 @@ public sealed class HealthTests
     [InlineData(2, new[] { 2 }, new int[0], true, null)]
     public void Broker_readiness_ignores_replicas_that_cannot_catch_up(int leader, int[] isr, int[] adding, bool isOffline, string? reason)
     {
+        var image = ImageWith(leader, isr, adding, removing: []);
+
+        Assert.Equal(reason, Readiness.OfBroker(image, 1, _ => isOffline));
+        Assert.Equal("the controller has fenced this broker", Readiness.OfBroker(image, 2, _ => isOffline));
+    }
+
+    [Fact]
+    public void Broker_readiness_waits_for_a_replica_that_a_reassignment_has_not_removed_yet() =>
+        Assert.Equal("replicas not in the ISR: orders-0", Readiness.OfBroker(ImageWith(leader: 2, isr: [2], adding: [], removing: [1]), 1, _ => false));
+
+    private static MetadataImage ImageWith(int leader, int[] isr, int[] adding, int[] removing)
+    {
         var delta = new MetadataDelta(MetadataImage.Empty);
         var topicId = new Uuid(7, 7);
         delta.Replay(
@@ -48,14 +60,12 @@ public sealed class HealthTests
                 Replicas = [1, 2],
                 Isr = [.. isr],
                 AddingReplicas = [.. adding],
+                RemovingReplicas = [.. removing],
                 Leader = leader,
             },
             3
         );
-        var image = delta.Apply(new MetadataProvenance(3, 0, 0));
-
-        Assert.Equal(reason, Readiness.OfBroker(image, 1, _ => isOffline));
-        Assert.Equal("the controller has fenced this broker", Readiness.OfBroker(image, 2, _ => isOffline));
+        return delta.Apply(new MetadataProvenance(3, 0, 0));
     }
 
     [Fact]
