@@ -25,6 +25,8 @@ internal static class NodeConfiguration
         var properties = new Dictionary<string, string>(defaults, StringComparer.Ordinal);
         foreach (var (key, value) in configured)
             properties[key] = value;
+        if (defaults.ContainsKey("process.roles"))
+            QuorumDefaults.Adapt(properties, configured);
         PasswordPlaceholders.Check(properties, properties);
         var config = BrokerConfig.Create(properties);
         var count = properties.Count;

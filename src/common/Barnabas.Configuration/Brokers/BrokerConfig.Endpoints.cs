@@ -7,6 +7,8 @@ namespace Barnabas.Configuration.Brokers;
 public sealed partial class BrokerConfig
 {
     internal const string ControllerListenerEnable = "barnabas.controller.listener.enable";
+    internal const string FormatFeatures = "barnabas.format.features";
+    internal const string FormatScramCredentials = "barnabas.format.scram.credentials";
 
     /// <summary>The node's id.</summary>
     public int NodeId => GetInt("node.id");
@@ -82,6 +84,8 @@ public sealed partial class BrokerConfig
                 ?? ControllerListeners.FirstOrDefault(listener => listener.ListenerName == name)
             )
             .OfType<Endpoint>()
+            // KAFKA-18281: a wildcard address that is only inherited from listeners advertises the host name.
+            .Select(listener => listener.Host == "0.0.0.0" && Listeners.Any(bound => ReferenceEquals(bound, listener)) ? listener with { Host = "" } : listener)
             .ToList();
         InterBrokerListenerName = ReadInterBrokerListenerName();
         QuorumVoters = GetList("controller.quorum.voters")

@@ -61,6 +61,12 @@ internal static class LegacyProperties
     {
         var hasBroker = result.TryGetValue("broker.id", out var brokerId);
         var hasNode = result.TryGetValue("node.id", out var nodeId);
+
+        // Older tutorials add broker.id to the shipped file, which has node.id=1.
+        var isShipped =
+            result.GetValueOrDefault("controller.quorum.bootstrap.servers") == "localhost:9093" && result.ContainsKey("barnabas.format.empty.directories");
+        if (isShipped && nodeId == "1")
+            hasNode = false;
         if (hasBroker && hasNode && brokerId!.Trim() != nodeId!.Trim())
             throw new ConfigException("You must set `node.id` to the same value as `broker.id`.");
         if (hasBroker && !hasNode)
@@ -131,7 +137,9 @@ internal static class LegacyProperties
 
         if (hasPort && !int.TryParse(port!.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out _))
             throw new ConfigException(portKey, port, "Not a number of type INT");
-        result[listenersKey] = $"PLAINTEXT://{(host ?? "").Trim()}:{(hasPort ? port!.Trim() : "9092")}";
+        host ??= result.GetValueOrDefault("host.name", "");
+        port ??= result.GetValueOrDefault("port", "9092");
+        result[listenersKey] = $"PLAINTEXT://{host.Trim()}:{port.Trim()}";
         notes.Add($"{(hasPort ? portKey : hostKey)}: translated to {listenersKey}={result[listenersKey]}");
     }
 }

@@ -3,6 +3,7 @@
 using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Quotas;
 using Barnabas.Broker.Requests;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Controller;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
@@ -10,7 +11,7 @@ using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Broker.Apis;
 
-internal sealed class CreateTopicsApi(ControllerChannel controller, ControllerMutationQuotaManager quotas)
+internal sealed class CreateTopicsApi(ControllerChannel controller, ControllerMutationQuotaManager quotas, BrokerConfig config)
     : ApiHandler<CreateTopicsRequest, CreateTopicsResponse>(ApiKey.CreateTopics, ListenerKind.Any)
 {
     private const short FirstVersionWithStrictQuota = 6;
@@ -24,6 +25,8 @@ internal sealed class CreateTopicsApi(ControllerChannel controller, ControllerMu
             IsDescribable = topic => context.IsAuthorized(AclOperation.DescribeConfigs, ResourceType.Topic, topic, logIfDenied: false),
         };
         var denied = TakeDenied(context, request);
+        if (config.IsZooKeeperEra)
+            ApplyBrokerDefaults(request);
         var response =
             request.Topics.Count == 0 && denied.Count > 0
                 ? new CreateTopicsResponse()
@@ -54,6 +57,18 @@ internal sealed class CreateTopicsApi(ControllerChannel controller, ControllerMu
                 }
             );
         return response;
+    }
+
+    // The controller that replaces ZooKeeper does not have the brokers' settings.
+    private void ApplyBrokerDefaults(CreateTopicsRequest request)
+    {
+        foreach (var topic in request.Topics.Where(topic => topic.Assignments.Count == 0))
+        {
+            if (topic.NumPartitions == -1)
+                topic.NumPartitions = config.NumPartitions;
+            if (topic.ReplicationFactor == -1)
+                topic.ReplicationFactor = (short)config.DefaultReplicationFactor;
+        }
     }
 
     private static HashSet<string> TakeDenied(RequestContext context, CreateTopicsRequest request)

@@ -4,6 +4,7 @@ using Barnabas.Broker.Cache;
 using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Quotas;
 using Barnabas.Broker.Requests;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Controller;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
@@ -11,13 +12,17 @@ using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Broker.Apis;
 
-internal sealed class DeleteTopicsApi(ControllerChannel controller, MetadataCache metadata, ControllerMutationQuotaManager quotas)
+internal sealed class DeleteTopicsApi(ControllerChannel controller, MetadataCache metadata, ControllerMutationQuotaManager quotas, BrokerConfig config)
     : ApiHandler<DeleteTopicsRequest, DeleteTopicsResponse>(ApiKey.DeleteTopics, ListenerKind.Any)
 {
     private const short FirstVersionWithStrictQuota = 5;
+    private const short FirstVersionWithDisabledError = 3;
 
     protected override async ValueTask<DeleteTopicsResponse?> HandleAsync(RequestContext context, DeleteTopicsRequest request)
     {
+        // The controller that replaces ZooKeeper does not have the brokers' settings.
+        if (config.IsZooKeeperEra && !config.GetBoolean("delete.topic.enable"))
+            throw new KafkaException(context.ApiVersion < FirstVersionWithDisabledError ? ErrorCode.InvalidRequest : ErrorCode.TopicDeletionDisabled);
         var quota = quotas.For(context.User, context.ClientId ?? "", isStrict: context.ApiVersion >= FirstVersionWithStrictQuota);
         var controllerContext = ControllerContexts.Of(context, request.TimeoutMs) with { CountPartitionChanges = quota is null ? null : quota.Count };
         var denied = TakeDenied(context, request);

@@ -3,6 +3,7 @@ using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Configuration;
 using Barnabas.Broker.Quotas;
 using Barnabas.Broker.Requests;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Authorizer;
 using Barnabas.Metadata.Controller;
 using Barnabas.Raft.Driver;
@@ -14,6 +15,7 @@ internal static class ControllerApis
 {
     /// <summary>Creates the handlers for client requests to a broker or controller.</summary>
     internal static IEnumerable<ApiHandler> ForClients(
+        BrokerConfig config,
         ControllerChannel controller,
         MetadataCache metadata,
         StandardAuthorizer? authorizer,
@@ -23,8 +25,8 @@ internal static class ControllerApis
         ControllerMutationQuotaManager quotas
     ) =>
         [
-            new CreateTopicsApi(controller, quotas),
-            new DeleteTopicsApi(controller, metadata, quotas),
+            new CreateTopicsApi(controller, quotas, config),
+            new DeleteTopicsApi(controller, metadata, quotas, config),
             new CreatePartitionsApi(controller, quotas),
             new ElectLeadersApi(controller),
             new AlterPartitionReassignmentsApi(controller),

@@ -100,6 +100,8 @@ internal static class NodeDirectories
             {
                 Config = config,
                 ClusterId = clusterId,
+                Features = config.GetList(BrokerConfig.FormatFeatures),
+                ScramCredentials = config.GetOptionalString(BrokerConfig.FormatScramCredentials)?.Split('\n', StringSplitOptions.RemoveEmptyEntries) ?? [],
                 Standalone = isDynamic && isFirstVoter,
                 NoInitialControllers = isDynamic && !isFirstVoter,
                 IgnoreFormatted = !directories[0].IsEmpty,

@@ -1,7 +1,10 @@
+using System.Text.RegularExpressions;
+using Barnabas.Configuration.Brokers;
+
 namespace Barnabas.Server.Container;
 
 /// <summary>Maps environment variables to configuration keys like Kafka's container images: <c>KAFKA_LOG_DIRS</c> becomes <c>log.dirs</c>.</summary>
-internal static class ContainerKeys
+internal static partial class ContainerKeys
 {
     private const string Prefix = "KAFKA_";
 
@@ -21,6 +24,7 @@ internal static class ContainerKeys
         "KAFKA_JMX_HOSTNAME",
         "KAFKA_JMX_PORT",
         "KAFKA_HOME",
+        "KAFKA_CONF_FILE",
     ];
 
     /// <summary>Applies the variables to a node's properties. <c>CLUSTER_ID</c> is used to format empty directories.</summary>
@@ -30,8 +34,12 @@ internal static class ContainerKeys
         {
             if (name == "CLUSTER_ID" && value.Length > 0)
                 properties["barnabas.cluster.id"] = value;
-            else if (name.StartsWith(Prefix, StringComparison.Ordinal) && !LauncherVariables.Contains(name))
-                properties[KeyOf(name[Prefix.Length..])] = value;
+            else if (
+                name.StartsWith(Prefix, StringComparison.Ordinal)
+                && !LauncherVariables.Contains(name)
+                && (value.Length > 0 || !UnsetIfEmpty().IsMatch(name))
+            )
+                properties[KeyOf(name[Prefix.Length..])] = Unescape(name, value);
         }
     }
 
@@ -42,4 +50,29 @@ internal static class ContainerKeys
             .Replace("__", "\0", StringComparison.Ordinal)
             .Replace('_', '.')
             .Replace('\0', '_');
+
+    /// <summary>Whether a key can follow a listener's prefix.</summary>
+    public static bool IsListenerKey(string key) => BrokerConfig.TryFindListenerKey(key, out _, out _);
+
+    /// <summary>
+    /// Removes line continuations, and expands the line breaks of PEM text, because other images paste values into a properties file. Other backslashes stay.
+    /// </summary>
+    public static string Unescape(string name, string value)
+    {
+        var joined = LineContinuation().Replace(value, "");
+        if (joined.Contains("-----BEGIN", StringComparison.Ordinal))
+            return joined.Replace(@"\n", "\n", StringComparison.Ordinal);
+        return name.EndsWith("_JAAS_CONFIG", StringComparison.Ordinal) ? FoldedContinuation().Replace(joined, "$1") : joined;
+    }
+
+    [GeneratedRegex(@"\\\r?\n[ \t]*")]
+    private static partial Regex LineContinuation();
+
+    // YAML folds the line break after a backslash into a space. Quoted text is kept.
+    [GeneratedRegex("""("(?:[^"\\]|\\.)*")|\\(?= )""")]
+    private static partial Regex FoldedContinuation();
+
+    // Compose substitutes an empty string for a variable that is not defined.
+    [GeneratedRegex("^KAFKA_((ADVERTISED_)?(HOST_NAME|PORT)|ADVERTISED_LISTENERS|BROKER_(ID|RACK)|PROCESS_ROLES|ZOOKEEPER_CONNECT|LOG_DIRS?)$")]
+    private static partial Regex UnsetIfEmpty();
 }

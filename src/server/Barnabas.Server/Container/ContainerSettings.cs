@@ -6,64 +6,93 @@ using Barnabas.Server.Jvm;
 namespace Barnabas.Server.Container;
 
 /// <summary>
-/// Reads a node's properties from its container. Rejects environment variables and mounted files that other Kafka images support but that Barnabas would
-/// silently ignore. Error messages include variable names and paths, but never values.
+/// Reads a node's properties from its container by running each image's translator. Rejects security settings that no translator applied. Error messages
+/// include variable names and paths, but never secrets.
 /// </summary>
 internal static partial class ContainerSettings
 {
     private const string SecretsDirectory = "/etc/kafka/secrets";
     private const string FileSuffix = ".file";
 
-    // Other images read these paths automatically.
-    private static readonly string[] ConfigurationPaths =
-    [
-        "/mnt/shared/config/server.properties",
-        "/etc/kafka/server.properties",
-        "/etc/kafka/kafka.properties",
-        "/opt/kafka/config/server.properties",
-        "/opt/kafka/config/kraft/server.properties",
-        "/bitnami/kafka/config/server.properties",
-        "/bitnami/kafka/config/kafka_jaas.conf",
-        "/bitnami/kafka/config/certs",
-        "/opt/bitnami/kafka/config/server.properties",
-        "/opt/bitnami/kafka/config/kafka_jaas.conf",
-        "/opt/bitnami/kafka/config/certs",
-    ];
-
     /// <exception cref="HostException">A variable or a mounted file would be dropped, or a secret file cannot be read.</exception>
-    public static Dictionary<string, string> Read(ContainerHost host, JvmOptions jvm)
+    public static ContainerSetup Read(ContainerHost host, JvmOptions jvm)
     {
-        var variables = host.Variables.Where(pair => !host.Ignores(pair.Key) && !IsServiceLink(pair.Key, pair.Value)).ToList();
-        var values = variables.Select(pair => pair.Value).ToList();
-        var names = variables.Where(pair => WouldBeMissed(pair.Key, pair.Value, values)).Select(pair => pair.Key).Order(StringComparer.Ordinal).ToList();
-        Reject(
-            names.Where(name => ConnectVariable().IsMatch(name)),
-            "CONNECT_ variables configure a Kafka Connect worker, but this command starts a broker. Move them to a file for connect-distributed"
-        );
-        Reject(
-            names.Where(name => OtherServiceVariable().IsMatch(name)),
-            "These variables configure ZooKeeper, Schema Registry, REST Proxy or ksqlDB, but this command starts a broker. Use that service's own image"
-        );
-        Reject(
-            names.Where(name => name.StartsWith("KAFKA_CFG_", StringComparison.Ordinal)),
-            "Bitnami's KAFKA_CFG_ variables are not supported. Rename each KAFKA_CFG_NAME to KAFKA_NAME"
-        );
-        Reject(
-            names.Where(name => BitnamiSecurityVariable().IsMatch(name)),
-            "Bitnami's security variables are not supported. Use KAFKA_SSL_* and KAFKA_LISTENER_NAME_<LISTENER>_<MECHANISM>_SASL_JAAS_CONFIG"
-        );
-
-        var properties = new Dictionary<string, string>(StringComparer.Ordinal);
-        ContainerKeys.Apply(properties, variables);
+        var setup = new ContainerSetup(host, jvm);
+        var properties = setup.Properties;
+        CheckOtherServices(setup);
+        Reject(Unused(setup, name => name is "CUSTOM_INIT_SCRIPT" or "KAFKA_OPTS_FILE"), "These variables are not supported. Set KAFKA_ variables instead");
+        MountedFiles.Apply(setup);
+        var isBitnami = BitnamiVariables.AreUsed(host);
+        if (isBitnami)
+            BitnamiVariables.Apply(setup);
+        WurstmeisterVariables.Apply(setup);
+        JmxVariables.Apply(setup);
+        var security = Unused(setup, BitnamiSecurityVariable().IsMatch);
+        ContainerKeys.Apply(properties, setup.Variables.Where(pair => !security.Contains(pair.Key)));
         ResolveSecretFiles(properties, host);
-        var references = properties.Values.Concat(jvm.Properties.Select(property => property.Value)).ToList();
-        bool IsReferenced(string path) => references.Exists(value => value.Contains(path, StringComparison.Ordinal));
-        Reject(
-            ConfigurationPaths.Where(path => host.Exists(path) && !host.Ignores(path) && !IsReferenced(path)),
-            "Mounted configuration is not read automatically. Run kafka-server-start with a properties file, or name other files in the variables"
-        );
-        return properties;
+        ContainerListeners.RepairKeys(properties);
+        ConfluentSettings.Apply(setup);
+        if (isBitnami)
+        {
+            foreach (var (key, value) in properties.ToList())
+                properties[key] = MountedFiles.Relocate(host, value) ?? value;
+            if (
+                ListenerText.Names(properties).Contains("INTERNAL")
+                && !ListenerText.Names(properties).Contains("PLAINTEXT")
+                && !properties.ContainsKey("security.inter.broker.protocol")
+            )
+                properties.TryAdd("inter.broker.listener.name", "INTERNAL");
+            BitnamiTls.Apply(setup);
+            BitnamiSasl.Apply(setup);
+        }
+        CheckUnusedSecurity(setup, isBitnami);
+        return setup;
     }
+
+    /// <summary>Whether a value enables a feature in the notation of shell scripts.</summary>
+    public static bool IsYes(string? value) => value?.Trim().ToUpperInvariant() is "YES" or "TRUE" or "1";
+
+    private static void CheckOtherServices(ContainerSetup setup)
+    {
+        var others = Unused(setup, name => ConnectVariable().IsMatch(name) || OtherServiceVariable().IsMatch(name));
+        if (!ContainerRoles.HasBrokerVariables(setup.Host) || others.Exists(name => name is "SCHEMA_REGISTRY_HOST_NAME" or "KSQL_BOOTSTRAP_SERVERS"))
+        {
+            Reject(
+                others,
+                "These variables do not configure a broker. A Connect worker needs CONNECT_BOOTSTRAP_SERVERS and a volume without a broker's data. "
+                    + "Schema Registry, REST Proxy and ksqlDB need their own images"
+            );
+        }
+        setup.WarnIgnored(setup.TakeAll(others.Contains).Select(pair => pair.Key), "this container runs only a broker");
+    }
+
+    private static void CheckUnusedSecurity(ContainerSetup setup, bool isBitnami)
+    {
+        var unused = Unused(setup, BitnamiSecurityVariable().IsMatch);
+        var hasTls = ListenerText.NamesWithProtocol(setup.Properties, "SSL").Count > 0;
+
+        // Bitnami's image also ignores credentials if the user chose listeners that do not need them.
+        var isChoice = isBitnami && (setup.Properties.ContainsKey("listeners") || IsYes(setup.Take("ALLOW_PLAINTEXT_LISTENER")));
+        if (
+            !hasTls
+            && MountedFiles.FindBitnami(setup.Host, "certs") is { } certificates
+            && !setup.Properties.Values.Any(value => value.Contains(certificates, StringComparison.Ordinal))
+        )
+            unused.Add(certificates);
+        Reject(
+            unused.Where(name => !isChoice || (hasTls && name.EndsWith("_AUTH", StringComparison.Ordinal))),
+            "No listener uses these security settings. Add a SASL or TLS listener to KAFKA_CFG_LISTENERS"
+        );
+        setup.WarnIgnored(unused, "no listener uses these settings");
+    }
+
+    private static List<string> Unused(ContainerSetup setup, Func<string, bool> matches) =>
+        [
+            .. setup
+                .Variables.Where(pair => matches(pair.Key) && WouldBeMissed(pair.Key, pair.Value, setup.Host.Variables.Values))
+                .Select(pair => pair.Key)
+                .Order(StringComparer.Ordinal),
+        ];
 
     /// <summary>
     /// Rejects security-related environment variables that would have no effect because the command reads its settings only from a properties file.
@@ -77,9 +106,9 @@ internal static partial class ContainerSettings
         if (host is null)
             return;
         var dropped =
-            from variable in host.Variables
+            from variable in host.Settings
             let name = variable.Key
-            where name.StartsWith(prefix, StringComparison.Ordinal) && !host.Ignores(name) && !IsServiceLink(name, variable.Value)
+            where name.StartsWith(prefix, StringComparison.Ordinal)
             where SecurityVariable().IsMatch(name) || BitnamiSecurityVariable().IsMatch(name)
             where properties.GetValueOrDefault(ContainerKeys.KeyOf(name[prefix.Length..]))?.Trim() != variable.Value.Trim()
             where WouldBeMissed(name, variable.Value, properties.Values)
@@ -100,7 +129,8 @@ internal static partial class ContainerSettings
             _ => !settings.Any(setting => setting.Contains($":{name}}}", StringComparison.Ordinal)),
         };
 
-    private static void Reject(IEnumerable<string> dropped, string advice)
+    /// <summary>Fails the start if any variables or paths would be dropped.</summary>
+    public static void Reject(IEnumerable<string> dropped, string advice)
     {
         if (string.Join(',', dropped) is { Length: > 0 } list)
             throw new HostException($"{advice}. To start without these settings, set {ContainerHost.IgnoreVariable}={list}");
@@ -130,32 +160,11 @@ internal static partial class ContainerSettings
                 continue;
             properties.Remove(key);
             if (properties.GetValueOrDefault(target) is not { Length: > 0 })
-                properties[target] = isContent ? ReadSecret(host, key, path) : path;
+                properties[target] = isContent ? host.ReadSecret($"KAFKA_{key.ToUpperInvariant().Replace('.', '_')}", path) : path;
         }
     }
 
     private static bool IsKnown(string key) => DynamicConfigRules.Find(key) is not null || ConfigDefinitions.BrokerExtras.Contains(key);
-
-    private static string ReadSecret(ContainerHost host, string key, string path)
-    {
-        try
-        {
-            return host.ReadFile(path).TrimEnd('\n', '\r');
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-        {
-            // The path is omitted because the variable may hold the password itself by mistake.
-            var reason = error is UnauthorizedAccessException ? "is not readable by this user" : "does not exist or cannot be read";
-            throw new HostException($"The file that KAFKA_{key.ToUpperInvariant().Replace('.', '_')} names {reason}");
-        }
-    }
-
-    // Kubernetes and Docker links define these for every service that the container can reach.
-    private static bool IsServiceLink(string name, string value) =>
-        ServiceLinkVariable().IsMatch(name) || (name.EndsWith("_PORT", StringComparison.Ordinal) && value.Contains("://", StringComparison.Ordinal));
-
-    [GeneratedRegex(@"_SERVICE_HOST$|_SERVICE_PORT(_|$)|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$")]
-    private static partial Regex ServiceLinkVariable();
 
     [GeneratedRegex(
         "_(SASL|SSL|SECURITY|JAAS|LISTENERS|AUTHORIZER|AUTHENTICATION|PRINCIPAL|SUPER_USERS|ALLOW_EVERYONE|REST_EXTENSION|REST_SERVLET"

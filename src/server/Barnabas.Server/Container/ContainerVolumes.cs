@@ -8,6 +8,9 @@ internal static class ContainerVolumes
 {
     private const string ImageDirectory = "/var/lib/barnabas";
 
+    // Many Compose files copy this value from the vendors' examples and add a volume elsewhere.
+    private const string ExampleDirectory = "/tmp/kraft-combined-logs";
+
     // Mount points, and the data directory that the other image has in each.
     private static readonly (string Mount, string Data)[] ForeignPaths =
     [
@@ -28,7 +31,7 @@ internal static class ContainerVolumes
     /// <param name="configured">The properties that the user set.</param>
     /// <param name="defaultDirectory">The data directory to use if they name none.</param>
     /// <param name="host">The container.</param>
-    /// <returns>A warning if an existing node keeps its data outside the volume; otherwise null.</returns>
+    /// <returns>A warning if the data stays outside the volume or the configured directory is replaced; otherwise null.</returns>
     /// <exception cref="HostException">A new node would write its data outside the volume.</exception>
     public static string? Apply(Dictionary<string, string> configured, string defaultDirectory, ContainerHost host)
     {
@@ -38,6 +41,13 @@ internal static class ContainerVolumes
         var volumes = ForeignPaths.Where(path => host.Mounts.Contains(path.Mount) && !host.Ignores(path.Mount)).ToList();
         var chosen = configured.GetValueOrDefault("log.dirs");
         IReadOnlyList<string> directories = ConfigValue.SplitList(chosen ?? defaultDirectory);
+        if (HasData(host, defaultDirectory) && !host.Ignores(defaultDirectory) && !directories.Any(directory => HasData(host, directory)))
+        {
+            throw new HostException(
+                $"{defaultDirectory} contains a node's data, but log.dirs is {chosen}, where the node would start empty. "
+                    + $"Set KAFKA_LOG_DIRS={defaultDirectory}, or set {ContainerHost.IgnoreVariable}={defaultDirectory}"
+            );
+        }
         if (volumes.Count == 0 || directories.Any(directory => volumes.Exists(volume => IsWithin(directory, volume.Mount))))
             return null;
         var mounts = string.Join(',', volumes.Select(volume => volume.Mount));
@@ -46,12 +56,14 @@ internal static class ContainerVolumes
         if (!isDefault && directories.All(directory => IsInVolume(host, directory)))
             return null;
         if (directories.Any(directory => HasData(host, directory)))
-            return $"Warning: {problem}, which already contains data. The data is lost with the container unless that directory is a named volume too.";
+            return $"{problem}, which already contains data. The data is lost with the container unless that directory is a named volume too";
 
         var candidates = volumes.Select(volume => volume.Data).Distinct().ToList();
         if (candidates.FindAll(directory => HasData(host, directory)) is { Count: > 0 } used)
             candidates = used;
-        if (!isDefault || candidates.Count > 1)
+        else if (volumes.SelectMany(volume => host.ListDirectories(volume.Mount)).FirstOrDefault(directory => HasData(host, directory)) is { } other)
+            throw new HostException($"The volume contains a broker's data in {other}. Set KAFKA_LOG_DIRS to that directory, or to a new one to start empty");
+        if ((!isDefault && chosen != ExampleDirectory) || candidates.Count > 1)
         {
             throw new HostException(
                 $"{problem}, so the data would be lost with the container. "
@@ -59,12 +71,12 @@ internal static class ContainerVolumes
             );
         }
         configured["log.dirs"] = candidates[0];
-        return null;
+        return isDefault ? null : $"{problem}, which is lost with the container. Using {candidates[0]} instead";
     }
 
-    private static bool HasData(ContainerHost host, string directory) => host.Exists($"{directory.TrimEnd('/')}/{LogFileNames.MetaProperties}");
+    public static bool HasData(ContainerHost host, string directory) => host.Exists($"{directory.TrimEnd('/')}/{LogFileNames.MetaProperties}");
 
-    private static bool IsInVolume(ContainerHost host, string directory) => host.Mounts.Any(mount => mount != "/" && IsWithin(directory, mount));
+    public static bool IsInVolume(ContainerHost host, string directory) => host.Mounts.Any(mount => mount != "/" && IsWithin(directory, mount));
 
     private static bool IsWithin(string directory, string mount) => (directory + "/").StartsWith(mount + "/", StringComparison.Ordinal);
 }

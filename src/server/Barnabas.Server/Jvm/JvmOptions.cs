@@ -59,6 +59,16 @@ internal sealed class JvmOptions
         return options;
     }
 
+    /// <summary>Returns a copy in which a property is added or replaced.</summary>
+    public JvmOptions With(JvmProperty property)
+    {
+        var copy = new JvmOptions();
+        copy._errors.AddRange(_errors);
+        foreach (var one in Properties.Append(property))
+            copy._properties[one.Name] = one;
+        return copy;
+    }
+
     /// <summary>The definition of a property, or null if it is not set.</summary>
     public JvmProperty? Find(string name) => _properties.GetValueOrDefault(name);
 

@@ -29,8 +29,8 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
     private const int Attempts = 30;
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
 
-    public static SingleZooKeeper OfProcess(HostContext context) =>
-        new(new SocketTransport(), new PhysicalDisk(), context.Time, JvmOptions.Current, port =>
+    public static SingleZooKeeper OfProcess(HostContext context, JvmOptions jvm) =>
+        new(new SocketTransport(), new PhysicalDisk(), context.Time, jvm, port =>
             RunningNodes
                 .Find(context)
                 .Exists(node => node.IsZooKeeper && node.ReadProperties() is { } file && file.GetValueOrDefault("clientPort", "2181").Trim() == $"{port}")
@@ -71,6 +71,32 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
         }
     }
 
+    /// <summary>Whether the settings list ZooKeeper servers and no KRaft quorum.</summary>
+    public static bool IsRequested(IReadOnlyDictionary<string, string> configured) =>
+        LegacyProperties.ZooKeeperServers(configured).Length > 0
+        && !configured.Keys.Any(key => key is "process.roles" or "controller.quorum.voters" or "controller.quorum.bootstrap.servers");
+
+    /// <summary>Builds the configuration of a properties file, which may be the shipped file with ZooKeeper-era lines added.</summary>
+    /// <returns>The configuration to start with, and a warning to log, or null.</returns>
+    public async Task<(BrokerConfig Config, string? Warning)> ResolveFileAsync(
+        string file,
+        Dictionary<string, string> properties,
+        CancellationToken cancellation
+    )
+    {
+        var edited = ShippedProperties.AsZooKeeperEra(properties);
+        var canRunAsWritten = edited is not null && ListenerText.HasController(properties);
+        if (canRunAsWritten && Create(properties) is var written && HasOwnQuorum(Path.GetFullPath(written.MetadataLogDir), written.NodeId))
+            return (written, $"zookeeper.connect is not used, because {written.MetadataLogDir} holds the data of a cluster with its own controller");
+        var config = Create(edited ?? properties);
+        if (!config.IsZooKeeperEra)
+            return (config, null);
+        var (resolved, warning) = await ResolveAsync(file, edited ?? properties, config, cancellation);
+        return (canRunAsWritten && resolved.IsController ? Create(properties) : resolved, warning);
+
+        BrokerConfig Create(Dictionary<string, string> settings) => NodeConfiguration.Create(settings, new Dictionary<string, string>(), jvm);
+    }
+
     /// <summary>Chooses the controller for <c>barnabas start</c>, whose single-node defaults would otherwise override zookeeper.connect.</summary>
     /// <param name="configured">The properties that the user set.</param>
     /// <param name="defaults">The defaults of the command.</param>
@@ -82,16 +108,13 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
         CancellationToken cancellation
     )
     {
-        if (
-            LegacyProperties.ZooKeeperServers(configured).Length == 0
-            || configured.Keys.Any(key => key == "process.roles" || key.StartsWith("controller.", StringComparison.Ordinal))
-        )
+        if (!IsRequested(configured) || ListenerText.HasController(configured))
             return (null, null);
         var directory = Path.GetFullPath(
             configured.GetValueOrDefault("metadata.log.dir") ?? configured.GetValueOrDefault("log.dirs", defaults["log.dirs"]).Split(',')[0].Trim()
         );
 
-        if (HasOwnQuorum(directory, int.TryParse(configured.GetValueOrDefault("node.id"), out var id) ? id : 1))
+        if (HasOwnQuorum(directory, int.TryParse(configured.GetValueOrDefault("node.id") ?? configured.GetValueOrDefault("broker.id"), out var id) ? id : 1))
             return (null, $"zookeeper.connect is not used, because {directory} holds the data of a single-node cluster");
         var brokerDefaults = defaults
             .Where(pair =>
@@ -125,7 +148,7 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
     /// Whether the existing metadata shows that this node was a voter, and therefore ran its own controller. Only a voter is ever the leader or votes for
     /// itself, and only a voter is formatted with a bootstrap snapshot.
     /// </summary>
-    private bool HasOwnQuorum(string directory, int nodeId)
+    public bool HasOwnQuorum(string directory, int nodeId)
     {
         var log = Path.Combine(directory, LogDirStatus.MetadataLogName);
         if (disk.FileExists(Path.Combine(log, SnapshotFiles.Name(OffsetAndEpoch.Bootstrap))))
@@ -142,7 +165,7 @@ internal sealed class SingleZooKeeper(ITransport transport, IDisk disk, TimeProv
     }
 
     // Names are not resolved: a machine's own name often maps to 127.0.1.1 although other brokers use it too.
-    private static bool IsLoopback(string host) =>
+    public static bool IsLoopback(string host) =>
         IPAddress.TryParse(host, out var address)
             ? IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any)
             : host.ToUpperInvariant() is "LOCALHOST" or "LOCALHOST.LOCALDOMAIN";

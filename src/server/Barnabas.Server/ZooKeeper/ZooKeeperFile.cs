@@ -11,7 +11,13 @@ namespace Barnabas.Server.ZooKeeper;
 /// </summary>
 internal static class ZooKeeperFile
 {
+    /// <summary>The property that replaces the myid file in a container.</summary>
+    public const string ServerId = "barnabas.myid";
+
     private const string ServerPrefix = "server.";
+
+    // With eligible leader replicas, the controller's min.insync.replicas would override the value in the brokers' files.
+    private const string Features = "eligible.leader.replicas.version=0";
 
     // ZooKeeper servers and brokers had separate id ranges.
     private const int FirstId = LegacyProperties.ZooKeeperNodeId;
@@ -22,7 +28,7 @@ internal static class ZooKeeperFile
     {
         var servers = Servers(file, properties);
         var data = properties.GetValueOrDefault("dataDir")?.Trim() ?? throw new HostException($"{file}: dataDir is not set");
-        var own = servers.Count > 1 ? FindOwn(file, data, servers) : servers.FirstOrDefault();
+        var own = servers.Count > 1 ? FindOwn(file, data, properties.GetValueOrDefault(ServerId), servers) : servers.FirstOrDefault();
         var client = properties.GetValueOrDefault("clientPort")?.Trim() ?? own?.ClientPort ?? "2181";
         var address = properties.GetValueOrDefault("clientPortAddress")?.Trim().Trim('[', ']') is { Length: > 0 } set ? set : own?.ClientAddress ?? "";
         var clientHost =
@@ -49,6 +55,7 @@ internal static class ZooKeeperFile
             ["controller.quorum.voters"] = string.Join(",", servers.Select(server => $"{Text(FirstId + server.Id)}@{server.Host}:{server.Port}")),
             ["log.dirs"] = Path.Combine(data, "barnabas"),
             ["barnabas.format.empty.directories"] = "true",
+            [BrokerConfig.FormatFeatures] = Features,
         };
     }
 
@@ -82,6 +89,7 @@ internal static class ZooKeeperFile
             ["controller.quorum.voters"] = $"{Text(FirstId)}@localhost:{port}",
             ["log.dirs"] = Path.Combine(data, "barnabas"),
             ["barnabas.format.empty.directories"] = "true",
+            [BrokerConfig.FormatFeatures] = Features,
         };
 
     private static List<Server> Servers(string file, IReadOnlyDictionary<string, string> properties) =>
@@ -92,8 +100,11 @@ internal static class ZooKeeperFile
                 .OrderBy(server => server.Id),
         ];
 
-    private static Server FindOwn(string file, string data, List<Server> servers)
+    private static Server FindOwn(string file, string data, string? configured, List<Server> servers)
     {
+        if (configured is not null)
+            return servers.Find(server => Text(server.Id) == configured.Trim())
+                ?? throw new HostException($"{file}: the server list has no server {configured}");
         var id = ReadId(Path.Combine(data, "myid"));
         return servers.Find(server => server.Id == id)
             ?? throw new HostException($"{Path.Combine(data, "myid")} has {id}, but {file} has no {ServerPrefix}{id}");

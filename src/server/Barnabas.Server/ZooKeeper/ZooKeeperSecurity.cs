@@ -44,7 +44,8 @@ internal static class ZooKeeperSecurity
             throw new HostException(
                 $"{file}: this server would run as a controller without SASL, TLS or ACLs, because ZooKeeper's security settings cannot be carried over: "
                     + $"{string.Join(", ", settings)}. Run secured controllers with kafka-server-start.sh and process.roles=controller, "
-                    + $"or set {NodeConfiguration.AllowUnsecuredController}=true in this file to accept unauthenticated controllers"
+                    + $"or set {NodeConfiguration.AllowUnsecuredController}=true in this file to accept unauthenticated controllers "
+                    + "(in a container: KAFKA_BARNABAS_ALLOW_UNSECURED_CONTROLLER=true)"
             );
         }
     }

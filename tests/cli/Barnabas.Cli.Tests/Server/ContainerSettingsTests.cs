@@ -10,7 +10,7 @@ public sealed class ContainerSettingsTests
     private const string Default = "/var/lib/barnabas";
 
     [Theory]
-    [InlineData("KAFKA_CFG_LISTENERS")]
+    [InlineData("CUSTOM_INIT_SCRIPT")]
     [InlineData("KAFKA_CLIENT_PASSWORDS")]
     [InlineData("KAFKA_INTER_BROKER_PASSWORD_FILE")]
     [InlineData("KAFKA_TLS_CLIENT_AUTH")]
@@ -79,9 +79,9 @@ public sealed class ContainerSettingsTests
         );
 
     [Fact]
-    public void Mounted_configuration_fails_startup_unless_a_setting_references_it()
+    public void A_second_mounted_properties_file_fails_startup_but_referenced_certificates_do_not()
     {
-        Assert.Throws<HostException>(() => Read("", "/mnt/shared/config/server.properties"));
+        Assert.Throws<HostException>(() => Read("", "/mnt/shared/config/server.properties", "/etc/kafka/server.properties"));
         Assert.Single(Read("KAFKA_SSL_KEYSTORE_LOCATION=/bitnami/kafka/config/certs/a.jks", "/bitnami/kafka/config/certs"));
     }
 
@@ -144,7 +144,8 @@ public sealed class ContainerSettingsTests
     public void CheckFileCommand_accepts_variables_that_do_not_weaken_security(string variables, string file) =>
         Assert.Null(Record.Exception(() => ContainerSettings.CheckFileCommand(Host(variables, []), "KAFKA_", PropertiesFile.Parse(file))));
 
-    private static Dictionary<string, string> Read(string variables, params string[] files) => ContainerSettings.Read(Host(variables, [], files), Jvm.With(""));
+    private static Dictionary<string, string> Read(string variables, params string[] files) =>
+        ContainerSettings.Read(Host(variables, [], files), Jvm.With("")).Properties;
 
     private static ContainerHost Host(string variables, string[] mounts, params string[] files) =>
         new(PropertiesFile.Parse(variables), mounts, files.Contains, path =>

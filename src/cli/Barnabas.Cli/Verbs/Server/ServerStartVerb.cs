@@ -1,9 +1,12 @@
 using Barnabas.Cli.Framework;
+using Barnabas.Configuration;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Server;
 using Barnabas.Server.Container;
 using Barnabas.Server.Jvm;
 using Barnabas.Server.Logging;
 using Barnabas.Server.ZooKeeper;
+using Barnabas.Transport.Sockets;
 
 namespace Barnabas.Cli.Verbs.Server;
 
@@ -26,20 +29,26 @@ internal sealed class ServerStartVerb : Verb
         }
 
         var file = serverArguments[0];
-        var (fileProperties, config) = ConfigFile.Read(file, properties =>
+        var properties = ConfigFile.Load(file);
+        Overrides.Apply(properties, serverArguments.Skip(1).ToList());
+        // A full disk can leave the file empty, and the defaults would then start an empty node in /tmp.
+        if (properties.Count == 0)
+            throw new VerbException($"{file} is empty: a node needs at least process.roles, node.id and listeners");
+        ContainerSettings.CheckFileCommand(ContainerHost.OfImage(), "KAFKA_", properties);
+        if (properties.ContainsKey("barnabas.format.empty.directories"))
+            properties.TryAdd("barnabas.membership.dir", context.LogDirectory);
+        BrokerConfig config;
+        string? warning;
+        try
         {
-            Overrides.Apply(properties, serverArguments.Skip(1).ToList());
-            // A full disk can leave the file empty, and the defaults would then start an empty node in /tmp.
-            if (properties.Count == 0)
-                throw new VerbException($"{file} is empty: a node needs at least process.roles, node.id and listeners");
-            ContainerSettings.CheckFileCommand(ContainerHost.OfImage(), "KAFKA_", properties);
-            if (properties.ContainsKey("barnabas.format.empty.directories"))
-                properties.TryAdd("barnabas.membership.dir", context.LogDirectory);
-            return (properties, NodeConfiguration.Create(properties, defaults: new Dictionary<string, string>(), JvmOptions.Current));
-        });
-        string? warning = null;
-        if (config.IsZooKeeperEra)
-            (config, warning) = await SingleZooKeeper.OfProcess(context).ResolveAsync(file, fileProperties, config, context.Stop);
+            (config, warning) = await SingleZooKeeper.OfProcess(context, JvmOptions.Current).ResolveFileAsync(file, properties, context.Stop);
+        }
+        catch (ConfigException error)
+        {
+            throw new VerbException($"{file}: {error.Message}");
+        }
+        if (config is { IsZooKeeperEra: true, IsController: false })
+            await new ZooKeeperProbe(new SocketTransport(), context.Time, context.Out).CheckAsync(config, clusterId: null, context.Stop);
         return await NodeRunner.RunAsync(context, config, file, LogConsole.OfServer(context), warning: warning);
     }
 }

@@ -8,7 +8,6 @@ using Barnabas.Cli.Verbs.Server.Connect.Metrics;
 using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Client;
 using Barnabas.Configuration;
-using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Errors;
 using Barnabas.Server;
@@ -26,6 +25,18 @@ namespace Barnabas.Cli.Verbs.Server;
 internal sealed class StartVerb : Verb
 {
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
+    {
+        try
+        {
+            return await StartAsync(context, arguments);
+        }
+        catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
+        {
+            return 0;
+        }
+    }
+
+    private static async Task<int> StartAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         var parser = new OptionParser("Runs a node on this machine; the data directory is formatted when it is empty.")
         {
@@ -48,9 +59,12 @@ internal sealed class StartVerb : Verb
             "in-container",
             "Listens on all addresses, and takes the node's configuration from KAFKA_ variables, as Kafka's container images do."
         );
+        var printConfig = parser.Flag("print-config", "With --in-container, prints the resulting properties, including secrets, and exits.");
         var overrides = parser.Value("override", "String: property=value", "Overrides a node property; may be repeated.");
         if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
             return 0;
+        if (options.Has(printConfig) && (!options.Has(inContainer) || options.IntOf(nodes) > 1))
+            throw new VerbException("--print-config requires --in-container and a single node");
         ProcessThreading.DisableInlineCompletions();
         var set = options.ValuesOf(overrides).SelectMany(text => (string[])["--override", text]).ToList();
         var folder = Path.GetFullPath(options.Required(data));
@@ -58,11 +72,14 @@ internal sealed class StartVerb : Verb
         if (options.IntOf(nodes) is < 1 or > LocalCluster.MaxNodes)
             throw new VerbException($"--nodes must be between 1 and {LocalCluster.MaxNodes}");
         LocalCluster.CheckFolder(folder, options.IntOf(nodes));
+        var isOnAllAddresses = options.Required(host) is "0.0.0.0" or "::" or "[::]";
         if (options.IntOf(nodes) > 1)
         {
+            if (isOnAllAddresses)
+                throw new VerbException("--nodes needs a --host that clients can connect to, such as this machine's name or address");
             if (options.Has(connect))
                 throw new VerbException("--connect requires a single node; for a cluster, run connect-distributed.sh separately");
-            if (options.Has(inContainer) && ContainerSettings.Read(ContainerHost.OfProcess(), JvmOptions.Current).Count > 0)
+            if (options.Has(inContainer) && ContainerSettings.Read(ContainerHost.OfProcess(), JvmOptions.Current).Properties.Count > 0)
                 throw new VerbException("--nodes does not read KAFKA_ variables: pass the settings with --override, or run one node per container");
             var shared = new Dictionary<string, string>(StringComparer.Ordinal);
             Overrides.Apply(shared, set);
@@ -72,50 +89,60 @@ internal sealed class StartVerb : Verb
             ManagedRuntime.ExecIfNeeded(ConfigValue.SplitList(options.ValueOf(pluginPath) ?? ""));
         else if (options.Has(pluginPath))
             throw new VerbException("--plugin-path requires --connect");
-        var address = $"{options.Required(host)}:{options.IntOf(port).ToString(CultureInfo.InvariantCulture)}";
-        var defaults = Defaults(address, folder);
         var container = options.Has(inContainer) ? ContainerHost.OfProcess() : null;
-        var properties = container is null ? new(StringComparer.Ordinal) : ContainerSettings.Read(container, JvmOptions.Current);
-        Overrides.Apply(properties, set);
-        if (container is not null)
-        {
-            defaults["listeners"] = $"PLAINTEXT://:{address[(address.LastIndexOf(':') + 1)..]},CONTROLLER://:9093";
-            defaults["advertised.listeners"] = $"PLAINTEXT://{address}";
-            defaults["barnabas.membership.dir"] = context.LogDirectory;
-            if (ContainerVolumes.Apply(properties, folder, container) is { } warning)
-                context.Error.WriteLine(warning);
-        }
+        var role = container is null || options.Has(connect) ? ContainerRole.Broker : ContainerRoles.Detect(container, folder);
 
-        var (broker, quorumWarning) = await SingleZooKeeper.OfProcess(context).ResolveWithDefaultsAsync(properties, defaults, context.Stop);
-        var config = broker ?? NodeConfiguration.Create(properties, defaults, JvmOptions.Current);
-        if (
-            container is not null
-            && !config.GetBoolean(BrokerConfig.ControllerListenerEnable)
-            && !properties.ContainsKey(BrokerConfig.ControllerListenerEnable)
-        )
+        // A listener without a host binds all addresses and advertises the machine's name.
+        var hostName = isOnAllAddresses ? "" : options.Required(host);
+        var defaults = Defaults($"{hostName}:{options.IntOf(port).ToString(CultureInfo.InvariantCulture)}", folder);
+        var setup = container is null ? null : ContainerStart.Read(container, role, folder);
+        var properties = setup?.Properties ?? new(StringComparer.Ordinal);
+        Overrides.Apply(properties, set);
+        var mayBeZooKeeper = role == ContainerRole.Unspecified && !properties.Keys.Any(ConfigDefinitions.Broker.Contains);
+        if (setup is not null)
         {
-            context.Error.WriteLine(
-                "This node is secured, so its default PLAINTEXT controller listener is not bound and other nodes cannot join. "
-                    + $"To bind it, secure it in listener.security.protocol.map or set {BrokerConfig.ControllerListenerEnable}=true."
-            );
+            var isBroker = role is ContainerRole.Broker or ContainerRole.Unspecified;
+            if (isBroker)
+                ContainerStart.CompleteBroker(context, setup, defaults, hostName, options.IntOf(port));
+            if (options.Has(printConfig))
+            {
+                ContainerStart.Print(context, setup, isBroker ? defaults : null);
+                return 0;
+            }
+            if (!isBroker)
+                return await (role == ContainerRole.Connect ? ContainerStart.RunWorkerAsync(context, setup) : ContainerStart.RunZooKeeperAsync(context, setup));
         }
+        var (resolved, warning) = setup is null
+            ? await SingleZooKeeper.OfProcess(context, JvmOptions.Current).ResolveWithDefaultsAsync(properties, defaults, context.Stop)
+            : (await ContainerStart.ResolveBrokerAsync(context, setup, defaults), setup.Warning);
+        var config = resolved ?? NodeConfiguration.Create(properties, defaults, JvmOptions.Current);
 
         var (consolePart, connectPart) = ("", "");
         return await NodeRunner.RunAsync(
             context,
             config,
-            "The command line",
-            new LogConsole(context.Error, LogLevel.Error, context.IsTerminal),
-            node => PrintBanner(context, ClientAddresses(node), config.LogDirs[0], consolePart + connectPart),
+            setup is null ? "The command line" : "The container's configuration",
+            setup is null ? new LogConsole(context.Error, LogLevel.Error, context.IsTerminal) : LogConsole.OfServer(context),
+            node => PrintBanner(context, node, config.LogDirs[0], consolePart + connectPart),
             StartOthersAsync,
-            new StatusLine(context),
-            quorumWarning
+            setup is null ? new StatusLine(context) : null,
+            warning
         );
 
         // The node keeps serving clients even if these services fail to start.
         async Task<IAsyncDisposable?> StartOthersAsync(BrokerNode node, NodeLoggerFactory loggers)
         {
             var others = new EmbeddedServices();
+            var clients = ClientEnvironment.ForProgram(loggers) with { Time = context.Time };
+            if (setup is not null)
+            {
+                clients = clients with { Transport = new OwnListenerTransport(clients.Transport, config) };
+                var services = new ContainerServices(context, clients);
+                others.Add(services);
+                if (mayBeZooKeeper)
+                    services.OfferZooKeeper(ContainerStart.Read(setup.Host, ContainerRole.ZooKeeper, folder));
+                services.Start(node, config, setup.Topics);
+            }
             if (consoleUrl is not null && NodeConsoleAccess.Of(config) is { } access)
             {
                 var (console, problem) = await StartConsoleAsync(
@@ -123,7 +150,7 @@ internal sealed class StartVerb : Verb
                     consoleUrl,
                     options.Has(inContainer),
                     () => NodeConsole.OptionsOf(context, node, access, options.Required(connectListener)),
-                    loggers
+                    clients
                 );
                 others.Add(console);
                 consolePart = problem is null ? $"Console: {console!.Address}\n" : $"  console  does not run: {problem}\n";
@@ -137,7 +164,10 @@ internal sealed class StartVerb : Verb
             if (options.Has(connect))
             {
                 others.Add(WorkerTelemetry.StartOn(node, config, context.Time, loggers));
-                var (worker, problem) = await StartWorkerAsync(context, node, options.Required(connectListener), options.ValueOf(pluginPath), loggers);
+                // The REST API has no authentication, so a secured node publishes it only on request.
+                var isPublished = setup is not null && !options.Has(connectListener) && NodeConsoleAccess.Of(config) is { Notice: null };
+                var listener = isPublished ? "http://:8083" : options.Required(connectListener);
+                var (worker, problem) = await StartWorkerAsync(context, node, listener, options.ValueOf(pluginPath), clients.Transport, loggers);
                 others.Add(worker);
                 connectPart = problem is null ? $"  connect  {options.Required(connectListener)}\n" : $"  connect  does not run: {problem}\n";
             }
@@ -145,36 +175,36 @@ internal sealed class StartVerb : Verb
         }
     }
 
-    private static void PrintBanner(VerbContext context, string addresses, string data, string others)
+    private static void PrintBanner(VerbContext context, BrokerNode node, string data, string others)
     {
-        var program = context.Program;
+        var program = QuoteForShell(context.Program);
+        var addresses = node.Endpoints.Select(endpoint => $"{endpoint.Host}:{endpoint.Port}").ToList();
+        var server = addresses[0] == LocalNode.DefaultAddress ? "" : $" --bootstrap-server {addresses[0]}";
         context.Error.Write(
-            $"Barnabas serves Kafka clients on {addresses}\n{others}"
+            $"Barnabas serves Kafka clients on {string.Join(", ", addresses)}\n{others}"
                 + $"  data     {data}\n"
                 + $"  log      {NodeRunner.LogFileOf(context)}\n"
-                + $"  next     {program} topics create hello-kafka    ({program} --help lists all commands)\n"
+                + $"  next     {program} topics create hello-kafka{server}    ({program} --help lists all commands)\n"
                 + $"  stop     Ctrl+C, or {program} stop\n"
         );
     }
 
-    private static string ClientAddresses(BrokerNode node) => string.Join(", ", node.Endpoints.Select(endpoint => $"{endpoint.Host}:{endpoint.Port}"));
+    internal static string QuoteForShell(string path) =>
+        path.All(letter => char.IsLetterOrDigit(letter) || letter is '.' or '_' or '-' or ':' || letter == Path.DirectorySeparatorChar) ? path
+        : OperatingSystem.IsWindows() ? $"\"{path}\""
+        : $"'{path.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
     private static async Task<(NodeConsole? Console, string? Problem)> StartConsoleAsync(
         VerbContext context,
         Uri url,
         bool isInContainer,
         Func<ConsoleOptions> options,
-        NodeLoggerFactory loggers
+        ClientEnvironment clients
     )
     {
         try
         {
-            return (
-                await NodeConsole.StartAsync(url, isInContainer, options, ClientEnvironment.ForProgram(loggers) with { Time = context.Time }, () =>
-                    ConsolePages.BuildInBackground(context)
-                ),
-                null
-            );
+            return (await NodeConsole.StartAsync(url, isInContainer, options, clients, () => ConsolePages.BuildInBackground(context)), null);
         }
         catch (TransportException error)
         {
@@ -189,12 +219,13 @@ internal sealed class StartVerb : Verb
         BrokerNode node,
         string listener,
         string? pluginPath,
+        ITransport transport,
         NodeLoggerFactory loggers
     )
     {
         try
         {
-            return (await ConnectRunner.StartEmbeddedAsync(context, node.Endpoints, listener, pluginPath, loggers), null);
+            return (await ConnectRunner.StartEmbeddedAsync(context, node.Endpoints, listener, pluginPath, transport, loggers), null);
         }
         catch (ConfigException error)
         {
@@ -225,7 +256,7 @@ internal sealed class StartVerb : Verb
         }
     }
 
-    private static Dictionary<string, string> Defaults(string address, string data) =>
+    internal static Dictionary<string, string> Defaults(string address, string data) =>
         new(StringComparer.Ordinal)
         {
             ["process.roles"] = "broker,controller",

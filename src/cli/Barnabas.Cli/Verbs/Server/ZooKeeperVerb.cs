@@ -1,8 +1,6 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Configuration.Brokers;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
-using Barnabas.Server.Logging;
 using Barnabas.Server.ZooKeeper;
 
 namespace Barnabas.Cli.Verbs.Server;
@@ -30,8 +28,7 @@ internal sealed class ZooKeeperVerb(bool isStart) : Verb
         if (isStart && arguments.Count > 0 && File.Exists(arguments[0]))
             return StartAsync(context, arguments[0]);
         var running = isStart ? [] : RunningNodes.Find(context).FindAll(node => node.IsZooKeeper);
-        foreach (var node in running)
-            node.Stop();
+        RunningNodes.Stop(running, context.Error);
         if (running.Count > 0)
             return Task.FromResult(0);
         context.Out.WriteLine(
@@ -53,9 +50,8 @@ internal sealed class ZooKeeperVerb(bool isStart) : Verb
             );
             return Task.FromResult(0);
         }
-        var controller = ZooKeeperFile.Translate(file, properties);
         ZooKeeperSecurity.Check(file, properties, JvmOptions.Current);
         context.Out.WriteLine("Barnabas needs no ZooKeeper: this process runs a KRaft controller in its place. Run kafka-server-start.sh in another terminal.");
-        return NodeRunner.RunAsync(context, BrokerConfig.Create(controller), file, LogConsole.OfServer(context));
+        return ZooKeeperStandIn.RunAsync(context, file, properties);
     }
 }

@@ -37,6 +37,7 @@ internal static class ConnectRunner
         IReadOnlyList<NodeEndpoint> endpoints,
         string listener,
         string? pluginPath,
+        Transport.ITransport transport,
         NodeLoggerFactory loggers
     )
     {
@@ -74,7 +75,10 @@ internal static class ConnectRunner
         return await ConnectNode.StartAsync(
             WorkerConfig.Distributed(properties),
             Plugins,
-            ClientEnvironment.ForProgram(new ConnectLoggers(loggers, context.Time)),
+            ClientEnvironment.ForProgram(new ConnectLoggers(loggers, context.Time)) with
+            {
+                Transport = transport,
+            },
             context.Stop
         );
     }
@@ -86,11 +90,18 @@ internal static class ConnectRunner
             return parse(WorkerLogins.Complete(properties));
         });
 
-    public static async Task<int> RunAsync(VerbContext context, WorkerConfig config, string file, IReadOnlyList<ConnectorFile> connectors)
+    public static async Task<int> RunAsync(
+        VerbContext context,
+        WorkerConfig config,
+        string file,
+        IReadOnlyList<ConnectorFile> connectors,
+        string? warning = null
+    )
     {
         ProcessThreading.DisableInlineCompletions();
         ManagedRuntime.ExecIfNeeded(config.Values.GetList("plugin.path"));
         var levels = LogLevels.Load(Path.Combine(context.Home, "config"), "connect-log4j");
+        levels.Override(null, Environment.GetEnvironmentVariable("CONNECT_LOG4J_ROOT_LOGLEVEL"), Environment.GetEnvironmentVariable("CONNECT_LOG4J_LOGGERS"));
         using var idleMemory = new IdleMemory(new ProcessMemory(), context.Time, TrimThresholdBytes);
         await context.Out.FlushAsync();
         await using var sink = new LogSink(LogConsole.OfServer(context), Path.Combine(context.LogDirectory, "connect.log"), context.Time);
@@ -102,6 +113,8 @@ internal static class ConnectRunner
             ServerLogMessages.LogLevelProblem(logger, problem);
         if (config.DescribeUnknownKeys() is { Length: > 0 } unknown)
             ServerLogMessages.UnknownKeys(logger, file, unknown);
+        if (warning is not null)
+            ServerLogMessages.ConfigurationWarning(logger, warning);
         var source = file;
         try
         {

@@ -67,21 +67,22 @@ internal sealed class NodeConsole : IAsyncDisposable
     /// <param name="node">The node.</param>
     /// <param name="access">The listener and the credentials that the console may use.</param>
     /// <param name="connect">The URL of the Kafka Connect REST API.</param>
-    public static ConsoleOptions OptionsOf(VerbContext context, BrokerNode node, NodeConsoleAccess access, string connect)
+    public static ConsoleOptions OptionsOf(VerbContext context, BrokerNode node, NodeConsoleAccess access, string connect) =>
+        new()
+        {
+            Pages = ConsolePages.FolderOf(context),
+            Properties = ClientPropertiesOf(node, access),
+            Connect = new Uri(connect.TrimEnd('/') + "/"),
+            LockedRecords = access.MayReadNodeState ? node.CountLockedRecords : null,
+        };
+
+    /// <summary>The properties of a client that connects to the node.</summary>
+    public static Dictionary<string, string> ClientPropertiesOf(BrokerNode node, NodeConsoleAccess access)
     {
         var endpoint = node.Endpoints.FirstOrDefault(one => one.Name == access.Listener)
             ?? throw new ConfigException($"The listener {access.Listener} is not in advertised.listeners.");
         var host = endpoint.Host.Contains(':', StringComparison.Ordinal) ? $"[{endpoint.Host}]" : endpoint.Host;
-        return new ConsoleOptions
-        {
-            Pages = ConsolePages.FolderOf(context),
-            Properties = new Dictionary<string, string>(access.Properties)
-            {
-                ["bootstrap.servers"] = string.Create(CultureInfo.InvariantCulture, $"{host}:{endpoint.Port}"),
-            },
-            Connect = new Uri(connect.TrimEnd('/') + "/"),
-            LockedRecords = access.MayReadNodeState ? node.CountLockedRecords : null,
-        };
+        return new(access.Properties) { ["bootstrap.servers"] = string.Create(CultureInfo.InvariantCulture, $"{host}:{endpoint.Port}") };
     }
 
     public async ValueTask DisposeAsync()

@@ -29,7 +29,12 @@ internal sealed record NodeConsoleAccess(string Listener, IReadOnlyDictionary<st
             !string.IsNullOrWhiteSpace(config.GetText("authorizer.class.name"))
             || config.BrokerListeners.Any(listener => IsSasl(listener) || RequiresCertificate(config, listener));
         if (!isSecured)
-            return new(listeners[0].ListenerName, ClientProperties(config, listeners[0], withKeyStore: false), MayReadNodeState: true, null);
+        {
+            // Only the inter-broker listener of the other brokers is certain to be reachable from this node.
+            var open = listeners.FirstOrDefault(one => one.ListenerName == config.InterBrokerListenerName && one.SecurityProtocol == SecurityProtocol.Plaintext)
+                ?? listeners[0];
+            return new(open.ListenerName, ClientProperties(config, open, withKeyStore: false), MayReadNodeState: true, null);
+        }
 
         var isOptedIn = config.GetBoolean(OptInKey);
         var signIn = listeners
@@ -44,9 +49,13 @@ internal sealed record NodeConsoleAccess(string Listener, IReadOnlyDictionary<st
             var notice = $"users sign in with their own Kafka credentials on listener {signIn.ListenerName} ({OptInKey}={(isOptedIn ? "true" : "false")})";
             return new(signIn.ListenerName, properties, isOptedIn, notice);
         }
-        if (!isOptedIn)
-            return null;
+        return isOptedIn ? OfNode(config) : null;
+    }
 
+    /// <summary>Access with the node's own identity, on the inter-broker listener.</summary>
+    public static NodeConsoleAccess OfNode(BrokerConfig config)
+    {
+        var listeners = config.AdvertisedBrokerListeners;
         var own = listeners.FirstOrDefault(listener => listener.ListenerName == config.InterBrokerListenerName) ?? listeners[0];
         var borrowed = ClientProperties(config, own, withKeyStore: true);
         if (IsSasl(own))

@@ -1,0 +1,99 @@
+using System.Globalization;
+using System.Text;
+using Barnabas.Configuration.Brokers;
+using Barnabas.Transport;
+
+namespace Barnabas.Server.ZooKeeper;
+
+/// <summary>Checks before a broker starts that <c>zookeeper.connect</c> leads to Barnabas's stand-in, and not to Apache ZooKeeper.</summary>
+/// <param name="transport">The network.</param>
+/// <param name="time">The clock.</param>
+/// <param name="output">Receives a line if the broker has to wait.</param>
+internal sealed class ZooKeeperProbe(ITransport transport, TimeProvider time, TextWriter output)
+{
+    private const int MaxResponseBytes = 2048;
+    private const int MinWaitMs = 60_000;
+
+    private const string Advice =
+        "Run the ZooKeeper service with the Barnabas image or with Barnabas's zookeeper-server-start.sh. "
+        + "For a single broker, you can instead remove zookeeper.connect (KAFKA_ZOOKEEPER_CONNECT or KAFKA_CFG_ZOOKEEPER_CONNECT)";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Queries each server once.</summary>
+    /// <param name="config">The broker's configuration.</param>
+    /// <param name="clusterId">The cluster of the broker's data, or null to accept any cluster.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <returns>The first stand-in that responds, or null.</returns>
+    /// <exception cref="HostException">A server is Apache ZooKeeper, or belongs to another cluster.</exception>
+    public async Task<string?> CheckAsync(BrokerConfig config, string? clusterId, CancellationToken cancellation)
+    {
+        foreach (var server in LegacyProperties.ZooKeeperServers(config.StaticProperties).Order(StringComparer.Ordinal))
+        {
+            var status = await QueryAsync(server, "srvr", cancellation);
+            if (status.Length == 0)
+                continue;
+            if (!status.Contains(FourLetterWords.Version, StringComparison.Ordinal))
+                throw new HostException($"zookeeper.connect: {server} is an Apache ZooKeeper server, in which Barnabas cannot store its metadata. {Advice}");
+            if (clusterId is not null && status.Split(FourLetterWords.ClusterIdLabel)[^1].Trim() is { Length: > 0 } other && other != clusterId)
+            {
+                throw new HostException(
+                    $"zookeeper.connect: {server} has cluster {other}, but {config.MetadataLogDir} belongs to cluster {clusterId}. The ZooKeeper service "
+                        + "holds the topic definitions and needs a volume too. Restore its data, or empty this broker's volume to start over"
+                );
+            }
+            return server;
+        }
+        return null;
+    }
+
+    /// <summary>Waits for a stand-in and registers a new broker's claim with it (<see cref="ZooKeeperClaims"/>).</summary>
+    /// <exception cref="HostException">No stand-in responded in time, or it rejected the claim.</exception>
+    public async Task ClaimAsync(BrokerConfig config, string claim, CancellationToken cancellation)
+    {
+        var connect = config.StaticProperties["zookeeper.connect"];
+        var configured = config.StaticProperties.GetValueOrDefault("zookeeper.connection.timeout.ms");
+        var waitMs = int.TryParse(configured, CultureInfo.InvariantCulture, out var ms) ? Math.Max(ms, MinWaitMs) : MinWaitMs;
+        for (var (startedAt, isFirst) = (time.GetTimestamp(), true); time.GetElapsedTime(startedAt).TotalMilliseconds < waitMs; isFirst = false)
+        {
+            if (await CheckAsync(config, clusterId: null, cancellation) is { } server)
+            {
+                var response = await QueryAsync(server, $"{FourLetterWords.Claim}{claim}\n", cancellation);
+                if (response == ZooKeeperClaims.Accepted)
+                    return;
+                if (response.StartsWith(ZooKeeperClaims.Rejected, StringComparison.Ordinal))
+                    throw new HostException($"zookeeper.connect: {server} rejected this broker: {response[ZooKeeperClaims.Rejected.Length..]}");
+            }
+            if (isFirst)
+            {
+                await output.WriteLineAsync($"Waiting for zookeeper.connect={connect}. That service must run the Barnabas image too.");
+                await output.FlushAsync(cancellation);
+            }
+            await Task.Delay(Backoff, time, cancellation);
+        }
+        throw new HostException($"zookeeper.connect: {connect} did not respond within {waitMs} ms (zookeeper.connection.timeout.ms). {Advice}");
+    }
+
+    /// <returns>The text received before the connection closed, failed or timed out.</returns>
+    private async Task<string> QueryAsync(string server, string command, CancellationToken cancellation)
+    {
+        if (!HostAndPort.TrySplit(server, out var host, out var digits) || !ushort.TryParse(digits, CultureInfo.InvariantCulture, out var port))
+            throw new HostException($"zookeeper.connect: {server} is not host:port");
+        using var timeout = new CancellationTokenSource(Timeout, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        var (buffer, length) = (new byte[MaxResponseBytes], 0);
+        try
+        {
+            await using var connection = await transport.ConnectAsync(host, port, either.Token);
+            await connection.SendAsync([Encoding.UTF8.GetBytes(command)], either.Token);
+            while (length < buffer.Length && await connection.ReceiveAsync(buffer.AsMemory(length), either.Token) is > 0 and var count)
+                length += count;
+        }
+        catch (Exception error) when (error is TransportException or OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+        }
+        return Encoding.UTF8.GetString(buffer, 0, length);
+    }
+}
