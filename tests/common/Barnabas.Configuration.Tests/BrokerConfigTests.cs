@@ -183,7 +183,7 @@ public sealed class BrokerConfigTests
     {
         var config = BrokerConfig.Create(PropertiesFile.Parse("broker.id=3\nport=9999\nhost.name=localhost\nadvertised.host.name=example.org\n"));
         Assert.Equal("PLAINTEXT://localhost:9999", Assert.Single(config.BrokerListeners).ToString());
-        Assert.Equal("PLAINTEXT://example.org:9092", Assert.Single(config.AdvertisedBrokerListeners).ToString());
+        Assert.Equal("PLAINTEXT://example.org:9999", Assert.Single(config.AdvertisedBrokerListeners).ToString());
     }
 
     [Fact]
