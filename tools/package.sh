@@ -1,40 +1,56 @@
 #!/usr/bin/env bash
 # Makes what people install, into artifacts/ (or $BARNABAS_PACKAGES). What it needs is named where it is missing.
-# usage: tools/package.sh [KIND...]    KIND is linux-x64, linux-arm64, osx-arm64, osx-x64, win-x64, deb, container or nuget; none means all.
+# usage: tools/package.sh [KIND...]
+# KIND is linux-x64, linux-arm64, osx-arm64, osx-x64, win-x64, deb, container or nuget; none means all that this host can build.
 # linux-x64, deb and container hold one native program, made once for all three (needs gcc); the others hold .NET's runtime with the assemblies.
-set -euo pipefail
+set -Eeuo pipefail
+umask 022
 root=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 cd "$root"
 out=${BARNABAS_PACKAGES:-$root/artifacts}
 version=$(sed -n 's/.*<Version>\(.*\)<.*/\1/p' Directory.Build.props)
-kinds=("$@"); [ $# -gt 0 ] || kinds=(linux-x64 deb container nuget linux-arm64 osx-arm64 osx-x64 win-x64)
-export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
-work=$(mktemp -d "${TMPDIR:-/tmp}/barnabas-package.XXXXXX"); trap 'rm -rf "$work"' EXIT
+kinds=(nuget linux-arm64 osx-arm64 osx-x64 win-x64)
+if [ $# -gt 0 ]; then kinds=("$@"); elif [ "$(uname -sm)" = "Linux x86_64" ]; then kinds=(linux-x64 deb container "${kinds[@]}"); fi
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 DOTNET_TieredPGO=0
+work=$(mktemp -d "${TMPDIR:-/tmp}/barnabas-package.XXXXXX")
+current_step='checking the prerequisites' failed_command=''
+trap 'failed_command=" at ${BASH_SOURCE[0]##*/}:$LINENO: $BASH_COMMAND"' ERR
+trap '[ $? = 0 ] || echo "tools/package.sh: FAILED in step \"$current_step\"$failed_command" >&2; rm -rf "$work"' EXIT
+trap 'exit 143' INT TERM
 mkdir -p "$out"
+step() { current_step="$kind: $1"; echo "[$SECONDS s] $current_step" >&2; }
 fail() { echo "tools/package.sh: $*" >&2; exit 1; }
 made() { echo "$out/$1 ($(du -h "$out/$1" | cut -f1))"; }
 
 # One folder for all of them, which is not the checkout's own: each library is compiled once.
 build() { # build VERB ARGUMENT...
-  dotnet "$@" -c Release -v q -p:RunAnalyzers=false -p:EmbedAllSources=true --artifacts-path "$root/.build/package" > "$work/log" 2>&1 \
-    || { grep -E 'error' "$work/log" | sort -u | head -n 10 >&2; fail "dotnet $1 $2 failed"; }
+  step "dotnet $*"
+  dotnet "$@" -p:Configuration=Release -v q -p:RunAnalyzers=false -p:EmbedAllSources=true --artifacts-path "$root/.build/package" > "$work/log" 2>&1 \
+    || { grep -E 'error' "$work/log" | sort -u | sed -n 1,10p >&2 || tail -n 10 "$work/log" >&2; fail "dotnet $1 $2 failed"; }
 }
 
 # A distribution without its programs: launchers, configuration, documents, samples.
 lay_out() { # lay_out FOLDER
+  step "copying the launchers, configuration and documentation"
   mkdir -p "$1/libexec"
-  tar -c --exclude=.build*.sh bin config etc docs templates/connector README.md README.ko.md ARCHITECTURE.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md | tar -x -C "$1"
+  tar -cf - --exclude='.build*' bin config etc docs share/java/kafka/README.md bench/README.md bench/results tools/README.md \
+    README.md README.ko.md ARCHITECTURE.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md | tar -xf - -C "$1"
+  tar -cf - --exclude=deploy/{debian,nuget} --exclude={__pycache__,.env} deploy | tar -xf - -C "$1"
+  # Files are listed because tar fails if a concurrent build changes a directory that it is reading.
+  find templates/{connector,streams} samples/sensors samples/fms/*.{json,md} \
+    \( -name bin -o -name obj -o -name node_modules -o -name package-lock.json -o -name __pycache__ \) -prune -o -type f -print \
+    | tar -cf - -T - | tar -xf - -C "$1"
   # Listed by type, to omit the data and virtual environments that running the tutorial leaves in the directory.
-  tar -c samples/pipeline/*.{py,sh,md,txt,ipynb,png} | tar -x -C "$1"
+  find samples/pipeline -maxdepth 1 -type f | grep -E '(\.(py|sh|md|txt|ipynb|png|yaml|dockerignore)|Dockerfile)$' | tar -cf - -T - | tar -xf - -C "$1"
+  chmod -R go+rX,go-w "$1"
 }
 
-licences() { # licences DEPS.JSON: whose work is in the program, and on which terms
-  printf 'Barnabas is made with the following works, each on the terms that it names.\n\n.NET runtime and ASP.NET Core: MIT, (c) .NET Foundation and contributors\n'
-  grep -oE '^    "[A-Za-z0-9._-]+/[0-9][^"]*"' "$1" | tr -d ' "' | sort -u | while IFS=/ read -r name number; do
-    nuspec=${NUGET_PACKAGES:-$HOME/.nuget/packages}/${name,,}/$number/${name,,}.nuspec
-    [ -e "$nuspec" ] || continue
-    echo "$name $number: $(sed -n 's/.*<license type="expression">\(.*\)<.*/\1/p' "$nuspec"), $(sed -n 's/.*<copyright>\(.*\)<.*/\1/p' "$nuspec")"
-  done
+# Writes NOTICE and licenses/ for the program and the console. Call add_pages first.
+add_licences() { # add_licences DIRECTORY RESTORE_ARGUMENT...
+  local directory=$1; shift
+  build restore src/cli/Barnabas.Cli "$@"
+  step "collecting the third-party licenses"
+  python3 tools/licenses/collect.py "$directory" .build/{package/obj/Barnabas.Cli,console/obj/obj/Barnabas.WebConsole.Pages}/project.assets.json
 }
 
 # The assemblies: what plug-ins are built against, and what a worker with plug-ins runs on.
@@ -44,12 +60,21 @@ add_assemblies() { # add_assemblies LIBEXEC
   cp "$work"/managed/* "$1/"
   # Plug-ins refer to it; where they run, the framework has it.
   cp "$(find "$(dirname "$(readlink -f "$(command -v dotnet)")")/shared/Microsoft.AspNetCore.App" -name Microsoft.Extensions.Logging.Abstractions.dll | sort -V | tail -n 1)" "$1/"
+  # NuGet extracts files with mode 0744.
+  find "$1" -type f -exec chmod 644 {} +
+  strip --strip-unneeded --remove-section=.comment "$1"/*.so
 }
 
 # The web console's pages; browsers unpack what is large.
 add_pages() { # add_pages LIBEXEC
   if [ ! -d "$work/pages" ]; then
-    build publish src/console/Barnabas.WebConsole.Pages -o "$work/pages"
+    step "building the web console"
+    # The checkout shares this build. Without the stamp, MSBuild decides what is outdated.
+    rm -f .build/console/stamp
+    home=$root sh bin/.build-pages.sh
+    mkdir "$work/pages"
+    cp -R .build/console/wwwroot "$work/pages/"
+    find "$work/pages" -type f -exec chmod 644 {} +
     find "$work/pages" -name '*.pdb*' -delete
     find "$work/pages" -name '*.gz' ! -name '*.html.gz' | while read -r packed; do rm "${packed%.gz}"; done
   fi
@@ -59,19 +84,26 @@ add_pages() { # add_pages LIBEXEC
 native=
 linux_x64() { # the folder that linux-x64, deb and container are made of
   [ -z "$native" ] || return 0
-  [ "$(uname -sm)" = "Linux x86_64" ] || fail "linux-x64 is made on such a machine"
+  [ "$(uname -sm)" = "Linux x86_64" ] || fail "$kind can only be built on Linux x86-64"
   command -v gcc > /dev/null || command -v clang > /dev/null || fail "the native program is linked by gcc or clang: apt-get install gcc zlib1g-dev"
   native=$work/barnabas-$version-linux-x64
   lay_out "$native"
+  add_pages "$native/libexec"
+  add_licences "$native" -r linux-x64 -p:Native=true -p:SelfContained=true
   add_assemblies "$native/libexec"
   # The packages contain no debug symbols, and writing them takes minutes. Stack traces do not need them.
   build publish src/cli/Barnabas.Cli -r linux-x64 -p:Native=true -p:NativeDebugSymbols=false -o "$work/native"
   cp "$work/native/barnabas" "$native/libexec/"
-  add_pages "$native/libexec"
-  licences "$native/libexec/barnabas.deps.json" > "$native/NOTICE"
+  step "assembling the package"
 }
 
-archive() { tar -C "$work" --owner=0 --group=0 -czf "$out/$1.tar.gz" "$1"; made "$1.tar.gz"; }
+archive() {
+  local owner=(--owner=0 --group=0)
+  [[ $(tar --version) == *GNU* ]] || owner=(--uid 0 --gid 0)
+  step "compressing the archive"
+  COPYFILE_DISABLE=1 tar -C "$work" "${owner[@]}" -czf "$out/$1.tar.gz" "$1"
+  made "$1.tar.gz"
+}
 
 self_contained() { # self_contained RID
   local name=barnabas-$version-$1
@@ -79,42 +111,36 @@ self_contained() { # self_contained RID
   build publish src/cli/Barnabas.Cli -r "$1" --self-contained true -p:PublishReadyToRun=true -o "$work/$name/libexec"
   rm "$work/$name"/libexec/*.pdb
   add_pages "$work/$name/libexec"
-  licences "$work/$name/libexec/barnabas.deps.json" > "$work/$name/NOTICE"
+  add_licences "$work/$name" -r "$1" -p:SelfContained=true
   archive "$name"
 }
 
 deb() {
   command -v dpkg-deb > /dev/null || fail "dpkg-deb makes the Debian package: apt-get install dpkg"
   linux_x64
-  local tree=$work/deb lib=$work/deb/usr/lib/barnabas
-  mkdir -p "$lib" "$tree"/{DEBIAN,etc,usr/bin,usr/lib/systemd/system,usr/share/doc/barnabas,usr/share/bash-completion/completions}
-  cp -a "$native"/{bin,libexec,templates} "$lib/"; rm -r "$lib/bin/windows"
-  cp -a "$native/config" "$tree/etc/barnabas"; ln -s /etc/barnabas "$lib/config"
-  sed -i -f deploy/debian/server.properties.sed "$tree/etc/barnabas/server.properties"
-  chmod 640 "$tree/etc/barnabas/server.properties"
-  for launcher in "$lib"/bin/*; do case $launcher in *.sh) ;; *) ln -s "/usr/lib/barnabas/bin/${launcher##*/}" "$tree/usr/bin/" ;; esac; done
-  "$lib/bin/barnabas" completion bash > "$tree/usr/share/bash-completion/completions/barnabas"
-  cp -a "$native"/{README.md,SECURITY.md,CHANGELOG.md,NOTICE,docs} "$tree/usr/share/doc/barnabas/"
-  { echo 'Barnabas, (c) The Barnabas authors, on the terms of the Apache License 2.0: /usr/share/common-licenses/Apache-2.0'; echo; cat "$native/NOTICE"; } > "$tree/usr/share/doc/barnabas/copyright"
-  cp deploy/debian/barnabas.service "$tree/usr/lib/systemd/system/"
-  cp deploy/debian/{postinst,prerm,postrm} "$tree/DEBIAN/"; chmod 755 "$tree"/DEBIAN/*
-  find "$tree/etc" -type f | sed "s|^$tree||" | sort > "$tree/DEBIAN/conffiles"
-  { sed "s/@VERSION@/$version/" deploy/debian/control; echo "Installed-Size: $(du -sk "$tree" | cut -f1)"; } > "$tree/DEBIAN/control"
-  dpkg-deb --root-owner-group -Zxz --build "$tree" "$out/barnabas_${version}_amd64.deb" > /dev/null
+  deploy/debian/build.sh "$native" "$version" "$work/deb" "$out/barnabas_${version}_amd64.deb"
   made "barnabas_${version}_amd64.deb"
 }
 
 nuget() {
   rm -f "$out"/*.nupkg "$out"/*.snupkg
   for project in Barnabas.Client Barnabas.Streams Barnabas.Streams.RocksDb Barnabas.Hosting Barnabas.SchemaRegistry Barnabas.Confluent \
-    Barnabas.Web Barnabas.Testing Barnabas.Connect Barnabas.Connect.Testing Barnabas.Cli; do
+    Barnabas.Web Barnabas.Testing Barnabas.Connect Barnabas.Connect.Testing; do
     build pack src/*/"$project" -p:Packed="$project" -o "$out"
   done
+  mkdir -p "$work/tool/libexec"
+  cp LICENSE "$work/tool/"
+  add_pages "$work/tool/libexec"
+  add_licences "$work/tool"
+  build pack src/cli/Barnabas.Cli -p:Packed=Barnabas.Cli -p:ToolFiles="$work/tool" -o "$out"
   build pack templates/Barnabas.Templates.csproj -o "$out"
   for package in "$out"/*.nupkg; do made "${package##*/}"; done
 }
 
+command -v dotnet > /dev/null || fail "the .NET 10 SDK is not installed"
+command -v python3 > /dev/null || fail "python3 is not installed; it collects the third-party licenses"
 for kind in "${kinds[@]}"; do
+  step "assembling the package"
   case $kind in
     linux-x64) linux_x64; archive "barnabas-$version-linux-x64" ;;
     linux-arm64 | osx-arm64 | osx-x64 | win-x64) self_contained "$kind" ;;

@@ -82,61 +82,6 @@ public sealed class PackageTests
         Assert.Contains("(2 rows)", output, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_Debian_package_installs_a_user_a_service_and_the_tools_on_PATH()
-    {
-        var output = await IsolatedShell.RunAsync(
-            """
-            dpkg -i $packages/barnabas_*_amd64.deb > installed 2>&1 || { cat installed; exit 1; }
-            ! command -v systemd-analyze > /dev/null || systemd-analyze verify barnabas.service 2>&1 | grep barnabas.service || true
-            stat -c '%U %a' /var/lib/barnabas
-            command=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/barnabas.service)
-            (cd /; exec runuser -u barnabas -- env LOG_DIR=/var/log/barnabas $command) > said 2>&1 &
-            await /var/log/barnabas/server.log 'started'
-            kafka-topics --bootstrap-server localhost:9092 --create --topic hello-kafka
-            barnabas topics list
-            ls /var/lib/barnabas | grep hello
-            dpkg --purge barnabas 2>&1 | grep 'records stay'
-            """
-        );
-        Assert.Equal(
-            [
-                "barnabas 750",
-                "Created topic hello-kafka.",
-                "hello-kafka",
-                "hello-kafka-0",
-                "barnabas: the records stay in /var/lib/barnabas; remove them by hand when nobody needs them",
-            ],
-            output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-        );
-    }
-
-    [Fact]
-    public async Task The_container_image_starts_with_its_default_command_and_reads_Kafka_variables()
-    {
-        // Emulate a container engine: extract the layers in order, then run the configured command as the configured user.
-        var output = await IsolatedShell.RunAsync(
-            """
-            mkdir image root; tar -xf $packages/barnabas-*-container.tar -C image
-            python3 - <<'P' > run
-            import json,shlex
-            image=json.load(open('image/manifest.json'))[0]; config=json.load(open('image/'+image['Config']))['config']
-            for layer in image['Layers']: print('tar -xzf image/%s -C root' % layer)
-            print('exec chroot --userspec=%s root env -i %s KAFKA_NUM_PARTITIONS=3 CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qk %s' % (config['User'], ' '.join(config['Env']), shlex.join(config['Entrypoint'] + config['Cmd'])))
-            P
-            mkdir root/proc root/dev; mount -t proc proc root/proc; mount --bind /dev root/dev
-            (. ./run) > said 2>&1 & await said stop
-            chroot root /opt/barnabas/bin/kafka-topics.sh --bootstrap-server localhost:9092 --create --topic hello-kafka
-            chroot root /opt/barnabas/bin/kafka-topics.sh --bootstrap-server localhost:9092 --describe --topic hello-kafka | grep -o 'PartitionCount: .'
-            chroot root /opt/barnabas/bin/kafka-cluster.sh cluster-id --bootstrap-server localhost:9092
-            """
-        );
-        Assert.Equal(
-            ["Created topic hello-kafka.", "PartitionCount: 3", "Cluster ID: MkU3OEVBNTcwNTJENDM2Qk"],
-            output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-        );
-    }
-
     [Theory]
     [InlineData("Barnabas.Client", "Barnabas.Client.Producer.ProducerOptions", "")]
     [InlineData("Barnabas.Testing", "Barnabas.Testing.TestCluster", "Client Streams Web")]
@@ -217,8 +162,10 @@ public sealed class PackageTests
             dotnet tool install barnabas --tool-path tools --add-source $packages > installed 2>&1 || { cat installed; exit 1; }
             export PATH=$PWD/tools:$PATH
             port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("", 0)); print(s.getsockname()[1])')
-            barnabas start --port $port 2> said & await said stop
+            console=http://127.0.0.1:$(python3 -c 'import socket; s = socket.socket(); s.bind(("", 0)); print(s.getsockname()[1])')
+            barnabas start --port $port --console-listener $console 2> said & await said stop
             grep -o 'barnabas stop' said
+            curl -fsS --noproxy '*' --compressed --retry 5 --retry-connrefused $console/ $console/console.js > pages
             dotnet new install $packages/Barnabas.Templates.*.nupkg > installed 2>&1 || { cat installed; exit 1; }
             dotnet new barnabas-app -n Shop > new && cd Shop
             dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }

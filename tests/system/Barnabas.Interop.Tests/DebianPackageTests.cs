@@ -1,0 +1,84 @@
+namespace Barnabas.Interop.Tests;
+
+/// <summary>Installs, upgrades and purges the Debian package with dpkg.</summary>
+public sealed class DebianPackageTests
+{
+    [Fact]
+    public async Task A_new_installation_has_a_loopback_service_private_configuration_and_tools_for_all_users()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            dpkg -i $packages/barnabas_*_amd64.deb > installed 2>&1 || { cat installed; exit 1; }
+            ! command -v systemd-analyze > /dev/null || systemd-analyze verify barnabas.service 2>&1 | grep barnabas.service || true
+            stat -c '%U %a' /var/lib/barnabas
+            find /etc/barnabas -perm /o=rwx -o ! -group barnabas
+            grep -rE '^[^#]*(/tmp|://:|0\.0\.0\.0)' /etc/barnabas || true
+            command=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/barnabas.service)
+            (cd /; exec runuser -u barnabas -- env LOG_DIR=/var/log/barnabas $command) > said 2>&1 &
+            await /var/log/barnabas/server.log 'started'
+            runuser -u nobody -- kafka-topics --bootstrap-server localhost:9092 --create --topic hello-kafka 2>&1
+            runuser -u nobody -- kafka-topics.sh --bootstrap-server localhost:9092 --list 2>&1
+            barnabas topics list
+            ss -ltnH | awk '$4 !~ /127\.0\.0\.1|\[::1\]/'
+            ls /var/lib/barnabas | grep hello
+            dpkg --purge barnabas 2>&1 | grep 'records stay'
+            """
+        );
+        Assert.Equal(
+            [
+                "barnabas 750",
+                "Created topic hello-kafka.",
+                "hello-kafka",
+                "hello-kafka",
+                "hello-kafka-0",
+                "barnabas: the records stay in /var/lib/barnabas; remove them by hand when nobody needs them",
+            ],
+            output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        );
+    }
+
+    [Fact]
+    public async Task An_upgrade_keeps_edited_and_unedited_settings_and_the_data()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mkdir -p old/{DEBIAN,etc/barnabas}
+            sed 's/@VERSION@/0.0.1/' /mnt/deploy/debian/control > old/DEBIAN/control
+            echo 'listeners=PLAINTEXT://:9092' > old/etc/barnabas/server.properties
+            echo 'log.dirs=/tmp/old' | tee old/etc/barnabas/{broker,controller}.properties > /dev/null
+            printf '/etc/barnabas/%s.properties\n' server broker controller > old/DEBIAN/conffiles
+            { dpkg-deb --build old old.deb; dpkg -i old.deb; } > installed
+            echo 'log.dirs=/srv/edited' > /etc/barnabas/controller.properties
+            install -d -o nobody -m 700 /var/lib/barnabas; echo records > /var/lib/barnabas/data
+            dpkg -i --force-confdef --force-confold $packages/barnabas_*_amd64.deb > installed 2>&1 || { cat installed; exit 1; }
+            grep -o 'unauthenticated connections' installed
+            cd /etc/barnabas
+            cat {server,broker,controller}.properties /var/lib/barnabas/data
+            stat -c '%n %U:%G %a' {server,broker,consumer}.properties server.properties.dpkg-dist /var/lib/barnabas
+            find . -name '*.dpkg-keep'
+            """
+        );
+        Assert.Equal(
+            [
+                "unauthenticated connections",
+                "listeners=PLAINTEXT://:9092",
+                "log.dirs=/tmp/old",
+                "log.dirs=/srv/edited",
+                "records",
+                "server.properties root:barnabas 640",
+                "broker.properties root:root 644",
+                "consumer.properties root:barnabas 640",
+                "server.properties.dpkg-dist root:barnabas 640",
+                "/var/lib/barnabas nobody:root 700",
+            ],
+            output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        );
+    }
+
+    [Fact]
+    public async Task Lintian_reports_no_errors()
+    {
+        Assert.SkipUnless(Command.IsInstalled("lintian"), "lintian is not installed");
+        await IsolatedShell.RunAsync("lintian --allow-root --fail-on error $packages/barnabas_*_amd64.deb");
+    }
+}
