@@ -44,6 +44,8 @@ is_selected() { local name; for name in "${projects[@]}"; do [[ $name != @($1) ]
 directory() { echo tests/*/"Barnabas.$1.Tests"; }
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 UseSharedCompilation=true MSBUILDDISABLENODEREUSE=1
+# Compilers and tests do not run long enough to benefit from profile-guided optimization, and the product disables it.
+export DOTNET_TieredPGO=0
 work=$(mktemp -d "${TMPDIR:-/tmp}/barnabas-test.XXXXXX") || exit 1
 trap 'kill $(jobs -rp) 2>/dev/null; wait; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
@@ -74,7 +76,15 @@ finish() {
   exit $((failed > 0))
 }
 
+# macOS has no timeout command.
+if command -v timeout > /dev/null; then with_timeout=(timeout -k 10); else with_timeout=(perl -e 'alarm shift; exec @ARGV or exit 127'); fi
+build=(dotnet build -c Release -v q -nologo)
+[ -n "$all" ] || build+=(-p:RunAnalyzers=false)
+
 step "setup"
+# Setup mostly waits for downloads, so compilation starts now. The build step reports any errors.
+precompiling=''
+if [ -n "$all" ] && [ ${#patterns[@]} = 0 ]; then "${build[@]}" src/cli/Barnabas.Cli > /dev/null 2>&1 & precompiling=$!; fi
 . tests/peers.sh
 if [ -n "$all" ]; then . tests/setup.sh; else link_peers "$work/peers"; fi
 if [ -z "${BARNABAS_PEERS:-}" ]; then
@@ -84,14 +94,48 @@ elif is_selected Interop; then
   build_suite_runner
 fi
 
+# Packages are tested as users install them, and third-party clients and tools run against the Native AOT binary.
+unpack_distribution() {
+  export BARNABAS_DISTRIBUTION=$work/distribution
+  mkdir "$BARNABAS_DISTRIBUTION"
+  tar -xzf "$BARNABAS_PACKAGES"/barnabas-*-linux-x64.tar.gz --strip-components=1 -C "$BARNABAS_DISTRIBUTION" || fail "unpacking the distribution"
+}
+collect_packages() {
+  step "packages finished"
+  # A failed build must not leave an incomplete set of packages for the next run to reuse.
+  if wait "$packaging" && mkdir -p "$packages" && cp -a "$work/new-packages"/* "$packages/"; then
+    export BARNABAS_PACKAGES=$packages
+    unpack_distribution
+  else
+    tail -30 "$work/packages.log"; fail "packaging: $(tail -1 "$work/packages.log")"
+  fi
+  packaging=''
+}
+packaging='' packages=${BARNABAS_PACKAGES:-$work/packages}
+[[ $packages == /* ]] || packages=$PWD/$packages
+unset BARNABAS_PACKAGES
+if compgen -G "$packages/*.@(tar.gz|deb|nupkg)" > /dev/null; then
+  export BARNABAS_PACKAGES=$packages
+  if [ -z "${BARNABAS_DISTRIBUTION:-}" ] && compgen -G "$packages/barnabas-*-linux-x64.tar.gz" > /dev/null; then unpack_distribution; fi
+elif [ -n "$all" ] && is_selected Interop; then
+  if [ "$(uname -sm)" = "Linux x86_64" ]; then
+    step "packages"
+    # Packaging occupies no test slot. At a lower priority, it uses the CPU time that the build and the tests leave idle.
+    BARNABAS_PACKAGES=$work/new-packages nice -n 5 "${with_timeout[@]}" 3600 tools/package.sh linux-x64 deb container nuget > "$work/packages.log" 2>&1 &
+    packaging=$!
+  else
+    skip tools/package.sh "the packages under test require Linux x86-64"
+    missing_dependency=${missing_dependency/|PACKAGES/}
+  fi
+fi
+
 step "build"
+[ -z "$precompiling" ] || wait "$precompiling"
 require() { # COMMAND...
   "$@" > "$work/build.log" 2>&1 && return
   { grep -E 'error|warning' "$work/build.log" || tail -20 "$work/build.log"; } | sort -u | head -40
   fail "$*"; finish
 }
-build=(dotnet build -c Release -v q -nologo)
-[ -n "$all" ] || build+=(-p:RunAnalyzers=false)
 if [ ${#patterns[@]} = 0 ]; then
   require "${build[@]}" Barnabas.slnx
 else
@@ -100,8 +144,8 @@ else
 fi
 if [ -z "$quick" ] && is_selected "$system_projects|$process_projects"; then
   require env BARNABAS_BUILD_ONLY=1 bin/barnabas
-  # Otherwise the first node that a test starts would build the web console's pages.
-  require env home="$PWD" sh bin/.build-pages.sh
+  # Otherwise the first node that a test starts would build the web console's pages. Packaging builds them too.
+  [ -n "$packaging" ] || require env home="$PWD" sh bin/.build-pages.sh
 fi
 
 check() { # COMMAND...
@@ -116,7 +160,8 @@ if [ ${#patterns[@]} = 0 ]; then
     check "${BARNABAS_DATA_TOOLS:-}/python/bin/ruff" check --no-cache --quiet .
     check "${BARNABAS_DATA_TOOLS:-}/python/bin/mypy" --cache-dir /dev/null --no-error-summary
     # Scripts that predate the check are not listed.
-    check shellcheck -x samples/*/*.sh test.sh tests/peers.sh tools/fetch-peers.sh
+    check shellcheck -x samples/*/*.sh test.sh tests/peers.sh tools/fetch-peers.sh deploy/debian/{build.sh,preinst} \
+      deploy/container/layout.sh deploy/container/scripts/* deploy/ansible/host/* deploy/ansible/install_*.sh
   fi
 fi
 
@@ -133,7 +178,8 @@ run() {
     esac
   fi
   echo "$SECONDS" > "$work/$1.begin"
-  timeout -k 10 "${BARNABAS_TEST_TIMEOUT:-2400}" "$(directory "$1")/bin/Release/net10.0/Barnabas.$1.Tests" "${options[@]}" > "$work/$1.log" 2>&1 < /dev/null &
+  "${with_timeout[@]}" "${BARNABAS_TEST_TIMEOUT:-2400}" "$(directory "$1")/bin/Release/net10.0/Barnabas.$1.Tests" "${options[@]}" \
+    > "$work/$1.log" 2>&1 < /dev/null &
   child=$!
   wait "$child"
   echo $? > "$work/$1.status.new"; mv "$work/$1.status.new" "$work/$1.status"
@@ -143,7 +189,7 @@ report() {
   step "$project" "$(cat "$work/$1.begin")"
   code=$(cat "$work/$1.status" 2>/dev/null || echo unknown)
   summary=$(grep -aE 'Total: [0-9]+,' "$log" | tail -1)
-  [ -n "$summary" ] || { tail -40 "$log"; fail "$project exited with code $code before its summary (124 is a timeout)"; return; }
+  [ -n "$summary" ] || { tail -40 "$log"; fail "$project exited with code $code before its summary (124 or 142 is a timeout)"; return; }
   count() { [[ $summary =~ $1:\ ([0-9]+) ]] && echo "${BASH_REMATCH[1]}" || echo 0; }
   failures=$(($(count Failed) + $(count Errors)))
   passed=$((passed + $(count Total) - $(count Failed) - $(count Skipped) - $(count 'Not Run'))) failed=$((failed + failures))
@@ -159,48 +205,25 @@ report() {
   echo "$summary"
 }
 
-# Packages are tested as users install them, and third-party clients and tools run against the Native AOT binary.
-unpack_distribution() {
-  export BARNABAS_DISTRIBUTION=$work/distribution
-  mkdir "$BARNABAS_DISTRIBUTION"
-  tar -xzf "$BARNABAS_PACKAGES"/barnabas-*-linux-x64.tar.gz --strip-components=1 -C "$BARNABAS_DISTRIBUTION" || fail "unpacking the distribution"
-}
-await_packages() {
-  [ -n "$packaging" ] || return 0
-  # A failed build must not leave an incomplete set of packages for the next run to reuse.
-  if wait "$packaging" && mkdir -p "$packages" && cp -a "$work/new-packages"/* "$packages/"; then
-    export BARNABAS_PACKAGES=$packages
-    unpack_distribution
-  else
-    tail -20 "$work/packages.log"; fail "tools/package.sh"
-  fi
-  packaging=''
-}
-packaging='' packages=${BARNABAS_PACKAGES:-$work/packages}
-[[ $packages == /* ]] || packages=$PWD/$packages
-unset BARNABAS_PACKAGES
-if compgen -G "$packages/*.@(tar.gz|deb|nupkg)" > /dev/null; then
-  export BARNABAS_PACKAGES=$packages
-  if [ -z "${BARNABAS_DISTRIBUTION:-}" ] && compgen -G "$packages/barnabas-*-linux-x64.tar.gz" > /dev/null; then unpack_distribution; fi
-elif [ -n "$all" ] && is_selected Interop; then
-  step "packages"
-  BARNABAS_PACKAGES=$work/new-packages timeout 3600 tools/package.sh linux-x64 deb container nuget > "$work/packages.log" 2>&1 & packaging=$!
-fi
-
-# The early projects need no packages and run while those are built. The longest of the others start next.
-early='Testing Streams Broker Coordination Protocol Raft Storage' queue=() started=0
-for name in $early Interop ${quick:+Connect Transport} "${projects[@]}"; do
-  if is_selected "$name" && [[ " ${queue[*]:-} " != *" $name "* ]]; then queue+=("$name"); fi
+# Long projects start first, so that all slots finish at about the same time.
+pending=()
+for name in Testing Streams Interop Browser Pipeline Operations Connect Connect.Storage Broker Storage Client Transport "${projects[@]}"; do
+  if is_selected "$name" && [[ " ${pending[*]:-} " != *" $name "* ]]; then pending+=("$name"); fi
 done
-for name in "${queue[@]}"; do
-  until [ -e "$work/$name.status" ]; do
-    while [ "$started" -lt ${#queue[@]} ] && [ "$(jobs -rp | wc -l)" -lt "${BARNABAS_TEST_JOBS:-2}" ]; do
-      [[ " $early " == *" ${queue[started]} "* ]] || await_packages
-      run "${queue[started]}" & started=$((started + 1))
-    done
-    [ "$started" -lt ${#queue[@]} ] || [ -n "$(jobs -rp)" ] || break
-    sleep 0.5
+running=() # Project names, indexed by process ID.
+while [ $((${#pending[@]} + ${#running[@]})) -gt 0 ]; do
+  if [ -n "$packaging" ] && ! kill -0 "$packaging" 2>/dev/null; then collect_packages; fi
+  for index in "${!pending[@]}"; do
+    name=${pending[index]}
+    [ ${#running[@]} -lt "${BARNABAS_TEST_JOBS:-2}" ] || break
+    [[ -z $packaging || $name != @($system_projects|$process_projects) ]] || continue
+    run "$name" &
+    running[$!]=$name
+    unset "pending[$index]"
   done
-  report "$name"
+  sleep 0.5
+  for pid in "${!running[@]}"; do
+    if ! kill -0 "$pid" 2>/dev/null; then report "${running[pid]}"; unset "running[$pid]"; fi
+  done
 done
 finish

@@ -13,12 +13,18 @@ apt_install() {
   DEBIAN_FRONTEND=noninteractive retry apt-get install -y -qq --no-install-recommends $missing >"$work/apt.log" 2>&1 || { tail -3 "$work/apt.log"; return 1; }
 }
 apt_install gcc libc6-dev zlib1g-dev
-apt_install ansible-core openssh-server openssh-client iproute2
+apt_install ansible-core openssh-server openssh-client iproute2 systemd
 apt_install postgresql mariadb-server-core mariadb-client-core
-apt_install shellcheck procps
+apt_install shellcheck procps lintian
 apt_install mosquitto mosquitto-clients
 apt_install chromium fonts-nanum
 apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit
+# Installing the prometheus package would start a service, so it is only unpacked.
+if ! command -v promtool >/dev/null && command -v apt-get >/dev/null; then
+  if (cd "$work" && { apt-get download -qq prometheus || { apt-get update -qq; retry apt-get download -qq prometheus; }; } \
+    && dpkg-deb -x prometheus_*.deb prometheus) >"$work/promtool.log" 2>&1
+  then PATH=$PATH:$work/prometheus/usr/bin; else tail -3 "$work/promtool.log"; fi
+fi
 # What is not Debian's: deploy/container and deploy/kubernetes are tried with their own tools.
 if ! { command -v docker-compose && command -v kube-apiserver && command -v kubectl && command -v etcd; } >/dev/null && command -v micromamba >/dev/null; then
   if retry micromamba create -y -q -p "$work/tools" -c conda-forge docker-compose kubernetes-client kubernetes-server etcd >"$work/tools.log" 2>&1; then PATH=$PATH:$work/tools/bin; else tail -3 "$work/tools.log"; fi

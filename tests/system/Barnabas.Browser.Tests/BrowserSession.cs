@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
+using Deque.AxeCore.Commons;
 using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
 
@@ -99,7 +100,7 @@ internal sealed class BrowserSession : IAsyncDisposable
         await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, name + ".png"), FullPage = true });
         var found = !withAxe
             ? []
-            : (await Page.RunAxe())
+            : (await Page.RunAxe(new AxeRunOptions { ResultTypes = [ResultType.Violations] }))
                 .Violations.Select(violation =>
                     $"{name}: {violation.Id}: {violation.Help}: {string.Join("; ", violation.Nodes.Take(4).Select(node => node.Html))}"
                 )
