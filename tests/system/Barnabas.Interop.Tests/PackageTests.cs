@@ -71,7 +71,7 @@ public sealed class PackageTests
                 sed -n '/^## Tables in/,/^## Demo/s/^    //p' README.md > walk
                 sed '/start --connect/q' walk > begin
                 sed '1,/start --connect/d; $d' walk > middle
-                . ./begin > said 2>&1; await said stop
+                . ./begin > said 2>&1
                 . ./middle
                 tail -n 1 walk > end
                 for _ in $(seq 300); do ! . ./end > rows 2>&1 || ! grep -q '2 rows' rows || break; sleep 0.1; done

@@ -16,7 +16,7 @@ internal sealed class PageFolder(string folder)
         """
         <!DOCTYPE html><html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width"><meta http-equiv="refresh" content="2"><title>Barnabas</title></head>
         <body style="font-family: system-ui, sans-serif; padding: 2rem"><h1>Barnabas</h1><p>The console's pages are being built. This happens once,
-        and takes about a minute.</p><p lang="ko">콘솔 페이지를 빌드하고 있습니다. 처음 한 번만, 약 1분 걸립니다.</p></body></html>
+        and takes a few minutes.</p><p lang="ko">콘솔 페이지를 빌드하고 있습니다. 처음 한 번만, 몇 분 걸립니다.</p></body></html>
         """u8.ToArray();
 
     /// <summary>Returns index.html with prerendered content, or null if the files are not built yet.</summary>
