@@ -22,7 +22,7 @@ internal static class HealthChecks
             yield return new(
                 Severity.Critical,
                 "no-quorum",
-                "No active controller responds, so the brokers' metadata may be stale.",
+                "No active controller responds, so the state of the partitions is unknown.",
                 "Start a majority of the controllers, and check the network between the nodes."
             );
         foreach (var gap in cluster.Gaps)
@@ -127,7 +127,7 @@ internal static class HealthChecks
             cluster.Partitions.Where(partition => partition.IsReassigning),
             "Wait for the reassignments to complete."
         );
-        if (!cluster.Partitions.Any(partition => partition.IsReassigning))
+        if (cluster.Quorum is not null && !cluster.Partitions.Any(partition => partition.IsReassigning))
             yield return Finding.ForNodes(
                 Severity.Info,
                 "idle-throttle",

@@ -56,7 +56,7 @@ internal sealed class LeaderBalancer
         return null;
     }
 
-    /// <summary>Searches breadth-first for a broker that leads at least two partitions fewer than the source.</summary>
+    /// <summary>Searches breadth-first for a broker whose leader count is at least two below the source's.</summary>
     private static Step? FindPathFrom(Leader source)
     {
         HashSet<Leader> visited = [source];

@@ -7,7 +7,7 @@ namespace Barnabas.Operations.Snapshots;
 /// <summary>The state of a cluster: the immutable input of the health checks and planners.</summary>
 /// <param name="Brokers">The registered brokers, by ID.</param>
 /// <param name="Partitions">The partitions that the principal can describe.</param>
-/// <param name="Quorum">The controller quorum, or null if no active controller responded. The other fields may then be stale.</param>
+/// <param name="Quorum">The controller quorum, or null if no active controller responded. The partitions are then unknown.</param>
 internal sealed record ClusterState(IReadOnlyDictionary<int, BrokerState> Brokers, IReadOnlyList<PartitionState> Partitions, QuorumState? Quorum)
 {
     /// <summary>One sentence for each part of the state that could not be read. A snapshot with gaps cannot prove that an action is safe.</summary>

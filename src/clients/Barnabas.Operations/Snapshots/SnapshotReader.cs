@@ -27,15 +27,18 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
     {
         admin.Cluster.Metadata.RequestUpdate();
         var (cluster, listsFencedBrokers) = await DescribeClusterAsync(stop);
-        var readingBrokers = Task.WhenAll(cluster.Nodes.Select(node => ReadBrokerAsync(node, cluster.FencedNodes.Contains(node.Id), stop)));
-        var earlier = await OrNullOnTimeoutAsync(admin.ListPartitionReassignmentsAsync(null, timeout, stop));
-        var described = earlier is null ? null : await OrNullOnTimeoutAsync(admin.DescribeMetadataQuorumAsync(timeout, stop));
-        var quorum = described is null ? null : await OrNullOnTimeoutAsync(new QuorumReader(admin, time, timeout).ReadAsync(described, stop));
-        var brokers = (await readingBrokers).ToDictionary(broker => broker.Id);
-        var topics = new TopicReader(admin, timeout);
-        if (earlier is null || described is null || quorum is null)
-            return await topics.AddTopicsAsync(new ClusterState(brokers, [], null), listsFencedBrokers, stop);
+        var states = await Task.WhenAll(cluster.Nodes.Select(node => ReadBrokerAsync(node, cluster.FencedNodes.Contains(node.Id), stop)));
+        var brokers = states.ToDictionary(broker => broker.Id);
+        // Without a quorum, the topics' metadata is stale, and this request blocks its connection for later ones.
+        if (await OrNullOnTimeoutAsync(admin.DescribeMetadataQuorumAsync(timeout, stop)) is not { } probe)
+            return new ClusterState(brokers, [], null);
+        // A broker that timed out may be fenced by now, and must not be chosen to forward requests.
+        admin.Cluster.Metadata.RequestUpdate();
+        var quorum = await new QuorumReader(admin, time, timeout).ReadAsync(probe, stop);
 
+        var earlier = await admin.ListPartitionReassignmentsAsync(null, timeout, stop);
+        var described = await admin.DescribeMetadataQuorumAsync(timeout, stop);
+        var topics = new TopicReader(admin, timeout);
         var gaps = await Task.WhenAll(brokers.Values.Where(broker => broker.IsLive).Select(broker => AwaitMetadataAsync(broker.Id, described, stop)));
         var snapshot = await topics.AddTopicsAsync(new ClusterState(brokers, [], quorum) { Gaps = [.. gaps.OfType<string>()] }, listsFencedBrokers, stop);
 

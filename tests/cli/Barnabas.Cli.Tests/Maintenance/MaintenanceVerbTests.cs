@@ -79,7 +79,7 @@ public sealed class MaintenanceVerbTests
         cluster.Kill(2);
         cluster.Kill(3);
 
-        Assert.Contains("majority of the controllers", (await RunAsync(cluster, "cluster health --timeout-ms 1000", status: 1)).Out);
+        Assert.Contains("No active controller", (await RunAsync(cluster, "cluster health --timeout-ms 3000", status: 1)).Out);
     }
 
     [Theory]

@@ -39,11 +39,12 @@ internal sealed class SetReplicationVerb : ChangeVerb
         options = options with { MayLowerFactor = names.Count > 0 || call.Has(_lowerFactor), MayGoBelowMinIsr = call.Has(_belowMinIsr) };
 
         var initial = await session.ReadAsync();
-        if (initial.Gaps.Count == 0 && names.Except(initial.Partitions.Select(partition => partition.Id.Topic)).ToList() is { Count: > 0 } missing)
+        var hasAllTopics = initial is { Quorum: not null, Gaps.Count: 0 };
+        if (hasAllTopics && names.Except(initial.Partitions.Select(partition => partition.Id.Topic)).ToList() is { Count: > 0 } missing)
             throw new VerbException($"These topics do not exist: {Summaries.Of(missing)}");
         var executor = new PlanExecutor(session, IsSelected);
         var result = await executor.RunAsync(initial, cluster => ReplicationFactorPlanner.Plan(cluster, IsSelected, factor, options));
-        await executor.ElectPreferredLeadersAsync(result, session.Report.Partitions);
+        await executor.ElectPreferredLeadersAsync(result, result.Partitions.Where(IsSelected).Select(partition => partition.Id));
 
         bool IsSelected(PartitionState partition) => call.Has(_all) || (call.Has(_internal) && partition.IsInternal) || names.Contains(partition.Id.Topic);
     }
