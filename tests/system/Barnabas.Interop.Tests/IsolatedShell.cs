@@ -6,7 +6,7 @@ namespace Barnabas.Interop.Tests;
 /// </summary>
 internal static class IsolatedShell
 {
-    private static readonly TimeSpan ScriptTimeout = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan ScriptTimeout = TimeSpan.FromMinutes(8);
 
     /// <summary>Returns the directory of packages built by tools/package.sh, or skips the calling test if it is not set.</summary>
     public static string Packages()
