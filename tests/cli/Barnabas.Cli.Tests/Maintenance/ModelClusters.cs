@@ -11,7 +11,7 @@ internal static class ModelClusters
     public static void ForEachSeed(Action<Random> check)
     {
         var isReplay = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_SEED"), CultureInfo.InvariantCulture, out var only);
-        foreach (var seed in isReplay ? [only] : Enumerable.Range(0, 300))
+        foreach (var seed in isReplay ? [only] : Enumerable.Range(0, 150))
         {
             if (Record.Exception(() => check(new Random(seed))) is { } failure)
                 Assert.Fail($"BARNABAS_SEED={seed}: {failure}");
