@@ -121,16 +121,7 @@ internal static class NodeRunner
         }
 
         using var disk = new NodeDisk(config, context.Time);
-        var node = await BrokerNode.StartAsync(
-            config,
-            transport,
-            disk.Disk,
-            context.Time,
-            random,
-            loggers,
-            context.Stop,
-            status
-        );
+        var node = await BrokerNode.StartAsync(config, transport, disk.Disk, context.Time, random, loggers, context.Stop, status);
         try
         {
             status?.Clear();

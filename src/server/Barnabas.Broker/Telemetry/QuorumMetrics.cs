@@ -16,8 +16,14 @@ internal static class QuorumMetrics
         // Strimzi's rules and the JMX exporter's example rules name the same MBean differently.
         foreach (var sample in OfReplica(raft))
         {
-            yield return sample with { Name = StrimziPrefix + sample.Name };
-            yield return sample with { Name = JmxExporterPrefix + sample.Name };
+            yield return sample with
+            {
+                Name = StrimziPrefix + sample.Name,
+            };
+            yield return sample with
+            {
+                Name = JmxExporterPrefix + sample.Name,
+            };
         }
         yield return Counter(ChannelPrefix + "request_total", "Raft requests sent.", traffic.Requests);
         yield return Counter(ChannelPrefix + "response_total", "Raft responses received.", traffic.Responses);

@@ -70,8 +70,7 @@ internal sealed class OtlpExport : IAsyncDisposable
         TimeProvider time,
         ILogger logger,
         Func<Task>? refresh = null
-    ) =>
-        new(options, read, time, logger, refresh);
+    ) => new(options, read, time, logger, refresh);
 
     /// <summary>Runs a final export and stops.</summary>
     public async ValueTask DisposeAsync()

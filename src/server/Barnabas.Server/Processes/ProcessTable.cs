@@ -64,7 +64,8 @@ internal static class ProcessTable
     {
         try
         {
-            return File.ResolveLinkTarget(Path.Combine(directory, name), returnFinalTarget: false)?.FullName.Replace(" (deleted)", "", StringComparison.Ordinal);
+            return File.ResolveLinkTarget(Path.Combine(directory, name), returnFinalTarget: false)
+                ?.FullName.Replace(" (deleted)", "", StringComparison.Ordinal);
         }
         catch (UnauthorizedAccessException)
         {

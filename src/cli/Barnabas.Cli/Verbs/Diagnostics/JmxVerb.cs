@@ -112,9 +112,7 @@ internal sealed class JmxVerb : Verb
         if (metric == "RequestHandlerAvgIdlePercent")
             metric = "RequestHandlerAvgIdle_percent";
         var type = bean.Groups[2].Value == "raft-channel-metrics" ? "raftchannelmetrics" : bean.Groups[2].Value;
-        var text = Regex
-            .Replace($"{bean.Groups[1].Value}_{type}_{metric}", "[^A-Za-z0-9_*]", "_")
-            .Replace("*", "[a-z0-9_]*", StringComparison.Ordinal);
+        var text = Regex.Replace($"{bean.Groups[1].Value}_{type}_{metric}", "[^A-Za-z0-9_*]", "_").Replace("*", "[a-z0-9_]*", StringComparison.Ordinal);
         var labels = string.Concat(
             bean.Groups[4]
                 .Value.Split(',', StringSplitOptions.RemoveEmptyEntries)
