@@ -12,7 +12,7 @@ internal static partial class ContainerLogMessages
     public static partial void Running(ILogger logger, int nodeId);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "[KafkaServer id={NodeId}] started")]
-    public static partial void Started(ILogger logger, int nodeId);
+    public static partial void ServerStarted(ILogger logger, int nodeId);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "[BrokerServer id={NodeId}] Transition from STARTING to STARTED")]
     public static partial void BrokerStarted(ILogger logger, int nodeId);

@@ -31,7 +31,7 @@ internal sealed class ContainerServices(VerbContext context, ClientEnvironment e
             _tasks.Add(CreateTopicsAsync(AdminClientOptions.Parse(NodeConsole.ClientPropertiesOf(node, NodeConsoleAccess.OfNode(config))), topics));
         ContainerLogMessages.Running(_logger, config.NodeId);
         ContainerLogMessages.BrokerStarted(_logger, config.NodeId);
-        ContainerLogMessages.Started(_logger, config.NodeId);
+        ContainerLogMessages.ServerStarted(_logger, config.NodeId);
     }
 
     /// <summary>Listens on ZooKeeper's port too, because a container without settings may have been meant as a ZooKeeper server.</summary>
