@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.SchemaRegistry;
 
 namespace Barnabas.WebConsole;
 
@@ -13,6 +14,9 @@ public sealed record ConsoleOptions
 
     /// <summary>The URL of Kafka Connect's REST API, or null for none. A worker of another cluster is not shown.</summary>
     public Uri? Connect { get; init; }
+
+    /// <summary>The client of the schema registry, or null for none. The caller disposes it after the console.</summary>
+    public SchemaRegistryClient? SchemaRegistry { get; init; }
 
     /// <summary>
     /// Returns the number of acquired records of a share group per partition. Null if unavailable: the Kafka protocol does not expose it, so only a node in the

@@ -9,7 +9,7 @@ public sealed partial class ConsoleWordsTests
     {
         var source = Path.Combine(Repository.Root, "src", "console");
         var korean = KoreanWord()
-            .Matches(File.ReadAllText(Path.Combine(source, "Barnabas.WebConsole", "Contracts", "Korean.cs")))
+            .Matches(string.Concat(Directory.GetFiles(Path.Combine(source, "Barnabas.WebConsole", "Contracts"), "Korean*.cs").Select(File.ReadAllText)))
             .Select(match => match.Groups[1].Value)
             .ToHashSet();
         var files = Directory

@@ -4,7 +4,7 @@ namespace Barnabas.WebConsole.Contracts;
 internal static class Korean
 {
     public static IReadOnlyDictionary<string, string> Translations { get; } =
-        new Dictionary<string, string>
+        new Dictionary<string, string>(KoreanRecords.Translations)
         {
             ["$.price > 5, or $.order.id"] = "$.price > 5 또는 $.order.id",
             ["(default)"] = "(기본값)",

@@ -7,12 +7,24 @@ using Barnabas.Web;
 using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Contracts;
 using Barnabas.WebConsole.Records;
+using static Barnabas.WebConsole.Routes.RouteEffect;
+using static Barnabas.WebConsole.Routes.RoutePermission;
 
 namespace Barnabas.WebConsole.Routes;
 
 /// <summary>The routes that search, tail, export, produce and delete records.</summary>
 internal static class RecordRoutes
 {
+    public static Route[] Create(ConsoleOptions _) =>
+        [
+            new("GET", "/api/topics/{topic}/records", SignedIn, Read, SearchAsync),
+            new("GET", "/api/topics/{topic}/records/{partition}/{offset}", SignedIn, Read, DescribeAsync),
+            new("GET", "/api/topics/{topic}/file", SignedIn, Read, ExportAsync),
+            new("POST", "/api/topics/{topic}/records", SignedIn, Write, ProduceAsync),
+            new("POST", "/api/topics/{topic}/copies", SignedIn, Write, CopyAsync),
+            new("DELETE", "/api/topics/{topic}/records", SignedIn, Write, DeleteAsync),
+        ];
+
     public static async Task<HttpAnswer?> ProduceAsync(RouteContext context)
     {
         if (await FindTopicAsync(context) is not { } topic)
