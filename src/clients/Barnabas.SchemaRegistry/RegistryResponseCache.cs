@@ -3,18 +3,26 @@ using System.Collections.Concurrent;
 namespace Barnabas.SchemaRegistry;
 
 /// <summary>Caches immutable registry responses. Concurrent lookups of a key share one request, and failures are not cached.</summary>
-internal sealed class RegistryResponseCache<TKey, TResponse>(int limit)
+/// <param name="limit">The maximum number of entries.</param>
+/// <param name="lengthOf">Returns the length of the schema text that a response holds.</param>
+internal sealed class RegistryResponseCache<TKey, TResponse>(int limit, Func<TResponse, long> lengthOf)
     where TKey : notnull
 {
+    private const long MaxTotalLength = 32 << 20;
+
     private readonly ConcurrentDictionary<TKey, Lazy<Task<TResponse>>> _responses = new();
+    private long _totalLength;
 
     /// <summary>Gets or requests a value. <paramref name="cancellationToken"/> cancels the wait but not the shared request.</summary>
     public Task<TResponse> GetAsync(TKey key, Func<Task<TResponse>> fetch, CancellationToken cancellationToken)
     {
         if (!_responses.TryGetValue(key, out var response))
         {
-            if (_responses.Count >= limit)
+            if (_responses.Count >= limit || Volatile.Read(ref _totalLength) > MaxTotalLength)
+            {
+                Volatile.Write(ref _totalLength, 0);
                 _responses.Clear();
+            }
             response = _responses.GetOrAdd(key, new Lazy<Task<TResponse>>(() => DetachedTask.Start(() => FetchAsync(key, fetch))));
         }
         return response.Value.WaitAsync(cancellationToken);
@@ -24,7 +32,9 @@ internal sealed class RegistryResponseCache<TKey, TResponse>(int limit)
     {
         try
         {
-            return await fetch();
+            var response = await fetch();
+            Interlocked.Add(ref _totalLength, lengthOf(response));
+            return response;
         }
         catch
         {

@@ -1,5 +1,7 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Barnabas.SchemaRegistry.Rest;
 
 namespace Barnabas.SchemaRegistry;
@@ -22,9 +24,9 @@ public sealed class SchemaRegistryClient : IDisposable
         ArgumentNullException.ThrowIfNull(options);
         Options = options;
         _connection = new(options);
-        _ids = new(options.MaxCachedSchemas);
-        _registeredSchemas = new(options.MaxCachedSchemas);
-        _schemas = new(options.MaxCachedSchemas);
+        _ids = new(options.MaxCachedSchemas, _ => 0);
+        _registeredSchemas = new(options.MaxCachedSchemas, registered => registered.Schema.Text.Length);
+        _schemas = new(options.MaxCachedSchemas, schema => schema.Text.Length);
     }
 
     internal SchemaRegistryOptions Options { get; }
@@ -115,6 +117,18 @@ public sealed class SchemaRegistryClient : IDisposable
 
     /// <summary>Closes the connections. Serializers keep working with their cached schemas.</summary>
     public void Dispose() => _connection.Dispose();
+
+    /// <summary>Gets a schema by GUID. The result is not cached.</summary>
+    internal async Task<SchemaDefinition> GetSchemaAsync(Guid guid, CancellationToken cancellationToken) =>
+        ToSchema(await SendAsync($"read schema {guid}", $"/schemas/guids/{guid}", null, cancellationToken));
+
+    /// <summary>Sends any request, without caching. The path must be escaped. The purpose completes the error message "Cannot ...".</summary>
+    /// <exception cref="SchemaRegistryException">The request was rejected, or no registry responded.</exception>
+    internal Task<JsonElement> SendAsync(HttpMethod method, string path, JsonNode? body, string purpose, CancellationToken cancellationToken)
+    {
+        var content = body is null ? null : Encoding.UTF8.GetBytes(body.ToJsonString());
+        return _connection.SendAsync(purpose, method, path, content, RegistryJson.Default.JsonElement, cancellationToken);
+    }
 
     /// <summary>Gets a referenced schema, even if its subject was soft-deleted.</summary>
     internal async Task<SchemaDefinition> GetReferencedAsync(SchemaReference reference) =>

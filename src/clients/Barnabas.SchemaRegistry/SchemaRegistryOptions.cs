@@ -1,3 +1,5 @@
+using Barnabas.Transport.Sasl.OAuth;
+
 namespace Barnabas.SchemaRegistry;
 
 /// <summary>Options for a <see cref="SchemaRegistryClient"/>. Immutable; use <c>with</c> to create a modified copy.</summary>
@@ -26,6 +28,15 @@ public sealed record SchemaRegistryOptions
 
     /// <summary>The clock for timeouts and backoffs.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Configures the default handler, which the client owns.</summary>
+    internal Action<SocketsHttpHandler>? ConfigureHandler { get; init; }
+
+    /// <summary>The source of OAuth bearer tokens. It takes precedence over <see cref="Credentials"/>.</summary>
+    internal TokenEndpointOptions? TokenEndpoint { get; init; }
+
+    /// <summary>Additional headers for every request.</summary>
+    internal IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
 
     /// <summary>Returns only the type name, because <see cref="Url"/> may contain a password.</summary>
     public override string ToString() => nameof(SchemaRegistryOptions);

@@ -3,7 +3,10 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Barnabas.Transport.Sasl;
+using Barnabas.Transport.Sasl.OAuth;
 using Barnabas.Transport.Tls;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.SchemaRegistry.Rest;
 
@@ -20,6 +23,7 @@ internal sealed class RegistryConnection : IDisposable
     private readonly SchemaRegistryOptions _options;
     private readonly RegistryAddress[] _addresses;
     private readonly HttpClient _http;
+    private readonly TokenEndpoint? _tokens;
     private int _last;
 
     public RegistryConnection(SchemaRegistryOptions options)
@@ -29,8 +33,8 @@ internal sealed class RegistryConnection : IDisposable
         if (urls.Length == 0)
             throw new ArgumentException("Url must contain at least one schema registry URL.", nameof(options));
         _addresses = [.. urls.Select(url => new RegistryAddress(url, options.Credentials))];
-        // Following a redirect would send credentials and schemas to an unconfigured address.
-        var handler = options.Handler ?? CertificateValidator.WithDefaultTrust(new() { AllowAutoRedirect = false, UseCookies = false });
+        _tokens = options.TokenEndpoint is { } endpoint ? new(endpoint, options.Time, NullLogger.Instance) : null;
+        var handler = options.Handler ?? CreateHandler(options);
         _http = new HttpClient(handler, options.Handler is null) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MaxResponseBytes };
     }
 
@@ -41,9 +45,22 @@ internal sealed class RegistryConnection : IDisposable
     /// <param name="type">The response type.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="SchemaRegistryException">The request was rejected, or no registry responded.</exception>
-    public async Task<T> SendAsync<T>(string purpose, string path, SchemaMessage? body, JsonTypeInfo<T> type, CancellationToken cancellationToken)
+    public Task<T> SendAsync<T>(string purpose, string path, SchemaMessage? body, JsonTypeInfo<T> type, CancellationToken cancellationToken)
     {
         var content = body is null ? null : JsonSerializer.SerializeToUtf8Bytes(body, RegistryJson.Default.SchemaMessage);
+        return SendAsync(purpose, content is null ? HttpMethod.Get : HttpMethod.Post, path, content, type, cancellationToken);
+    }
+
+    /// <exception cref="SchemaRegistryException">The request was rejected, or no registry responded.</exception>
+    public async Task<T> SendAsync<T>(
+        string purpose,
+        HttpMethod method,
+        string path,
+        byte[]? content,
+        JsonTypeInfo<T> type,
+        CancellationToken cancellationToken
+    )
+    {
         for (var round = 0; ; round++)
         {
             var failures = new List<string>();
@@ -55,7 +72,7 @@ internal sealed class RegistryConnection : IDisposable
                 var address = _addresses[at];
                 try
                 {
-                    using var response = await SendAsync(address, path, content, cancellationToken);
+                    using var response = await SendAsync(address, method, path, content, cancellationToken);
                     var responseBody = await response.Content.ReadAsByteArrayAsync(cancellationToken);
                     if (!IsTransient(response.StatusCode))
                     {
@@ -74,6 +91,10 @@ internal sealed class RegistryConnection : IDisposable
                     failures.Add($"{address} cannot be reached ({(e.InnerException ?? e).Message})");
                     cause = e;
                 }
+                catch (SaslException e)
+                {
+                    throw new SchemaRegistryException($"Cannot {purpose}: {e.Message}", e);
+                }
                 catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
                 {
                     failures.Add($"{address} did not respond within {_options.RequestTimeout.TotalSeconds:0.###} s");
@@ -86,14 +107,36 @@ internal sealed class RegistryConnection : IDisposable
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose()
+    {
+        _http.Dispose();
+        _tokens?.Dispose();
+    }
 
-    private async Task<HttpResponseMessage> SendAsync(RegistryAddress address, string path, byte[]? content, CancellationToken cancellationToken)
+    private static SocketsHttpHandler CreateHandler(SchemaRegistryOptions options)
+    {
+        // Following a redirect would send credentials and schemas to an unconfigured address.
+        var handler = CertificateValidator.WithDefaultTrust(new() { AllowAutoRedirect = false, UseCookies = false });
+        options.ConfigureHandler?.Invoke(handler);
+        return handler;
+    }
+
+    private async Task<HttpResponseMessage> SendAsync(
+        RegistryAddress address,
+        HttpMethod method,
+        string path,
+        byte[]? content,
+        CancellationToken cancellationToken
+    )
     {
         using var timeout = new CancellationTokenSource(_options.RequestTimeout, _options.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        using var request = new HttpRequestMessage(content is null ? HttpMethod.Get : HttpMethod.Post, address.Root + path);
-        if (address.Credentials is { } credentials)
+        using var request = new HttpRequestMessage(method, address.Root + path);
+        foreach (var (name, value) in _options.Headers)
+            request.Headers.Add(name, value);
+        if (_tokens is not null)
+            request.Headers.Authorization = new("Bearer", await _tokens.GetAsync(either.Token));
+        else if (address.Credentials is { } credentials)
             request.Headers.Authorization = await credentials.HeaderAsync(either.Token);
         if (content is not null)
             request.Content = new ByteArrayContent(content) { Headers = { ContentType = s_contentType } };

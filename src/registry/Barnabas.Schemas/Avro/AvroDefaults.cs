@@ -1,0 +1,66 @@
+using System.Globalization;
+using System.Text.Json;
+using Barnabas.Protocol;
+
+namespace Barnabas.Schemas.Avro;
+
+/// <summary>Checks default values as Java does: any branch of a union may match, and any string is accepted for an enum or a fixed.</summary>
+internal static class AvroDefaults
+{
+    /// <exception cref="InvalidSchemaException">A default does not match its field's type.</exception>
+    public static void Validate(IEnumerable<AvroType> types)
+    {
+        var budget = new WorkBudget("check its default values");
+        foreach (var type in types)
+        {
+            foreach (var field in type.Fields)
+            {
+                if (field.Default is { } value && !Matches(field.Type, value, budget, 0))
+                    throw new InvalidSchemaException(
+                        $"Invalid default for field '{field.Name}' of {type}: {SchemaJson.Abbreviate(value)} is not of type {field.Type}."
+                    );
+            }
+        }
+    }
+
+    /// <summary>Converts a floating-point field's default, such as <c>"1.5"</c>, to a number.</summary>
+    public static JsonElement UnquoteNumber(AvroType type, JsonElement value) =>
+        type.Kind is AvroKind.Float or AvroKind.Double
+        && value.ValueKind == JsonValueKind.String
+        && double.TryParse(value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+        && double.IsFinite(number)
+            ? JsonElement.Parse(JavaDouble.Format(number))
+            : value;
+
+    private static bool Matches(AvroType type, JsonElement value, WorkBudget budget, int depth)
+    {
+        budget.Spend(1 + (SchemaJson.SizeOf(value) / 16), depth);
+        switch (type.Kind, value.ValueKind)
+        {
+            case (AvroKind.Null, JsonValueKind.Null):
+            case (AvroKind.Boolean, JsonValueKind.True or JsonValueKind.False):
+            case (AvroKind.Float or AvroKind.Double, JsonValueKind.Number):
+            case (AvroKind.String or AvroKind.Bytes or AvroKind.Enum or AvroKind.Fixed, JsonValueKind.String):
+                return true;
+            case (AvroKind.Float or AvroKind.Double, JsonValueKind.String):
+                return value.GetString() is "NaN" or "Infinity" or "-Infinity";
+            case (AvroKind.Int, JsonValueKind.Number):
+                return value.TryGetInt32(out _);
+            case (AvroKind.Long, JsonValueKind.Number):
+                return value.TryGetInt64(out _);
+            case (AvroKind.Array, JsonValueKind.Array):
+                return value.EnumerateArray().All(item => Matches(type.Items, item, budget, depth + 1));
+            case (AvroKind.Map, JsonValueKind.Object):
+                return value.EnumerateObject().All(entry => Matches(type.Items, entry.Value, budget, depth + 1));
+            case (AvroKind.Union, _):
+                return type.Branches.Any(branch => Matches(branch, value, budget, depth + 1));
+            case (AvroKind.Record, JsonValueKind.Object):
+                var members = SchemaJson.Members(value);
+                return type.Fields.All(field =>
+                    (members.TryGetValue(field.Name, out var given) ? given : field.Default) is { } member && Matches(field.Type, member, budget, depth + 1)
+                );
+            default:
+                return false;
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using Barnabas.SchemaRegistry;
+using static Barnabas.Schemas.Tests.TestSchemas;
+
+namespace Barnabas.Schemas.Tests.Avro;
+
+public sealed class AvroSchemaTests
+{
+    [Theory]
+    [InlineData("{'type':'string'}", "'string'")]
+    [InlineData("/* comment */ ['null', {'x':1e3,'type':'int'}]", "['null',{'type':'int','x':1000.0}]")]
+    [InlineData("{'aliases':['a.G','.H'],'size':1,'name':'a.F','type':'fixed'}", "{'type':'fixed','name':'F','namespace':'a','size':1,'aliases':['G','.H']}")]
+    public void Canonical_text_has_a_fixed_layout(string text, string expected) => Assert.Equal(Quoted(expected), ParseAvro(text).CanonicalText);
+
+    [Fact]
+    public void Normalization_sorts_custom_attributes() =>
+        Assert.Equal(Quoted("{'type':'int','a':{'x':1,'y':2},'b':1}"), ParseAvro("{'b':1,'type':'int','a':{'y':2,'x':1}}").NormalizedText);
+
+    [Theory]
+    [InlineData("{'name':'a','type':'int','default':'x'}", "Invalid default for field 'a' of record R")]
+    [InlineData("{'name':'a','type':'Other'}", "'Other' is not defined")]
+    [InlineData("{'name':'a','type':'array','items':'int'}", "must be written as an object")]
+    [InlineData("{'name':'a','type':['int','int']}", "Duplicate type 'int' in a union (field 'a' of record R)")]
+    [InlineData("{'name':'a','type':'int'},{'name':'a','type':'int'}", "Duplicate field")]
+    [InlineData("{'name':'a-b','type':'int'}", "The name 'a-b'")]
+    [InlineData("{'name':'\\ud800','type':'int'}", "not valid JSON")]
+    [InlineData("{'name':'a','type':'R','default':{}}", "nested too deeply")]
+    public void Invalid_schema_is_rejected_with_the_reason(string fields, string expected) =>
+        Assert.Contains(expected, Assert.Throws<InvalidSchemaException>(() => ParseAvro(AvroRecord("R", fields))).Message);
+
+    [Fact]
+    public void Stored_schema_may_have_invalid_names_and_defaults()
+    {
+        var text = Quoted(AvroRecord("R", "{'name':'a-b','type':'string','default':null}"));
+        Assert.Equal(text, SchemaParser.Parse(SchemaType.Avro, text, [], validate: false).CanonicalText);
+    }
+
+    [Fact]
+    public void Referenced_type_is_printed_by_name_unless_the_format_is_resolved()
+    {
+        var schema = ParseAvro("['null','A']", new ResolvedReference("A", AvroRecord("A", "")));
+        Assert.Equal(Quoted("['null','A']"), schema.CanonicalText);
+        Assert.Equal(Quoted($"['null',{AvroRecord("A", "")}]"), schema.Format("resolved"));
+    }
+
+    [Fact]
+    public void Incompatibility_inside_a_union_names_the_field()
+    {
+        var reader = ParseAvro($"['null',{AvroRecord("Order", "{'name':'total','type':'int'}")}]");
+        var problems = reader.CheckCanRead(ParseAvro(AvroRecord("Order", "")), lenient: false);
+        Assert.Equal(["MISSING_UNION_BRANCH", "READER_FIELD_MISSING_DEFAULT_VALUE"], problems.Select(problem => problem.Rule));
+        Assert.StartsWith("The field 'total' of Order has no default value", problems[1].Description);
+    }
+
+    [Fact]
+    public void Oversized_schemas_are_rejected()
+    {
+        Assert.Throws<InvalidSchemaException>(() => ParseAvro(Repeat("{'type':'array','items':", 5000) + "'int'" + Repeat("}", 5000)));
+        Assert.Throws<InvalidSchemaException>(() => ParseAvro("'int'" + Repeat(" ", SchemaLimits.MaxTextLength)));
+        Assert.Throws<InvalidSchemaException>(() => ParseAvro(AvroRecord(Repeat("a.", 1000) + "R", "")));
+    }
+
+    [Fact]
+    public void Long_chain_of_named_types_does_not_overflow_the_stack()
+    {
+        var schema = Chain(5000, "null");
+        Assert.Throws<InvalidSchemaException>(() => schema.CheckCanRead(schema, lenient: false));
+        Assert.Throws<InvalidSchemaException>(() => schema.Format("resolved"));
+        Assert.Throws<InvalidDataException>(() => schema.DecodeToJson(default, JsonStyle.Standard));
+    }
+
+    [Fact]
+    public void Exponentially_large_type_takes_bounded_work()
+    {
+        var schema = Chain(60, "null");
+        Assert.Empty(schema.CheckCanRead(schema, lenient: false));
+        Assert.Equal(2, schema.CheckCanRead(Chain(60, "int"), lenient: false).Count);
+        Assert.Throws<InvalidDataException>(() => schema.DecodeToJson(default, JsonStyle.Standard));
+    }
+
+    // Each record contains the previous one twice.
+    private static ParsedSchema Chain(int length, string leaf)
+    {
+        var records = Join(length, i => AvroRecord($"R{i}", Join(2, field => $"{{'name':'f{field}','type':'{(i == 0 ? leaf : $"R{i - 1}")}'}}")));
+        return ParseAvro($"'R{length - 1}'", new ResolvedReference("chain", $"[{records}]"));
+    }
+}
