@@ -24,6 +24,9 @@ public sealed record ConsoleOptions
     /// </summary>
     public Func<string, IReadOnlyDictionary<TopicPartition, long>>? LockedRecords { get; init; }
 
+    /// <summary>The accepted host names and the base path.</summary>
+    public ConsoleAddress Address { get; init; } = ConsoleAddress.Default;
+
     /// <summary>Whether the console rejects all changes.</summary>
     public bool IsReadOnly { get; init; }
 }

@@ -17,8 +17,6 @@ namespace Barnabas.WebConsole;
 /// </summary>
 public sealed class ConsoleServer : IAsyncDisposable
 {
-    private static readonly string[] LocalNames = ["localhost", "127.0.0.1", "[::1]"];
-
     // The body limit allows for a manually produced record or a connector configuration.
     private static readonly HttpServerOptions Server = new()
     {
@@ -43,7 +41,7 @@ public sealed class ConsoleServer : IAsyncDisposable
     public IPEndPoint EndPoint => _server.EndPoints[0];
 
     /// <summary>Starts the console, which takes ownership of the listener.</summary>
-    /// <param name="host">The host name that browsers use. If it is a loopback name, requests for other hosts are rejected.</param>
+    /// <param name="host">The host name that browsers use. If it is a loopback name, requests for hosts that the options do not allow are rejected.</param>
     /// <param name="listener">The listener to accept connections from.</param>
     /// <param name="options">The console options.</param>
     /// <param name="environment">The transport, clock and logging.</param>
@@ -56,16 +54,13 @@ public sealed class ConsoleServer : IAsyncDisposable
         var sessions = new SessionStore(options.Properties, environment);
         var logger = environment.LoggerFactory.CreateLogger("Barnabas.WebConsole");
         var worker = options.Connect is null ? null : new ConnectWorker(options.Connect, environment.Time, logger);
-        var names =
-            IPAddress.IsLoopback(listener.LocalEndPoint.Address) || LocalNames.Contains(host, StringComparer.OrdinalIgnoreCase)
-                ? LocalNames.Append(host).Distinct().ToList()
-                : null;
+        var address = options.Address.ForListener(host, listener.LocalEndPoint.Address);
         // Browsers share the cookies of all ports of a machine.
         var cookie = string.Create(CultureInfo.InvariantCulture, $"barnabas-{listener.LocalEndPoint.Port}");
         var pages = new PageFolder(options.Pages);
         var signIn = new SessionRoutes(sessions, new SignInThrottle(environment.Time), cookie, options.IsReadOnly);
         var routes = ConsoleRoutes.Create(options, pages, sessions, signIn, worker);
-        var handler = new ConsoleHandler(routes, pages, sessions, signIn.TokenOf, options.IsReadOnly, names, environment.Time);
+        var handler = new ConsoleHandler(routes, pages, sessions, signIn.TokenOf, options.IsReadOnly, address, environment.Time);
         var server = await HttpServer.StartAsync([listener], handler, Server, environment.Time, logger);
         return new ConsoleServer(server, sessions, worker, routes);
     }

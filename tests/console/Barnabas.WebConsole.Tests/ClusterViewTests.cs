@@ -58,6 +58,55 @@ public sealed class ClusterViewTests
         Assert.Equal(1, Assert.Single(picture.Cluster().Traffic).UnderReplicated);
     }
 
+    [Fact]
+    public void A_replica_that_a_reassignment_adds_is_not_a_problem()
+    {
+        var moves = new Dictionary<TopicPartition, PartitionReassignment> { [Orders] = new([1, 2], [2], []) };
+        var sample = CreateSample(written: 1, inSync: [One]) with { Controller = ControllerSample.Unknown with { Reassignments = moves } };
+        Assert.Empty(ClusterHealth.Check(sample));
+    }
+
+    [Fact]
+    public void Disk_problems_name_the_broker_and_huge_volumes_do_not_overflow()
+    {
+        var huge = new LogDirectory(null, new Dictionary<TopicPartition, ReplicaOnDisk>(), long.MaxValue, long.MaxValue, false);
+        var disks = new Dictionary<int, IReadOnlyDictionary<string, LogDirectory>>
+        {
+            [1] = new Dictionary<string, LogDirectory> { ["/a"] = huge, ["/b"] = huge with { TotalBytes = 1000, UsableBytes = 1 } },
+            [2] = new Dictionary<string, LogDirectory> { ["/a"] = huge with { Error = new KafkaException(ErrorCode.KafkaStorageError, "failed") } },
+        };
+        var cluster = new ClusterView(CreateSample(written: 1, inSync: [One, Two]) with { Disks = disks }, DateTimeOffset.UnixEpoch, null).Cluster();
+        Assert.Equal([new(ProblemKind.DirectoryOffline, null, null, 2), new Problem(ProblemKind.DiskNearlyFull, null, null, 1)], cluster.Problems);
+        Assert.Equal(long.MaxValue, cluster.Nodes[0].TotalBytes);
+    }
+
+    [Fact]
+    public void Only_consistently_slow_polls_lengthen_the_interval()
+    {
+        var schedule = new PollSchedule();
+        (double Seconds, bool HasTimedOut, int Pause)[] polls =
+        [
+            (0.01, false, 2),
+            (8, false, 2),
+            (1, false, 2),
+            (8, false, 10),
+            (8, false, 10),
+            (8, false, 30),
+            (8, true, 2),
+        ];
+        foreach (var (seconds, hasTimedOut, pause) in polls)
+        {
+            schedule.Record(TimeSpan.FromSeconds(seconds), hasTimedOut);
+            Assert.Equal(TimeSpan.FromSeconds(pause), schedule.Pause);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Every_problem_kind_has_its_own_sentence(bool isKorean) =>
+        Assert.Distinct(Enum.GetValues<ProblemKind>().Select(kind => Wording.Sentence(new(kind, "a", "b", 1), isKorean)));
+
     private static ClusterSample CreateSample(long written, Node[] inSync, params (string Group, long Read)[] groups) =>
         new()
         {
@@ -74,7 +123,8 @@ public sealed class ClusterViewTests
             },
             FirstOffsets = new Dictionary<TopicPartition, long> { [Orders] = 0 },
             NextOffsets = new Dictionary<TopicPartition, long> { [Orders] = written },
-            Disks = new Dictionary<int, IReadOnlyList<LogDirectory>>(),
+            Disks = new Dictionary<int, IReadOnlyDictionary<string, LogDirectory>>(),
+            Latencies = new Dictionary<int, TimeSpan?> { [1] = TimeSpan.Zero, [2] = TimeSpan.Zero },
             Groups = groups.ToDictionary(group => group.Group, group => new GroupListing(group.Group, "consumer", "Stable", "classic")),
             Committed = groups.ToDictionary(
                 group => group.Group,

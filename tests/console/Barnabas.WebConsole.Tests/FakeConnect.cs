@@ -44,6 +44,9 @@ internal sealed class FakeConnect : IHttpHandler, IAsyncDisposable
     /// <summary>Whether requests that carry a configuration fail with a message that quotes it.</summary>
     public bool Rejects { get; set; }
 
+    /// <summary>Whether the task is running and blocked instead of failed.</summary>
+    public bool IsBlocked { get; set; }
+
     public ConcurrentQueue<HttpRequest> Requests { get; } = [];
 
     public Uri Url => new($"http://console:MARKER-basic@localhost:{_server.EndPoints[0].Port}/");
@@ -101,9 +104,10 @@ internal sealed class FakeConnect : IHttpHandler, IAsyncDisposable
         var task = new
         {
             id = 0,
-            state = "FAILED",
+            state = IsBlocked ? "RUNNING" : "FAILED",
+            waits_for = IsBlocked ? "Cannot connect with " + Config["connection.password"] : null,
             worker_id = "w:1",
-            trace = Quote(Config) + "\nBad header MARKER-header, login MARKER-jaas, MARKER-query",
+            trace = IsBlocked ? null : Quote(Config) + "\nBad header MARKER-header, login MARKER-jaas, MARKER-query",
         };
         var status = new
         {

@@ -100,6 +100,7 @@ internal sealed class SecuredConsole : IAsyncDisposable
             route.Segments.Select(segment =>
                 segment switch
                 {
+                    "{broker}" => "1",
                     "{topic}" => "orders",
                     "{group}" => "billing",
                     "{user}" => "bob",

@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using System.Text.Json;
 using Microsoft.Playwright;
 
 namespace Barnabas.Browser.Tests;
@@ -11,6 +12,60 @@ public sealed class ConnectTests
         await using var node = await StartedNode.StartAsync("--connect", "--connect-listener", "CONNECT");
         await using var visit = await BrowserSession.StartAsync(node.Address);
         await ManageConnectorsAsync(visit, node.ConnectUrl, node.Folder, "connect");
+    }
+
+    [Fact]
+    public async Task Connectors_are_edited_without_loss_under_a_base_path()
+    {
+        await using var node = await StartedNode.StartAsync("--connect", "--connect-listener", "CONNECT");
+        using var console = await Cluster.ConsoleAsync(node.Bootstrap, "--connect", node.ConnectUrl, "--base-path", "/tools/kafka");
+        await using var visit = await BrowserSession.StartAsync(console.Lines[^1].Split(' ')[1]);
+        using var http = new HttpClient();
+        var folder = Path.Combine(node.Folder, "later");
+        var config = new Dictionary<string, string>
+        {
+            ["name"] = "archive",
+            ["connector.class"] = "FileStreamSink",
+            ["topics"] = "orders",
+            ["file"] = Path.Combine(folder, "orders.txt"),
+            ["custom.query"] = "SELECT *\r\nWHERE a=1 ",
+        };
+        await visit.OpenAsync("/tools/kafka/connect", "Connectors");
+        await CreateAsync();
+        await visit.WaitForTextAsync("Task 0 · FAILED");
+        Directory.CreateDirectory(folder);
+        await visit.Button("Restart task 0 of archive").ClickAsync();
+        await visit.WaitForTextAsync("Task 0 · RUNNING");
+
+        config["topics"] = "payments";
+        await CreateAsync();
+        await visit.WaitForTextAsync("already exists");
+        Assert.Empty(await visit.AuditAsync("connector-json-1400-en", withAxe: false));
+        await visit.Button("Cancel").ClickAsync();
+
+        await visit.Button("Actions for archive").ClickAsync();
+        await visit.Page.GetByRole(AriaRole.Menuitem, new() { Name = "Edit", Exact = true }).ClickAsync();
+        await visit.Button("Edit as JSON").ClickAsync();
+        await visit.Button("Edit as form").ClickAsync();
+        await Assertions.Expect(visit.Field("topics")).ToHaveValueAsync("orders", new() { Timeout = 60_000 });
+        await visit.Field("topics").FillAsync("payments");
+        await visit.Button("Save").ClickAsync();
+        await visit.Page.GetByRole(AriaRole.Dialog).WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        Assert.Equal(config, await http.GetFromJsonAsync<Dictionary<string, string>>($"{node.ConnectUrl}/connectors/archive/config"));
+
+        // The ID is decoded once, and the workers are listed as members.
+        await visit.MoveAsync("/tools/kafka/groups/team%252Fbilling.v1");
+        await visit.WaitForTextAsync("team%2Fbilling.v1");
+        await visit.MoveAsync("/tools/kafka/groups/connect-cluster");
+        await visit.WaitForTextAsync("Members 1");
+
+        async Task CreateAsync()
+        {
+            await visit.Button("New connector").ClickAsync();
+            await visit.Button("Edit as JSON").ClickAsync();
+            await visit.Field("Configuration (JSON)").FillAsync(JsonSerializer.Serialize(new { name = "archive", config }));
+            await visit.Button("Create").ClickAsync();
+        }
     }
 
     internal static async Task ManageConnectorsAsync(BrowserSession visit, string connectUrl, string folder, string picture)

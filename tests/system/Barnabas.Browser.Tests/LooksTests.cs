@@ -6,6 +6,7 @@ public sealed class LooksTests
     private static readonly (string Name, string Path)[] Pages =
     [
         ("now", "/"),
+        ("broker", "/brokers/1"),
         ("topics", "/topics"),
         ("topic", "/topics/orders"),
         ("groups", "/groups"),

@@ -7,11 +7,10 @@ namespace Barnabas.Operations.Health;
 internal static class HealthChecks
 {
     /// <summary>Returns all findings, the most severe first.</summary>
-    public static List<Finding> Run(ClusterState cluster)
-    {
-        Finding?[] all = [.. CheckSnapshot(cluster), .. CheckNodes(cluster), .. CheckDisks(cluster), .. CheckReplication(cluster), .. CheckPlacement(cluster)];
-        return [.. all.OfType<Finding>().OrderByDescending(finding => finding.Severity)];
-    }
+    public static List<Finding> Run(ClusterState cluster) => Sort([.. CheckState(cluster), .. CheckBalance(cluster)]);
+
+    /// <summary>Returns the findings that make the cluster unhealthy, the most severe first. Plans no rebalance, so it is cheap enough for polling.</summary>
+    public static List<Finding> FindProblems(ClusterState cluster) => Sort(CheckState(cluster).Where(finding => finding?.Severity > Severity.Info));
 
     /// <summary>Returns the reasons why the snapshot may be stale or incomplete.</summary>
     public static IEnumerable<Finding> CheckSnapshot(ClusterState cluster)
@@ -26,6 +25,11 @@ internal static class HealthChecks
         foreach (var gap in cluster.Gaps)
             yield return new(Severity.Critical, "incomplete-view", gap, "Correct this first: the checks need the current state of every topic.");
     }
+
+    private static List<Finding> Sort(IEnumerable<Finding?> findings) => [.. findings.OfType<Finding>().OrderByDescending(finding => finding.Severity)];
+
+    private static IEnumerable<Finding?> CheckState(ClusterState cluster) =>
+        [.. CheckSnapshot(cluster), .. CheckNodes(cluster), .. CheckDisks(cluster), .. CheckReplication(cluster), .. CheckPlacement(cluster)];
 
     private static IEnumerable<Finding?> CheckNodes(ClusterState cluster)
     {
@@ -153,7 +157,6 @@ internal static class HealthChecks
 
     private static IEnumerable<Finding?> CheckPlacement(ClusterState cluster)
     {
-        const string rebalance = "Run: barnabas cluster rebalance";
         if (cluster.Brokers.Count < 2)
             yield break;
         var factor = Math.Min(3, cluster.Brokers.Count);
@@ -179,6 +182,13 @@ internal static class HealthChecks
             cluster.Partitions.Where(partition => partition.Replicas.Count > 1 && partition.MinIsr >= partition.Replicas.Count),
             "Raise the replication factor, or lower min.insync.replicas."
         );
+    }
+
+    private static IEnumerable<Finding?> CheckBalance(ClusterState cluster)
+    {
+        const string rebalance = "Run: barnabas cluster rebalance";
+        if (cluster.Brokers.Count < 2)
+            yield break;
         yield return Finding.ForPartitions(
             Severity.Info,
             "leader-not-preferred",

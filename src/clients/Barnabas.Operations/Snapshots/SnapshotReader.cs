@@ -33,7 +33,7 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
     {
         for (var restarts = 0; ; restarts++)
         {
-            var (cluster, listsFencedBrokers) = await DescribeClusterAsync(stop);
+            var (cluster, listsFencedBrokers) = await DescribeClusterAsync(admin, includeAuthorizedOperations: false, timeout, stop);
             if (restarts == MaxRestarts)
                 return await ReadClusterAsync(cluster, listsFencedBrokers, stop);
             using var attempt = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -92,15 +92,21 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
                 : partition;
     }
 
-    private async Task<(ClusterDescription Cluster, bool ListsFencedBrokers)> DescribeClusterAsync(CancellationToken stop)
+    /// <summary>Describes the cluster, with its fenced brokers if it can list them.</summary>
+    public static async Task<(ClusterDescription Cluster, bool ListsFencedBrokers)> DescribeClusterAsync(
+        AdminClient admin,
+        bool includeAuthorizedOperations,
+        TimeSpan? timeout,
+        CancellationToken stop
+    )
     {
         try
         {
-            return (await admin.DescribeClusterAsync(includeFencedBrokers: true, timeout: timeout, cancellationToken: stop), true);
+            return (await admin.DescribeClusterAsync(includeAuthorizedOperations, includeFencedBrokers: true, timeout: timeout, cancellationToken: stop), true);
         }
         catch (KafkaException error) when (error.ErrorCode == ErrorCode.UnsupportedVersion)
         {
-            return (await admin.DescribeClusterAsync(timeout: timeout, cancellationToken: stop), false);
+            return (await admin.DescribeClusterAsync(includeAuthorizedOperations, timeout: timeout, cancellationToken: stop), false);
         }
     }
 

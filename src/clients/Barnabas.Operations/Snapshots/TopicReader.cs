@@ -10,7 +10,7 @@ namespace Barnabas.Operations.Snapshots;
 /// </summary>
 internal sealed class TopicReader(AdminClient admin, TimeSpan timeout)
 {
-    private const int TopicsPerRequest = 500;
+    public const int TopicsPerRequest = 500;
 
     public async Task<ClusterState> AddTopicsAsync(ClusterState cluster, CancellationToken stop)
     {
@@ -68,7 +68,7 @@ internal sealed class TopicReader(AdminClient admin, TimeSpan timeout)
         }
     }
 
-    private static PartitionState ToState(TopicDescription topic, PartitionDescription partition, int minIsr, Dictionary<TopicPartition, long> sizes)
+    public static PartitionState ToState(TopicDescription topic, PartitionDescription partition, int minIsr, Dictionary<TopicPartition, long> sizes)
     {
         var id = new TopicPartition(topic.Name, partition.Partition);
         return new(id, partition.Leader?.Id, [.. partition.Replicas.Select(node => node.Id)], [.. partition.InSyncReplicas.Select(node => node.Id)])

@@ -1,6 +1,6 @@
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Threading;
+using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Cluster;
 
@@ -8,16 +8,18 @@ namespace Barnabas.WebConsole.Cluster;
 /// Polls the cluster every two seconds while the console is in use. A large cluster is polled less often, so that polling takes about a tenth of the time.
 /// Thread-safe.
 /// </summary>
-internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IAsyncDisposable
+/// <param name="admin">The client for requests to brokers.</param>
+/// <param name="controllerAdmin">
+/// A second client, which the monitor owns. Without an active controller, a forwarded request blocks all later requests on its connection.
+/// </param>
+/// <param name="time">The clock.</param>
+internal sealed class ClusterMonitor(AdminClient admin, AdminClient controllerAdmin, TimeProvider time) : IAsyncDisposable
 {
-    private const int Share = 10;
-
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ControllerWait = TimeSpan.FromSeconds(1);
 
-    // Bounds the time for which a view outlives a revoked ACL.
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
-
+    private readonly ClusterSampler _sampler = new(admin, time);
+    private readonly PollSchedule _schedule = new();
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stopping = new();
     private TaskCompletionSource<ClusterView> _next = NewNext();
@@ -68,6 +70,13 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
         }
     }
 
+    /// <summary>The gaps of a view, including whether its successor is overdue.</summary>
+    public DataGaps GapsOf(ClusterView view)
+    {
+        lock (_gate)
+            return view.Gaps | (time.GetUtcNow() - view.SampledAt > _schedule.MaxAge ? DataGaps.Stale : DataGaps.None);
+    }
+
     /// <summary>Discards the cached view and starts to load a new one.</summary>
     public void Invalidate()
     {
@@ -82,6 +91,7 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
     {
         await _stopping.CancelAsync();
         await _watching;
+        await controllerAdmin.DisposeAsync();
         _stopping.Dispose();
     }
 
@@ -90,6 +100,7 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
     private async Task WatchAsync()
     {
         ClusterView? view = null;
+        Task<ControllerSample>? controller = null;
         while (IsWanted())
         {
             var began = time.GetTimestamp();
@@ -102,7 +113,17 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
             }
             try
             {
-                view = new ClusterView(await ClusterSample.TakeAsync(admin, time, _stopping.Token), time.GetUtcNow(), view);
+                controller ??= ControllerSample.ReadAsync(controllerAdmin, time, _stopping.Token);
+                var sample = await _sampler.TakeAsync(view?.Sample, _stopping.Token);
+                lock (_gate)
+                    _schedule.Record(time.GetElapsedTime(began), sample.Latencies.Values.Contains(null) || sample.Gaps.HasFlag(DataGaps.Groups));
+                var sampledAt = time.GetUtcNow();
+                // A slow response of the controller is used by a later poll.
+                await Task.WhenAny(controller, Task.Delay(ControllerWait, time, _stopping.Token));
+                var state = view?.Sample.Controller ?? ControllerSample.Unknown;
+                if (controller.IsCompleted)
+                    (state, controller) = (await controller, null);
+                view = new ClusterView(sample with { Controller = state }, sampledAt, view);
                 Publish(next => next.SetResult(view), view, began);
             }
             catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
@@ -112,23 +133,13 @@ internal sealed class ClusterMonitor(IAdminClient admin, TimeProvider time) : IA
             catch (Exception error)
             {
                 // Report the error to the waiters. The next poll may succeed.
-                view = null;
+                (view, controller) = (null, null);
                 Publish(next => next.SetException(error), null, began);
-                // Time spent waiting for a failed poll is not load, so it must not lengthen the interval.
-                began = time.GetTimestamp();
+                lock (_gate)
+                    _schedule.Record(time.GetElapsedTime(began), hasTimedOut: true);
             }
-            var took = time.GetElapsedTime(began) * Share;
             using var over = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-            await Task.WhenAny(
-                wake,
-                Task.Delay(
-                    took < Pause ? Pause
-                        : took < MaxPause ? took
-                        : MaxPause,
-                    time,
-                    over.Token
-                )
-            );
+            await Task.WhenAny(wake, Task.Delay(_schedule.Pause, time, over.Token));
             await over.CancelAsync();
         }
         Publish(next => next.TrySetCanceled(), null, time.GetTimestamp());

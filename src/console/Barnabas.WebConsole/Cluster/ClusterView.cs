@@ -15,8 +15,6 @@ internal sealed class ClusterView
     private const long MinLag = 100;
     private const double MinSecondsBehind = 10;
 
-    private const double MinFreeRatio = 0.05;
-
     private static readonly TimeSpan Smoothing = TimeSpan.FromSeconds(10);
 
     private readonly DateTimeOffset _at;
@@ -26,6 +24,7 @@ internal sealed class ClusterView
     private readonly Dictionary<string, double> _writtenPerSecond;
     private readonly Dictionary<(string Group, string Topic), GroupTopicProgress> _readings;
     private readonly ILookup<string, string> _readers;
+    private readonly Lazy<IReadOnlyList<Problem>> _problems;
 
     /// <summary>Creates a view from a new sample.</summary>
     /// <param name="sample">The sample.</param>
@@ -46,9 +45,14 @@ internal sealed class ClusterView
         var lags = _readings.GroupBy(one => one.Key.Group).ToDictionary(group => group.Key, group => group.Sum(one => one.Value.Lag));
         // The first sample has no rates, so its point is dropped when the second one arrives.
         _history = [.. before?._before is null ? [] : before._history.TakeLast(PointsKept - 1), (at, TrafficNow(), lags)];
+        _problems = new(() => [.. ClusterHealth.Check(Sample).Concat(FindGrowingLag()).OrderBy(problem => problem.Kind)]);
     }
 
     public ClusterSample Sample { get; }
+
+    public DateTimeOffset SampledAt => _at;
+
+    public DataGaps Gaps => Sample.Gaps | (Sample.Controller.Reassignments is null ? DataGaps.Health : DataGaps.None);
 
     public ClusterNow Cluster()
     {
@@ -56,12 +60,15 @@ internal sealed class ClusterView
         return new ClusterNow
         {
             ClusterId = Sample.Cluster.ClusterId,
-            Nodes = [.. Nodes()],
+            Nodes = [.. ClusterNodes.List(Sample)],
             Topics = topics.Count,
             Partitions = topics.Sum(topic => topic.Partitions.Count),
             Groups = Sample.Groups.Count,
             Traffic = [.. _history.Select(point => point.Traffic with { SecondsAgo = (_at - point.At).TotalSeconds })],
-            Problems = [.. Problems()],
+            Problems = _problems.Value,
+            Gaps = Gaps,
+            SampledAt = _at,
+            IsLagPartial = Gaps.HasFlag(DataGaps.Groups) || _readings.Values.Any(reading => reading.IsPartial),
         };
     }
 
@@ -70,7 +77,7 @@ internal sealed class ClusterView
         var topic = Sample.Topics[name];
         var partitions = topic.Partitions.Select(partition => new TopicPartition(name, partition.Partition)).ToList();
         var sizes = Sample
-            .Disks.Values.SelectMany(disks => disks)
+            .Disks.Values.SelectMany(disks => disks.Values)
             .SelectMany(disk => partitions.Select(partition => disk.Replicas.GetValueOrDefault(partition)?.SizeInBytes ?? 0));
         var lags = _readers[name].Select(group => _readings[(group, name)].Lag).ToList();
         return new TopicRow(
@@ -79,18 +86,26 @@ internal sealed class ClusterView
             partitions.Count,
             topic.Partitions.Count == 0 ? 0 : topic.Partitions[0].Replicas.Count,
             topic.Partitions.Count(IsUnderReplicated),
-            partitions.Sum(partition => Sample.NextOffsets.GetValueOrDefault(partition) - Sample.FirstOffsets.GetValueOrDefault(partition)),
+            partitions.Sum(partition => Sample.OffsetRangeOf(partition) ?? 0),
             Sample.Disks.Count == 0 ? null : sizes.Sum(),
             Math.Round(_writtenPerSecond[name], 1),
             lags.Count,
             lags.Count == 0 ? null : lags.Max()
-        );
+        )
+        {
+            IsPartial = partitions.Exists(partition => Sample.OffsetRangeOf(partition) is null),
+            IsSizePartial = topic.Partitions.SelectMany(partition => partition.Replicas).Any(node => !Sample.Disks.ContainsKey(node.Id)),
+        };
     }
 
-    public GroupRow Group(string id)
+    public GroupRow Group(string id) => Summarize(id, [.. ReadingsOf(id).Select(one => one.Reading)]);
+
+    /// <summary>The groups that read a topic, with their lag and rate on that topic only.</summary>
+    public IEnumerable<GroupRow> GroupsOf(string topic) => ReadersOf(topic).Select(id => Summarize(id, [_readings[(id, topic)]]));
+
+    private GroupRow Summarize(string id, List<GroupTopicProgress> readings)
     {
         var group = Sample.Groups[id];
-        var readings = ReadingsOf(id).Select(one => one.Reading).ToList();
         return new GroupRow(
             id,
             group.Type ?? "classic",
@@ -98,7 +113,11 @@ internal sealed class ClusterView
             readings.Count == 0 ? null : readings.Sum(one => one.Lag),
             Math.Round(readings.Sum(one => one.LagPerSecond), 1),
             Math.Round(readings.Sum(one => one.ReadPerSecond), 1)
-        );
+        )
+        {
+            IsPartial = !Sample.Committed.ContainsKey(id) || readings.Exists(one => one.IsPartial),
+            Protocol = group.ProtocolType,
+        };
     }
 
     public IReadOnlyList<Point> LagOverTime(string group) =>
@@ -132,12 +151,13 @@ internal sealed class ClusterView
     )
     {
         var old = _before?.Committed.GetValueOrDefault(group);
-        foreach (var topic in offsets.Where(offset => Sample.NextOffsets.ContainsKey(offset.Key)).GroupBy(offset => offset.Key.Topic, StringComparer.Ordinal))
+        foreach (var topic in offsets.Where(offset => Sample.Topics.ContainsKey(offset.Key.Topic)).GroupBy(offset => offset.Key.Topic, StringComparer.Ordinal))
         {
-            var lag = topic.Sum(offset => Math.Max(0, Sample.NextOffsets[offset.Key] - offset.Value));
+            var lag = topic.Sum(offset => Math.Max(0, Sample.NextOffsets.TryGetValue(offset.Key, out var end) ? end - offset.Value : 0));
+            var isPartial = topic.Any(offset => !Sample.NextOffsets.ContainsKey(offset.Key));
             if (_seconds <= 0 || before is null || old is null || !before._readings.TryGetValue((group, topic.Key), out var last))
             {
-                yield return new((group, topic.Key), new GroupTopicProgress(lag, new LagTrend(_at, lag), 0));
+                yield return new((group, topic.Key), new GroupTopicProgress(lag, new LagTrend(_at, lag), 0, isPartial));
                 continue;
             }
             var read = topic.Sum(offset => old.TryGetValue(offset.Key, out var from) ? Math.Max(0, offset.Value - from) : 0);
@@ -145,8 +165,12 @@ internal sealed class ClusterView
                 (group, topic.Key),
                 new GroupTopicProgress(
                     lag,
-                    last.Trend.Next(_at, lag),
-                    last.ReadPerSecond + (read / _seconds - last.ReadPerSecond) * Math.Min(1, _seconds / Smoothing.TotalSeconds)
+                    // The lag of a partition that is online again is not growth.
+                    isPartial == last.IsPartial
+                        ? last.Trend.Next(_at, lag)
+                        : new LagTrend(_at, lag),
+                    last.ReadPerSecond + (read / _seconds - last.ReadPerSecond) * Math.Min(1, _seconds / Smoothing.TotalSeconds),
+                    isPartial
                 )
             );
         }
@@ -164,7 +188,7 @@ internal sealed class ClusterView
                 if (Sample.SizeOf(topic.Name, partition) is not { } size)
                     continue;
                 var key = new TopicPartition(topic.Name, partition.Partition);
-                (records, bytes) = (records + Sample.NextOffsets.GetValueOrDefault(key) - Sample.FirstOffsets.GetValueOrDefault(key), bytes + size);
+                (records, bytes) = (records + (Sample.OffsetRangeOf(key) ?? 0), bytes + size);
                 // If a segment was deleted, the number of bytes written is unknown.
                 if (_before?.SizeOf(topic.Name, partition) is { } old)
                     writtenBytes += Math.Max(0, size - old) / _seconds;
@@ -186,127 +210,26 @@ internal sealed class ClusterView
         );
     }
 
-    private IEnumerable<NodeNow> Nodes()
-    {
-        var all = Sample.Topics.Values.SelectMany(topic => topic.Partitions).ToList();
-        var leaders = all.CountBy(partition => partition.Leader?.Id ?? -1).ToDictionary();
-        var replicas = all.SelectMany(partition => partition.Replicas).CountBy(node => node.Id).ToDictionary();
-        foreach (var node in Sample.Cluster.Nodes.OrderBy(node => node.Id))
-        {
-            Sample.Disks.TryGetValue(node.Id, out var disks);
-            yield return new NodeNow(
-                node.Id,
-                $"{node.Host}:{node.Port}",
-                node.Rack,
-                NodeRole.Broker | RoleOf(node.Id),
-                leaders.GetValueOrDefault(node.Id),
-                replicas.GetValueOrDefault(node.Id),
-                disks?.Sum(disk => disk.Replicas.Values.Sum(replica => replica.SizeInBytes)),
-                disks?.Sum(disk => disk.UsableBytes),
-                disks?.Sum(disk => disk.TotalBytes),
-                Sample.Latencies.GetValueOrDefault(node.Id) is { } took ? Math.Round(took.TotalMilliseconds, 2) : null
-            );
-        }
-        foreach (
-            var voter in Sample.Quorum?.Voters.Where(voter => Sample.Cluster.Nodes.All(node => node.Id != voter.ReplicaId)).OrderBy(voter => voter.ReplicaId)
-                ?? Enumerable.Empty<QuorumReplica>()
-        )
-            yield return new NodeNow(voter.ReplicaId, null, null, RoleOf(voter.ReplicaId), 0, 0, null, null, null, null);
-    }
-
-    // Without a quorum description, only the controller ID in the cluster description is known.
-    private NodeRole RoleOf(int node) =>
-        Sample.Quorum is not { } quorum
-            ? node == Sample.Cluster.Controller?.Id
-                ? NodeRole.ActiveController
-                : NodeRole.None
-            : node == quorum.LeaderId
-                ? NodeRole.Controller | NodeRole.ActiveController
-                : quorum.Voters.Any(voter => voter.ReplicaId == node)
-                    ? NodeRole.Controller
-                    : NodeRole.None;
-
     private static bool IsUnderReplicated(PartitionDescription partition) => partition.InSyncReplicas.Count < partition.Replicas.Count;
 
     private static bool IsFallingBehind(GroupTopicProgress reading, double writtenPerSecond) =>
         reading.LagPerSecond >= Math.Max(MinLagGrowth, MinRelativeLagGrowth * writtenPerSecond)
         && reading.Lag >= Math.Max(MinLag, MinSecondsBehind * writtenPerSecond);
 
-    private IEnumerable<Problem> Problems()
-    {
-        var partitions = Sample.Topics.Values.SelectMany(topic => topic.Partitions.Select(partition => (Topic: topic.Name, Partition: partition))).ToList();
-        if (Of(ProblemKind.NoLeader, partitions.Where(one => one.Partition.Leader is null)) is { } leaderless)
-            yield return leaderless;
-        if (Sample.Disks.Values.SelectMany(disks => disks).Count(disk => disk.Error is not null) is > 0 and var offline)
-            yield return new(ProblemKind.DirectoryOffline, null, null, offline);
-        foreach (var (node, took) in Sample.Latencies)
-        {
-            if (took is null)
-                yield return new(ProblemKind.NodeSilent, null, null, node);
-        }
-        if (Of(ProblemKind.UnderReplicated, partitions.Where(one => one.Partition.Leader is not null && IsUnderReplicated(one.Partition))) is { } lacking)
-            yield return lacking;
-        foreach (
-            var ((group, topic), reading) in _readings
-                .Where(entry => IsFallingBehind(entry.Value, _writtenPerSecond[entry.Key.Topic]))
-                .OrderByDescending(entry => entry.Value.LagPerSecond)
-        )
-            yield return new(ProblemKind.FallingBehind, group, topic, Math.Round(reading.LagPerSecond));
-        foreach (var (node, disks) in Sample.Disks)
-        {
-            if (disks.Any(disk => disk is { UsableBytes: { } free, TotalBytes: > 0 and var total } && free < MinFreeRatio * total))
-                yield return new(ProblemKind.DiskNearlyFull, null, null, node);
-        }
-
-        static Problem? Of(ProblemKind kind, IEnumerable<(string Topic, PartitionDescription Partition)> found)
-        {
-            var topics = found.Select(one => one.Topic).ToList();
-            return topics.Count == 0 ? null : new Problem(kind, topics.Distinct().Count() == 1 ? topics[0] : null, null, topics.Count);
-        }
-    }
+    private IEnumerable<Problem> FindGrowingLag() =>
+        _readings
+            .Where(entry => IsFallingBehind(entry.Value, _writtenPerSecond[entry.Key.Topic]))
+            .OrderByDescending(entry => entry.Value.LagPerSecond)
+            .Select(entry => new Problem(ProblemKind.FallingBehind, entry.Key.Group, entry.Key.Topic, Math.Round(entry.Value.LagPerSecond)));
 }
 
 /// <summary>The progress of a group on one topic.</summary>
 /// <param name="Lag">The consumer lag, in records.</param>
 /// <param name="Trend">The trend of the lag.</param>
 /// <param name="ReadPerSecond">The consumption rate, in records per second.</param>
-internal readonly record struct GroupTopicProgress(long Lag, LagTrend Trend, double ReadPerSecond)
+/// <param name="IsPartial">Whether the lag omits partitions whose end offset is unknown.</param>
+internal readonly record struct GroupTopicProgress(long Lag, LagTrend Trend, double ReadPerSecond, bool IsPartial)
 {
     /// <summary>The lag growth, in records per second.</summary>
     public double LagPerSecond => Trend?.PerSecond ?? 0;
-}
-
-/// <summary>Detects growing consumer lag. Lag rises and falls with each periodic commit, so the trend compares its minima. Immutable.</summary>
-internal sealed class LagTrend
-{
-    private const int MinPoints = 8;
-
-    private static readonly TimeSpan Window = TimeSpan.FromSeconds(30);
-
-    private readonly (DateTimeOffset At, long Lag)[] _points;
-
-    public LagTrend(DateTimeOffset at, long lag)
-        : this([(at, lag)]) { }
-
-    private LagTrend((DateTimeOffset At, long Lag)[] points) => _points = points;
-
-    /// <summary>The slope between the minima of the older and newer halves of the window, or 0 if there are too few points.</summary>
-    public double PerSecond
-    {
-        get
-        {
-            if (_points.Length < MinPoints)
-                return 0;
-            var half = _points.Length / 2;
-            var (before, now) = (_points[..half].MinBy(point => point.Lag), _points[half..].MinBy(point => point.Lag));
-            return (now.Lag - before.Lag) / (now.At - before.At).TotalSeconds;
-        }
-    }
-
-    public LagTrend Next(DateTimeOffset at, long lag)
-    {
-        // A large cluster is polled less often, so keep the minimum number of points even if they are outside the window.
-        var old = _points.Length - Math.Max(MinPoints - 1, _points.Count(point => at - point.At <= Window));
-        return new LagTrend([.. _points[Math.Max(0, old)..], (at, lag)]);
-    }
 }

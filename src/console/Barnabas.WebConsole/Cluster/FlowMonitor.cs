@@ -51,7 +51,7 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
         var written = await WrittenAsync(
             [
                 .. busiest.SelectMany(one =>
-                    one.Topic.Partitions.Where(partition => partition.Leader is not null)
+                    one.Topic.Partitions.Where(partition => partition.Leader is { } leader && view.Sample.IsLive(leader.Id))
                         .Take(MaxSampledPartitions)
                         .Select(partition => new TopicPartition(one.Topic.Name, partition.Partition))
                 ),
@@ -131,6 +131,9 @@ internal sealed class FlowMonitor(IAdminClient admin, TimeProvider time)
                     group.Lag,
                     members.GetValueOrDefault(group.Id, [])
                 )
+                {
+                    IsPartial = group.IsPartial,
+                }
             );
             streams.AddRange(
                 view.ReadingsOf(group.Id)

@@ -38,6 +38,7 @@ internal sealed partial class ConnectWorker : IDisposable
     private readonly SemaphoreSlim _one = new(1);
     private IReadOnlyList<FlowConnector> _connectors = [];
     private bool _isOfCluster;
+    private bool _hadConnectors;
     private long _at;
     private string? _loggedCause;
 
@@ -68,6 +69,9 @@ internal sealed partial class ConnectWorker : IDisposable
 
     /// <summary>Whether the last call of <see cref="ConnectorsAsync"/> found a worker of the cluster.</summary>
     public bool IsAvailable => _isOfCluster;
+
+    /// <summary>The problems that the last call of <see cref="ConnectorsAsync"/> found.</summary>
+    public IReadOnlyList<Problem> Problems { get; private set; } = [];
 
     /// <summary>Whether a name stays below its parent path, even behind a proxy that decodes slashes and resolves dot segments.</summary>
     public static bool IsSafeSegment(string name) => name.Length > 0 && !name.Split('/', '\\').Any(part => part.Split(';')[0] is "." or "..");
@@ -171,6 +175,7 @@ internal sealed partial class ConnectWorker : IDisposable
         if (cause != _loggedCause)
             LogUnavailable(_logger, level, _http.BaseAddress, cause);
         _loggedCause = cause;
+        Problems = _hadConnectors ? [new(ProblemKind.ConnectUnreachable, null, null, 1)] : [];
         return (isAvailable, []);
     }
 
@@ -198,12 +203,12 @@ internal sealed partial class ConnectWorker : IDisposable
                         isSource,
                         topics ?? [],
                         connector.Info.Config.GetValueOrDefault("consumer.override.group.id") ?? "connect-" + name,
-                        SystemOf(await SecretsOfAsync(config, stop)),
-                        connector.Status.Connector.State == "FAILED" || connector.Status.Tasks.Any(task => task.State == "FAILED")
+                        SystemOf(await SecretsOfAsync(config, stop))
                     )
                 );
             }
-            _loggedCause = null;
+            (_loggedCause, _hadConnectors) = (null, all.Count > 0);
+            Problems = [.. all.Select(one => FindProblem(one.Key, one.Value.Status)).OfType<Problem>()];
             return (true, connectors);
         }
         catch (Exception error) when (error is HttpRequestException or JsonException || (error is OperationCanceledException && !stop.IsCancellationRequested))
@@ -212,6 +217,14 @@ internal sealed partial class ConnectWorker : IDisposable
             var isAbsent = error is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } && _http.BaseAddress!.IsLoopback;
             return NoConnectors(isAvailable: false, error.Message, isAbsent ? LogLevel.Information : LogLevel.Warning);
         }
+    }
+
+    private static Problem? FindProblem(string name, ConnectorStatus status)
+    {
+        List<WorkStatus> instances = [status.Connector, .. status.Tasks];
+        return instances.Exists(one => one.State == "FAILED") ? new(ProblemKind.ConnectorFailed, name, null, 1)
+            : instances.Exists(one => one.State == "RUNNING" && (one.WaitsFor ?? one.Trace) is not null) ? new(ProblemKind.ConnectorBlocked, name, null, 1)
+            : null;
     }
 
     // Strips the user info and the query string, which may contain a password.
@@ -240,5 +253,4 @@ internal sealed record ConnectResponse(int Status, JsonNode? Body)
 /// <param name="Topics">The topics that it writes.</param>
 /// <param name="Group">The consumer group of a sink connector.</param>
 /// <param name="System">The external system, or null if the configuration does not identify it.</param>
-/// <param name="HasFailed">Whether it or one of its tasks has failed.</param>
-internal sealed record FlowConnector(string Name, bool IsSource, IReadOnlyList<string> Topics, string Group, string? System, bool HasFailed);
+internal sealed record FlowConnector(string Name, bool IsSource, IReadOnlyList<string> Topics, string Group, string? System);

@@ -23,6 +23,39 @@ public sealed record ClusterNow
 
     /// <summary>The current problems, most severe first.</summary>
     public required IReadOnlyList<Problem> Problems { get; init; }
+
+    /// <summary>The time of the last successful poll.</summary>
+    public DateTimeOffset SampledAt { get; init; }
+
+    /// <summary>The data that is stale or missing.</summary>
+    public DataGaps Gaps { get; init; }
+
+    /// <summary>Whether the total lag omits unavailable partitions or groups.</summary>
+    public bool IsLagPartial { get; init; }
+}
+
+/// <summary>The quality of the cluster data on all pages.</summary>
+/// <param name="Gaps">The data that is stale or missing.</param>
+public sealed record DataStatus(DataGaps Gaps);
+
+/// <summary>The ways in which cluster data can be stale or incomplete.</summary>
+[Flags]
+public enum DataGaps
+{
+    /// <summary>The data is current and complete.</summary>
+    None = 0,
+
+    /// <summary>The next poll is overdue.</summary>
+    Stale = 1,
+
+    /// <summary>The offsets of some partitions are unknown.</summary>
+    Offsets = 2,
+
+    /// <summary>A group coordinator is unavailable.</summary>
+    Groups = 4,
+
+    /// <summary>Some health checks lack their input, for example because of the user's ACLs.</summary>
+    Health = 8,
 }
 
 /// <summary>One sample of cluster traffic, excluding internal topics.</summary>
@@ -72,7 +105,27 @@ public sealed record NodeNow(
     long? FreeBytes,
     long? TotalBytes,
     double? Milliseconds
-);
+)
+{
+    /// <summary>The node's availability.</summary>
+    public NodeState State { get; init; }
+}
+
+/// <summary>The availability of a node.</summary>
+public enum NodeState
+{
+    /// <summary>The node responds.</summary>
+    Online,
+
+    /// <summary>The controller has fenced the broker.</summary>
+    Fenced,
+
+    /// <summary>The broker does not respond or is not registered.</summary>
+    Unreachable,
+
+    /// <summary>The voter is offline or behind the active controller.</summary>
+    VoterLagging,
+}
 
 /// <summary>The roles of a node.</summary>
 [Flags]
@@ -89,36 +142,4 @@ public enum NodeRole
 
     /// <summary>The node is the active controller.</summary>
     ActiveController = 4,
-}
-
-/// <summary>A cluster problem, which the page formats as a localized message.</summary>
-/// <param name="Kind">The kind of problem.</param>
-/// <param name="Subject">The affected topic, group or connector, or null if there are several.</param>
-/// <param name="Topic">The topic on which a group's lag is growing, or null for other problems.</param>
-/// <param name="Figure">A count, a node ID or a rate in records per second, depending on the kind.</param>
-public sealed record Problem(ProblemKind Kind, string? Subject, string? Topic, double Figure);
-
-/// <summary>The kinds of cluster problems.</summary>
-public enum ProblemKind
-{
-    /// <summary>Partitions are offline because they have no leader.</summary>
-    NoLeader,
-
-    /// <summary>A log directory is offline.</summary>
-    DirectoryOffline,
-
-    /// <summary>A node does not respond.</summary>
-    NodeSilent,
-
-    /// <summary>A connector or one of its tasks has failed.</summary>
-    ConnectorFailed,
-
-    /// <summary>Partitions are under-replicated.</summary>
-    UnderReplicated,
-
-    /// <summary>The lag of a consumer group is growing.</summary>
-    FallingBehind,
-
-    /// <summary>A volume is nearly full.</summary>
-    DiskNearlyFull,
 }

@@ -14,6 +14,11 @@ public sealed record Connector(ConnectorInfo Info, ConnectorStatus Status);
 /// <param name="Type">source or sink.</param>
 public sealed record ConnectorInfo(string Name, IReadOnlyDictionary<string, string?> Config, string? Type);
 
+/// <summary>A request to create a connector, which fails if the name is in use.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Config">Its configuration.</param>
+public sealed record NewConnector(string Name, IReadOnlyDictionary<string, string?> Config);
+
 /// <summary>The status of a connector and its tasks.</summary>
 /// <param name="Connector">The status of the connector instance.</param>
 /// <param name="Tasks">Its tasks.</param>
@@ -23,9 +28,17 @@ public sealed record ConnectorStatus(WorkStatus Connector, IReadOnlyList<WorkSta
 /// <param name="Id">The task's number; 0 for the connector.</param>
 /// <param name="State">RUNNING, PAUSED, FAILED, ...</param>
 /// <param name="WorkerId">The worker that runs it.</param>
-/// <param name="Trace">The stack trace if it has failed; otherwise null.</param>
+/// <param name="Trace">The stack trace if it has failed, a warning if it is running, or null.</param>
 public sealed record WorkStatus(int Id, string State, [property: JsonPropertyName("worker_id")] string? WorkerId, string? Trace)
 {
+    /// <summary>The reason why a running instance is blocked, or null. Only Barnabas workers report it.</summary>
+    [JsonPropertyName("waits_for")]
+    public string? WaitsFor { get; init; }
+
+    /// <summary>The time when it became blocked, in ISO 8601 format.</summary>
+    [JsonPropertyName("waits_since")]
+    public string? WaitsSince { get; init; }
+
     /// <summary>The message of the root cause in the stack trace.</summary>
     public string? Reason
     {

@@ -11,6 +11,9 @@ namespace Barnabas.WebConsole.Contracts;
 [JsonSerializable(typeof(Failure))]
 [JsonSerializable(typeof(Success))]
 [JsonSerializable(typeof(ClusterNow))]
+[JsonSerializable(typeof(DataStatus))]
+[JsonSerializable(typeof(BrokerDetail))]
+[JsonSerializable(typeof(IReadOnlyList<BrokerConfigRow>), TypeInfoPropertyName = "BrokerConfigs")]
 [JsonSerializable(typeof(Flow))]
 [JsonSerializable(typeof(Listed<TopicRow>), TypeInfoPropertyName = "TopicList")]
 [JsonSerializable(typeof(Listed<GroupRow>), TypeInfoPropertyName = "GroupList")]
@@ -34,5 +37,6 @@ namespace Barnabas.WebConsole.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<ConnectorPlugin>), TypeInfoPropertyName = "ConnectorPlugins")]
 [JsonSerializable(typeof(ConnectorValidation))]
 [JsonSerializable(typeof(ConnectorOffsets))]
+[JsonSerializable(typeof(NewConnector))]
 [JsonSerializable(typeof(ConnectError))]
 public sealed partial class ConsoleJson : JsonSerializerContext;

@@ -12,7 +12,11 @@ public sealed record Flow(IReadOnlyList<FlowPlace> Places, IReadOnlyList<FlowStr
 /// <param name="PerSecond">Records per second.</param>
 /// <param name="Lag">The consumer lag of a group, or null for other nodes.</param>
 /// <param name="Parts">For a topic, the records per second of each partition. For a group, the number of partitions assigned to each member.</param>
-public sealed record FlowPlace(string Id, FlowKind Kind, string Name, double PerSecond, long? Lag, IReadOnlyList<double> Parts);
+public sealed record FlowPlace(string Id, FlowKind Kind, string Name, double PerSecond, long? Lag, IReadOnlyList<double> Parts)
+{
+    /// <summary>Whether the lag omits unavailable partitions.</summary>
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>The kind of a node in the data flow graph.</summary>
 public enum FlowKind

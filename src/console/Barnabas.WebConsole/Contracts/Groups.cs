@@ -7,7 +7,19 @@ namespace Barnabas.WebConsole.Contracts;
 /// <param name="Lag">The consumer lag, or null if the group has no committed offsets.</param>
 /// <param name="LagPerSecond">The lag growth, in records per second.</param>
 /// <param name="ReadPerSecond">Records consumed per second.</param>
-public sealed record GroupRow(string Id, string Type, string State, long? Lag, double LagPerSecond, double ReadPerSecond);
+public sealed record GroupRow(string Id, string Type, string State, long? Lag, double LagPerSecond, double ReadPerSecond)
+{
+    /// <summary>Whether the lag omits unavailable partitions, or the committed offsets cannot be read.</summary>
+    public bool IsPartial { get; init; }
+
+    /// <summary>The protocol type, such as consumer or connect.</summary>
+    public string? Protocol { get; init; }
+
+    /// <summary>Whether the members are not consumers, but for example Connect workers.</summary>
+    internal bool HasOtherProtocol => Type == "classic" && Protocol is not (null or "" or "consumer");
+
+    internal string TypeLabel => HasOtherProtocol ? $"{Type} ({Protocol})" : Type;
+}
 
 /// <summary>A group with its members.</summary>
 /// <param name="Group">The group's summary.</param>

@@ -9,7 +9,28 @@ public sealed record Session(string? User, bool NeedsLogin, bool IsReadOnly);
 /// <summary>The optional console pages that are available for this cluster.</summary>
 /// <param name="HasConnect">Whether a Kafka Connect worker of this cluster was found.</param>
 /// <param name="HasSensors">Whether the topics of the factory monitoring demo exist.</param>
-public sealed record Extras(bool HasConnect, bool HasSensors);
+public sealed record Extras(bool HasConnect, bool HasSensors)
+{
+    /// <summary>Whether the console has a schema registry that the user may browse.</summary>
+    public bool HasSchemas { get; init; }
+
+    /// <summary>The entries of the navigation, with relative paths.</summary>
+    internal IEnumerable<(string Name, string Path)> ListPages()
+    {
+        (string Name, string Path, bool IsVisible)[] pages =
+        [
+            ("Overview", "", true),
+            ("Brokers", "brokers", true),
+            ("Topics", "topics", true),
+            ("Consumer groups", "groups", true),
+            ("Schemas", "schemas", HasSchemas),
+            ("Connect", "connect", HasConnect),
+            ("Security", "access", true),
+            ("Sensors", "sensors", HasSensors),
+        ];
+        return pages.Where(page => page.IsVisible).Select(page => (page.Name, page.Path));
+    }
+}
 
 /// <summary>A sign-in request with Kafka credentials.</summary>
 /// <param name="User">The user's name.</param>

@@ -22,12 +22,19 @@ public sealed record TopicRow(
     double WrittenPerSecond,
     int Groups,
     long? Lag
-);
+)
+{
+    /// <summary>Whether the record count and the lag omit unavailable partitions.</summary>
+    public bool IsPartial { get; init; }
+
+    /// <summary>Whether the size omits replicas on unavailable brokers.</summary>
+    public bool IsSizePartial { get; init; }
+}
 
 /// <summary>A topic with its partitions.</summary>
 /// <param name="Topic">The topic's summary.</param>
 /// <param name="Partitions">The requested page of its partitions, in order.</param>
-/// <param name="Groups">The groups that consume it.</param>
+/// <param name="Groups">The groups that consume it, with their lag on this topic.</param>
 public sealed record TopicDetail(TopicRow Topic, IReadOnlyList<PartitionRow> Partitions, IReadOnlyList<GroupRow> Groups);
 
 /// <summary>A partition.</summary>
@@ -46,7 +53,11 @@ public sealed record PartitionRow(
     long FirstOffset,
     long NextOffset,
     long? Bytes
-);
+)
+{
+    /// <summary>Whether the leader reported the offsets.</summary>
+    public bool HasOffsets { get; init; }
+}
 
 /// <summary>A topic configuration entry.</summary>
 /// <param name="Name">Its name.</param>

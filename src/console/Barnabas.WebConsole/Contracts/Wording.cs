@@ -10,20 +10,35 @@ internal static class Wording
     public static string Sentence(Problem problem, bool isKorean)
     {
         var count = Count((long)problem.Figure);
+        var topic = problem.Subject ?? (isKorean ? "여러 토픽" : "several topics");
         return (problem.Kind, isKorean) switch
         {
-            (ProblemKind.NoLeader, false) =>
-                $"{count} offline {Partitions(problem)} in {problem.Subject ?? "several topics"}: reads and writes fail. Start the brokers with the replicas.",
-            (ProblemKind.NoLeader, true) => $"{problem.Subject ?? "여러 토픽"}의 파티션 {count}개에 리더가 없어 읽고 쓸 수 없습니다. 해당 브로커를 시작하세요.",
-            (ProblemKind.UnderReplicated, false) =>
-                $"{count} under-replicated {Partitions(problem)} in {problem.Subject ?? "several topics"}: a broker is down or lagging.",
-            (ProblemKind.UnderReplicated, true) =>
-                $"{problem.Subject ?? "여러 토픽"}의 파티션 {count}개에 동기화된 복제본이 부족합니다. 브로커가 중지되었거나 뒤처져 있습니다.",
-            (ProblemKind.DirectoryOffline, false) =>
-                $"{(problem.Figure == 1 ? "A log directory is" : $"{count} log directories are")} offline. Check the brokers' disks.",
-            (ProblemKind.DirectoryOffline, true) => $"로그 디렉터리 {count}개가 오프라인입니다. 브로커의 디스크를 확인하세요.",
-            (ProblemKind.NodeSilent, false) => $"Node {problem.Figure:0} is not responding.",
-            (ProblemKind.NodeSilent, true) => $"노드 {problem.Figure:0}이(가) 응답하지 않습니다.",
+            (ProblemKind.NoLeader, false) => $"{count} offline {Partitions(problem)} in {topic}: reads and writes fail. Start the brokers with the replicas.",
+            (ProblemKind.NoLeader, true) => $"{topic}의 파티션 {count}개에 리더가 없어 읽고 쓸 수 없습니다. 해당 브로커를 시작하세요.",
+            (ProblemKind.UnderReplicated, false) => $"{count} under-replicated {Partitions(problem)} in {topic}: a broker is down or lagging.",
+            (ProblemKind.UnderReplicated, true) => $"{topic}의 파티션 {count}개에 동기화된 복제본이 부족합니다. 브로커가 중지되었거나 뒤처져 있습니다.",
+            (ProblemKind.UnderMinIsr, false) => $"{count} {Partitions(problem)} below min.insync.replicas in {topic}: writes with acks=all fail.",
+            (ProblemKind.UnderMinIsr, true) => $"{topic}의 파티션 {count}개가 min.insync.replicas 미만이어서 acks=all 쓰기가 실패합니다.",
+            (ProblemKind.ReassignmentStalled, false) => $"The reassignment of {count} {Partitions(problem)} in {topic} needs a broker that is down.",
+            (ProblemKind.ReassignmentStalled, true) => $"필요한 브로커가 중지되어 {topic}의 파티션 {count}개를 재할당할 수 없습니다.",
+            (ProblemKind.InternalSingleReplica, false) =>
+                "Internal topics have a single replica. Add replicas with barnabas topics set-replication --internal.",
+            (ProblemKind.InternalSingleReplica, true) => "내부 토픽의 복제본이 하나뿐입니다. barnabas topics set-replication --internal로 복제본을 늘리세요.",
+            (ProblemKind.NoQuorum, false) => "No active controller responds, so partition states may be stale. Start a majority of the controllers.",
+            (ProblemKind.NoQuorum, true) => "활성 컨트롤러가 응답하지 않아 파티션 상태가 최신이 아닐 수 있습니다. 과반수의 컨트롤러를 시작하세요.",
+            (ProblemKind.DirectoryOffline, false) => $"A log directory of broker {problem.Figure:0} is offline. Repair the disk and restart the broker.",
+            (ProblemKind.DirectoryOffline, true) =>
+                $"{problem.Figure:0}번 브로커의 로그 디렉터리가 오프라인입니다. 디스크를 복구하고 브로커를 다시 시작하세요.",
+            (ProblemKind.NodeSilent, false) => $"Broker {problem.Figure:0} is fenced or unreachable. Start it, or decommission it if it is permanently lost.",
+            (ProblemKind.NodeSilent, true) =>
+                $"{problem.Figure:0}번 브로커가 펜싱되었거나 응답하지 않습니다. 다시 시작하거나, 복구할 수 없으면 클러스터에서 제거하세요.",
+            (ProblemKind.VoterDown, false) => $"Controller {problem.Figure:0} is offline or lagging.",
+            (ProblemKind.VoterDown, true) => $"{problem.Figure:0}번 컨트롤러가 오프라인이거나 뒤처져 있습니다.",
+            (ProblemKind.ConnectUnreachable, false) => "Kafka Connect is unavailable, so the state of the connectors is unknown.",
+            (ProblemKind.ConnectUnreachable, true) => "Kafka Connect를 사용할 수 없어 커넥터 상태를 알 수 없습니다.",
+            (ProblemKind.ConnectorBlocked, false) => $"Connector {problem.Subject} is blocked or reports a warning.",
+            (ProblemKind.ConnectorBlocked, true) => $"{problem.Subject} 커넥터가 대기 중이거나 경고를 보고했습니다.",
+            (ProblemKind.Other, _) => $"{problem.Subject}",
             (ProblemKind.DiskNearlyFull, false) => $"A disk of node {problem.Figure:0} is nearly full. Reduce retention or add disk space.",
             (ProblemKind.DiskNearlyFull, true) => $"노드 {problem.Figure:0}의 디스크가 거의 찼습니다. 보존 기간을 줄이거나 공간을 늘리세요.",
             (ProblemKind.ConnectorFailed, false) => $"Connector {problem.Subject} has failed.",
@@ -33,7 +48,35 @@ internal static class Wording
         };
     }
 
+    /// <summary>The warnings that apply to every page.</summary>
+    public static IEnumerable<string> Warnings(DataGaps gaps, bool isKorean)
+    {
+        if (gaps.HasFlag(DataGaps.Stale))
+            yield return Of("The cluster is slow to respond. The data shown may be stale.", isKorean);
+        if (gaps.HasFlag(DataGaps.Offsets))
+            yield return Of("Partial data: rates, and figures marked ≥, omit unavailable partitions.", isKorean);
+        if (gaps.HasFlag(DataGaps.Groups))
+            yield return Of("Partial data: a group coordinator is unavailable, so groups may be missing or stale.", isKorean);
+    }
+
+    /// <summary>The summary of a cluster in which no problem was found.</summary>
+    public static string Verdict(DataGaps gaps, bool isKorean) =>
+        Of(
+            gaps == DataGaps.None ? "The cluster is healthy." : "No problems found, but some checks could not run: data is unavailable or ACLs hide it.",
+            isKorean
+        );
+
+    /// <summary>Marks a figure that omits unavailable partitions as a lower bound.</summary>
+    public static string AtLeast(string figure, bool isPartial) => isPartial && figure.Length > 0 ? "≥ " + figure : figure;
+
+    public static string Lag(long? lag, bool isPartial) =>
+        lag is { } known ? AtLeast(Count(known), isPartial)
+        : isPartial ? "?"
+        : "";
+
     public static string Count(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
+
+    public static string Clock(DateTimeOffset time) => time.ToLocalTime().ToString("HH:mm:ss 'UTC'zzz", CultureInfo.InvariantCulture);
 
     public static string Rate(double perSecond) => perSecond.ToString(Math.Abs(perSecond) is > 0 and < 10 ? "0.0" : "N0", CultureInfo.InvariantCulture);
 

@@ -10,6 +10,7 @@ namespace Barnabas.WebConsole.Pages;
 internal sealed partial class PageFiles
 {
     private const string FirstPage = "/index.html";
+    private const string BaseTag = "<base href=\"";
     private const string ViewMark = "<!-- first view -->";
 
     private static readonly (string Name, string Ending)[] Encodings = [("br", ".br"), ("gzip", ".gz"), ("", "")];
@@ -49,11 +50,18 @@ internal sealed partial class PageFiles
             + "base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
     }
 
+    /// <summary>Whether a path is a client-side route. Only the first segment decides, because later ones are names such as <c>events.json</c>.</summary>
+    public static bool IsPage(string path) =>
+        path == FirstPage || (path.Split('/') is ["", var first, ..] && !first.StartsWith('_') && !Path.HasExtension(first));
+
     /// <summary>Returns index.html with prerendered content.</summary>
     /// <param name="view">The prerendered HTML.</param>
-    public HttpAnswer First(string view)
+    /// <param name="prefix">The path prefix of the browser's URLs.</param>
+    public HttpAnswer First(string view, string prefix)
     {
-        var response = new HttpAnswer { ContentType = Types[".html"], Body = Encoding.UTF8.GetBytes(_first.Replace(ViewMark, view, StringComparison.Ordinal)) };
+        var html = _first.Replace(BaseTag, BaseTag + prefix, StringComparison.Ordinal).Replace(ViewMark, view, StringComparison.Ordinal);
+        var response = new HttpAnswer { ContentType = Types[".html"], Body = Encoding.UTF8.GetBytes(html) };
+        response.AddHeader("Vary", "X-Forwarded-Prefix");
         response.AddHeader("Cache-Control", "no-cache");
         response.AddHeader("Content-Security-Policy", _policy);
         return response;
@@ -62,14 +70,11 @@ internal sealed partial class PageFiles
     /// <summary>Returns a static file, or index.html for a client-side route. Returns null if the file does not exist.</summary>
     /// <param name="path">The path.</param>
     /// <param name="accepted">The Accept-Encoding header.</param>
-    public HttpAnswer? Find(string path, string accepted)
+    /// <param name="prefix">The path prefix of the browser's URLs.</param>
+    public HttpAnswer? Find(string path, string accepted, string prefix)
     {
-        if (!Encodings.Any(encoding => _files.ContainsKey(path + encoding.Ending)))
-        {
-            if (Path.HasExtension(path))
-                return null;
-            path = FirstPage;
-        }
+        if (path == FirstPage || !Encodings.Any(encoding => _files.ContainsKey(path + encoding.Ending)))
+            return IsPage(path) ? First(ViewMark, prefix) : null;
         // Packages contain only the compressed variants of large files, and every browser supports gzip.
         var (name, ending) = Encodings.First(encoding =>
             _files.ContainsKey(path + encoding.Ending)
@@ -89,8 +94,6 @@ internal sealed partial class PageFiles
         response.AddHeader("Vary", "Accept-Encoding");
         // A file with a content hash in its name never changes.
         response.AddHeader("Cache-Control", Fingerprint().IsMatch(path) ? "public, max-age=31536000, immutable" : "no-cache");
-        if (path == FirstPage)
-            response.AddHeader("Content-Security-Policy", _policy);
         return response;
     }
 

@@ -21,16 +21,18 @@ internal sealed class PageFolder(string folder)
 
     /// <summary>Returns index.html with prerendered content, or null if the files are not built yet.</summary>
     /// <param name="view">The prerendered HTML.</param>
-    public HttpAnswer? First(string view) => Current()?.First(view);
+    /// <param name="prefix">The path prefix of the browser's URLs.</param>
+    public HttpAnswer? First(string view, string prefix) => Current()?.First(view, prefix);
 
     /// <summary>Returns a static file, or index.html for a client-side route. Returns null if the file does not exist.</summary>
     /// <param name="path">The path.</param>
     /// <param name="accepted">The Accept-Encoding header.</param>
-    public HttpAnswer? Find(string path, string accepted)
+    /// <param name="prefix">The path prefix of the browser's URLs.</param>
+    public HttpAnswer? Find(string path, string accepted, string prefix)
     {
         if (Current() is { } files)
-            return files.Find(path, accepted);
-        if (Path.HasExtension(path))
+            return files.Find(path, accepted, prefix);
+        if (!PageFiles.IsPage(path))
             return null;
         var waiting = new HttpAnswer
         {

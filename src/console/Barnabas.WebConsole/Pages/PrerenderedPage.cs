@@ -15,20 +15,23 @@ internal sealed class PrerenderedPage
     private readonly ClusterView _view;
     private readonly Query _query;
     private readonly bool _isKorean;
+    private readonly string _prefix;
 
-    private PrerenderedPage(ClusterView clusterView, Query query, bool isKorean) => (_view, _query, _isKorean) = (clusterView, query, isKorean);
+    private PrerenderedPage(RouteContext context, ClusterView clusterView, Query query) =>
+        (_view, _query, _isKorean, _prefix) = (clusterView, query, context.IsKorean, context.Prefix);
 
-    /// <param name="path">The request path.</param>
+    /// <param name="context">The request.</param>
     /// <param name="query">The query string.</param>
     /// <param name="clusterView">The cluster.</param>
-    /// <param name="hasConnect">Whether to show the Connect link.</param>
-    /// <param name="isKorean">Whether to render in Korean.</param>
-    public static string Write(string path, Query query, ClusterView clusterView, bool hasConnect, bool isKorean)
+    /// <param name="cluster">The source of the overview and the navigation.</param>
+    public static string Write(RouteContext context, Query query, ClusterView clusterView, ClusterRoutes cluster)
     {
-        var view = new PrerenderedPage(clusterView, query, isKorean);
-        view.WriteHead(path, hasConnect);
+        var (view, path) = (new PrerenderedPage(context, clusterView, query), context.Route.Pattern);
+        view.WriteHead(path, cluster.ExtrasOf(context, clusterView));
+        foreach (var warning in Wording.Warnings(context.Clients.Watch.GapsOf(clusterView), context.IsKorean))
+            view._html.Append($"<p class=\"problem\">{Text(warning)}</p>");
         if (path == "/")
-            view.WriteOverview();
+            view.WriteOverview(cluster.Summarize(context, clusterView));
         else if (path == "/topics")
             view.WriteTopics();
         else
@@ -36,20 +39,12 @@ internal sealed class PrerenderedPage
         return view._html.Append("</main></div>").ToString();
     }
 
-    private void WriteHead(string path, bool hasConnect)
+    private void WriteHead(string path, Extras extras)
     {
-        (string Name, string Path, bool IsVisible)[] places =
-        [
-            ("Overview", "/", true),
-            ("Topics", "/topics", true),
-            ("Consumer groups", "/groups", true),
-            ("Connect", "/connect", hasConnect),
-            ("Security", "/access", true),
-            ("Sensors", "/sensors", _view.Sample.Topics.ContainsKey(ClusterRoutes.SensorTopic)),
-        ];
+        var places = extras.ListPages().Select(page => (page.Name, Path: "/" + page.Path)).ToList();
         _html.Append($"<div id=\"first\"><header><b class=\"name\">Barnabas</b><nav class=\"places\" aria-label=\"{Of("Pages")}\">");
-        foreach (var place in places.Where(place => place.IsVisible))
-            _html.Append($"<a href=\"{place.Path}\"{(place.Path == path ? " class=\"active\"" : "")}>{Of(place.Name)}</a>");
+        foreach (var place in places)
+            _html.Append($"<a href=\"{_prefix}{place.Path}\"{(place.Path == path ? " class=\"active\"" : "")}>{Of(place.Name)}</a>");
         _html
             .Append(
                 $"</nav><button type=\"button\" data-language=\"{(_isKorean ? "en" : "ko")}\" "
@@ -61,19 +56,18 @@ internal sealed class PrerenderedPage
             );
     }
 
-    private void WriteOverview()
+    private void WriteOverview(ClusterNow cluster)
     {
-        var cluster = _view.Cluster();
         foreach (var problem in cluster.Problems)
             _html.Append($"<p class=\"problem\">{Text(Wording.Sentence(problem, _isKorean))}</p>");
         if (cluster.Problems.Count == 0)
-            _html.Append($"<p>{Of("The cluster is healthy.")}</p>");
+            _html.Append($"<p>{Text(Wording.Verdict(cluster.Gaps, _isKorean))}</p>");
         var traffic = cluster.Traffic[^1];
         _html.Append("<div class=\"figures\">");
         Figure("Produced", $"{Wording.Rate(traffic.Written)} <small>{Of("records/s")}</small>");
         Figure("Consumed", $"{Wording.Rate(traffic.Read)} <small>{Of("records/s")}</small>");
-        Figure("Topics", $"<a href=\"/topics\">{Wording.Count(cluster.Topics)}</a>");
-        Figure("Consumer groups", $"<a href=\"/groups\">{Wording.Count(cluster.Groups)}</a>");
+        Figure("Topics", $"<a href=\"{_prefix}/topics\">{Wording.Count(cluster.Topics)}</a>");
+        Figure("Consumer groups", $"<a href=\"{_prefix}/groups\">{Wording.Count(cluster.Groups)}</a>");
         _html.Append("</div>");
 
         void Figure(string name, string figure) => _html.Append($"<div><div class=\"quiet\">{Of(name)}</div><div class=\"figure\">{figure}</div></div>");
@@ -85,8 +79,8 @@ internal sealed class PrerenderedPage
             TopicRoutes.List(_view, _query),
             topic => topic.Name,
             ("Partitions", topic => Wording.Count(topic.Partitions)),
-            ("Records (approx.)", topic => Wording.Count(topic.Records)),
-            ("Size", topic => Wording.Bytes(topic.Bytes))
+            ("Records (approx.)", topic => Wording.AtLeast(Wording.Count(topic.Records), topic.IsPartial)),
+            ("Size", topic => Wording.AtLeast(Wording.Bytes(topic.Bytes), topic.IsSizePartial))
         );
 
     private void WriteGroups() =>
@@ -94,15 +88,15 @@ internal sealed class PrerenderedPage
             "groups",
             GroupRoutes.List(_view, _query),
             group => group.Id,
-            ("Type", group => group.Type),
+            ("Type", group => group.TypeLabel),
             ("State", group => group.State),
-            ("Lag", group => group.Lag is { } lag ? Wording.Count(lag) : "")
+            ("Lag", group => Wording.Lag(group.Lag, group.IsPartial))
         );
 
     private void WriteList<T>(string place, Listed<T> list, Func<T, string> name, params (string Name, Func<T, string> Cell)[] columns)
     {
         _html.Append(
-            $"<form action=\"/{place}\" class=\"tools\"><input type=\"search\" name=\"text\" value=\"{Text(_query["text"])}\" "
+            $"<form action=\"{_prefix}/{place}\" class=\"tools\"><input type=\"search\" name=\"text\" value=\"{Text(_query["text"])}\" "
                 + $"placeholder=\"{Of("Search")}\" aria-label=\"{Of("Search")}\"></form>"
         );
         if (list.Rows.Count == 0)
@@ -116,7 +110,7 @@ internal sealed class PrerenderedPage
         _html.Append("</tr></thead><tbody>");
         foreach (var row in list.Rows)
         {
-            _html.Append($"<tr><td data-label=\"{Of("Name")}\"><a href=\"/{place}/{Uri.EscapeDataString(name(row))}\">{Text(name(row))}</a></td>");
+            _html.Append($"<tr><td data-label=\"{Of("Name")}\"><a href=\"{_prefix}/{place}/{Uri.EscapeDataString(name(row))}\">{Text(name(row))}</a></td>");
             foreach (var column in columns)
                 _html.Append($"<td data-label=\"{Of(column.Name)}\">{Text(column.Cell(row))}</td>");
             _html.Append("</tr>");

@@ -7,7 +7,7 @@ using Barnabas.WebConsole.Contracts;
 namespace Barnabas.WebConsole.Routes;
 
 /// <summary>The routes for the cluster overview and the data flow graph.</summary>
-internal sealed class ClusterRoutes(ConnectWorker? worker)
+internal sealed class ClusterRoutes(ConnectWorker? worker, bool hasRegistry)
 {
     // The topic that bin/barnabas fms produces to.
     public const string SensorTopic = "sensor-data";
@@ -20,11 +20,20 @@ internal sealed class ClusterRoutes(ConnectWorker? worker)
     public async Task<HttpAnswer?> ClusterAsync(RouteContext context)
     {
         var view = await context.GetViewAsync();
-        var now = view.Cluster();
-        var (_, connectors) = await ConnectorsAsync(context, view);
-        var failed = connectors.Where(connector => connector.HasFailed).Select(connector => new Problem(ProblemKind.ConnectorFailed, connector.Name, null, 1));
-        return ApiResults.Json(now with { Problems = [.. now.Problems.Concat(failed).OrderBy(problem => problem.Kind)] }, ConsoleJson.Default.ClusterNow);
+        await ConnectorsAsync(context, view);
+        return ApiResults.Json(Summarize(context, await context.GetViewAsync()), ConsoleJson.Default.ClusterNow);
     }
+
+    /// <summary>The overview, with the last known problems of the connectors.</summary>
+    public ClusterNow Summarize(RouteContext context, ClusterView view)
+    {
+        var now = view.Cluster();
+        var connectors = worker is not null && MaySeeConnectors(context, view) ? worker.Problems : [];
+        return now with { Problems = [.. now.Problems.Concat(connectors).OrderBy(problem => problem.Kind)], Gaps = context.Clients.Watch.GapsOf(view) };
+    }
+
+    public static async Task<HttpAnswer?> StatusAsync(RouteContext context) =>
+        ApiResults.Json(new DataStatus(context.Clients.Watch.GapsOf(await context.GetViewAsync())), ConsoleJson.Default.DataStatus);
 
     public async Task<HttpAnswer?> FlowAsync(RouteContext context)
     {
@@ -36,9 +45,15 @@ internal sealed class ClusterRoutes(ConnectWorker? worker)
     public async Task<HttpAnswer?> ExtrasAsync(RouteContext context)
     {
         var view = await context.GetViewAsync();
-        var (hasConnect, _) = await ConnectorsAsync(context, view);
-        return ApiResults.Json(new Extras(hasConnect, view.Sample.Topics.ContainsKey(SensorTopic)), ConsoleJson.Default.Extras);
+        await ConnectorsAsync(context, view);
+        return ApiResults.Json(ExtrasOf(context, view), ConsoleJson.Default.Extras);
     }
+
+    public Extras ExtrasOf(RouteContext context, ClusterView view) =>
+        new(worker is { IsAvailable: true } && MaySeeConnectors(context, view), view.Sample.Topics.ContainsKey(SensorTopic))
+        {
+            HasSchemas = hasRegistry && MaySeeConnectors(context, view),
+        };
 
     private async Task<(bool IsAvailable, IReadOnlyList<FlowConnector> Connectors)> ConnectorsAsync(RouteContext context, ClusterView view) =>
         worker is null || !MaySeeConnectors(context, view) ? (false, []) : await worker.ConnectorsAsync(view.Sample.Cluster.ClusterId, context.Stop);

@@ -15,7 +15,7 @@ namespace Barnabas.WebConsole.Routes;
 /// <param name="sessions">The sessions.</param>
 /// <param name="tokenOf">Reads the session cookie.</param>
 /// <param name="isReadOnly">Whether write routes are rejected.</param>
-/// <param name="hosts">The accepted values of the Host header, or null for any.</param>
+/// <param name="address">The accepted host names and the base path.</param>
 /// <param name="time">The clock.</param>
 internal sealed class ConsoleHandler(
     RouteTable routes,
@@ -23,7 +23,7 @@ internal sealed class ConsoleHandler(
     SessionStore sessions,
     Func<HttpRequest, string?> tokenOf,
     bool isReadOnly,
-    IReadOnlyCollection<string>? hosts,
+    ConsoleAddress address,
     TimeProvider time
 ) : IHttpHandler
 {
@@ -33,7 +33,7 @@ internal sealed class ConsoleHandler(
 
     public async Task<HttpAnswer> AnswerAsync(HttpRequest request, CancellationToken stop)
     {
-        var response = await ChooseAsync(request, stop);
+        var response = await ChooseAsync(address.RemoveBasePath(request), stop);
         response.AddHeader("X-Content-Type-Options", "nosniff");
         response.AddHeader("Referrer-Policy", "no-referrer");
         response.AddHeader("Cross-Origin-Resource-Policy", "same-origin");
@@ -47,15 +47,27 @@ internal sealed class ConsoleHandler(
     private async Task<HttpAnswer> ChooseAsync(HttpRequest request, CancellationToken stop)
     {
         // Prevents DNS rebinding, in which another site resolves its own name to this machine to become same-origin with the console.
-        if (hosts is not null && !hosts.Contains(HostOf(request.Header("Host") ?? ""), StringComparer.OrdinalIgnoreCase))
-            return ApiResults.Failed(421, $"This host name is not allowed. Use {hosts.First()}.");
+        if (!address.Allows(request.Header("Host") ?? ""))
+            return ApiResults.Failed(
+                421,
+                "This host name is not allowed. Use localhost, or add it to --allowed-hosts (barnabas start: --console-allowed-hosts)."
+            );
+        string prefix;
+        try
+        {
+            prefix = address.PrefixOf(request);
+        }
+        catch (FormatException error)
+        {
+            return ApiResults.Failed(400, error.Message);
+        }
         var isReading = request.Method is "GET" or "HEAD";
         if (!request.Path.StartsWith("/api/", StringComparison.Ordinal))
         {
             if (isReading && await PrerenderAsync(request, stop) is { } first)
                 return first;
             if (isReading)
-                return pages.Find(request.Path, request.Header("Accept-Encoding") ?? "") ?? ApiResults.Failed(404, "File not found.");
+                return pages.Find(request.Path, request.Header("Accept-Encoding") ?? "", prefix) ?? ApiResults.Failed(404, "File not found.");
             var refused = ApiResults.Failed(405, "Only GET and HEAD are allowed.");
             refused.Allow = "GET, HEAD";
             return refused;
@@ -103,13 +115,13 @@ internal sealed class ConsoleHandler(
     {
         var (route, segments) = routes.Find(request.Method, request.Path) ?? (Unknown(request), []);
         if (route.Permission == RoutePermission.Public)
-            return await route.HandleAsync(new RouteContext(request, route, segments, null, stop));
+            return await route.HandleAsync(new RouteContext(request, route, segments, null, stop) { Prefix = address.PrefixOf(request) });
         if (await sessions.FindAsync(tokenOf(request), route.Effect != RouteEffect.Read, stop) is not { } session)
             return ApiResults.Failed(401, "Sign in first.");
         if (isReadOnly && route.IsWrite(request))
             return ApiResults.Failed(403, "This console is read-only (--read-only).");
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, session.Closed);
-        var context = new RouteContext(request, route, segments, session, either.Token);
+        var context = new RouteContext(request, route, segments, session, either.Token) { Prefix = address.PrefixOf(request) };
         try
         {
             var response = await AuthorizeAndHandleAsync(context);
@@ -172,14 +184,21 @@ internal sealed class ConsoleHandler(
             await Events.WriteFailureAsync(output, reason, stop);
     }
 
-    // Current browsers send Sec-Fetch-Site. Older ones at least send Origin with requests that make changes.
-    private static bool IsCrossOrigin(HttpRequest request) =>
-        request.Header("Sec-Fetch-Site") is { } site
-            ? site is not ("same-origin" or "none")
-            : request.Header("Origin") is { } origin
-                && !(
-                    Uri.TryCreate(origin, UriKind.Absolute, out var from) && from.Authority.Equals(request.Header("Host"), StringComparison.OrdinalIgnoreCase)
-                );
+    // Browsers send Sec-Fetch-Site only to HTTPS and local addresses, but always send Origin with requests that make changes.
+    private bool IsCrossOrigin(HttpRequest request)
+    {
+        if (request.Header("Sec-Fetch-Site") is { } site)
+            return site is not ("same-origin" or "none");
+        if (request.Header("Origin") is not { } origin)
+            return false;
+        // A proxy may replace Host. Another site cannot set X-Forwarded-Host without a CORS preflight.
+        string?[] own = [request.Header("Host"), request.Header("X-Forwarded-Host")?.Split(',')[0].Trim()];
+        return !(
+            Uri.TryCreate(origin, UriKind.Absolute, out var from)
+            && own.Contains(from.Authority, StringComparer.OrdinalIgnoreCase)
+            && address.Allows(from.Authority)
+        );
+    }
 
     private static int StatusOf(KafkaException error) =>
         error.ErrorCode switch
@@ -201,7 +220,4 @@ internal sealed class ConsoleHandler(
             or ErrorCode.InvalidRecord => 400,
             _ => 502,
         };
-
-    private static string HostOf(string header) =>
-        header.StartsWith('[') ? header[..(header.IndexOf(']', StringComparison.Ordinal) + 1)] : header.Split(':')[0];
 }

@@ -12,8 +12,8 @@ internal static class ConsoleRoutes
 {
     public static RouteTable Create(ConsoleOptions options, PageFolder pages, SessionStore sessions, SessionRoutes session, ConnectWorker? worker)
     {
-        var page = new PageRoutes(pages, worker);
-        var cluster = new ClusterRoutes(worker);
+        var cluster = new ClusterRoutes(worker, options.SchemaRegistry is not null);
+        var page = new PageRoutes(pages, cluster);
         var groups = new GroupRoutes(options.LockedRecords);
         var access = new AccessRoutes(sessions);
         var connect = new ConnectRoutes(worker, options.IsReadOnly);
@@ -27,6 +27,9 @@ internal static class ConsoleRoutes
             new("GET", "/api/cluster", SignedIn, Read, cluster.ClusterAsync),
             new("GET", "/api/flow", SignedIn, Read, cluster.FlowAsync),
             new("GET", "/api/extras", SignedIn, Read, cluster.ExtrasAsync),
+            new("GET", "/api/status", SignedIn, Read, ClusterRoutes.StatusAsync),
+            new("GET", "/api/brokers/{broker}", SignedIn, Read, BrokerRoutes.DescribeAsync),
+            new("GET", "/api/brokers/{broker}/configs", SignedIn, Read, BrokerRoutes.ConfigsAsync),
             new("GET", "/api/topics", SignedIn, Read, TopicRoutes.ListAsync),
             new("POST", "/api/topics", SignedIn, Write, TopicRoutes.CreateAsync),
             new("GET", "/api/topics/{topic}", SignedIn, Read, TopicRoutes.DescribeAsync),

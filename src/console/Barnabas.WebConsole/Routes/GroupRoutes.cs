@@ -24,20 +24,8 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
     }
 
     /// <summary>Lists the members of a group. Empty for a streams group, whose members are assigned tasks instead of partitions.</summary>
-    public static async Task<IReadOnlyList<GroupMember>> MembersAsync(RouteContext context, GroupRow group)
-    {
-        string[] ids = [group.Id];
-        return group.Type switch
-        {
-            "streams" => [],
-            "share" => (await context.Clients.Admin.DescribeShareGroupsAsync(ids, cancellationToken: context.Stop))[group.Id] is { IsSuccess: true } shared
-                ? shared.Value.Members
-                : [],
-            _ => (await context.Clients.Admin.DescribeConsumerGroupsAsync(ids, cancellationToken: context.Stop))[group.Id] is { IsSuccess: true } found
-                ? found.Value.Members
-                : [],
-        };
-    }
+    public static async Task<IReadOnlyList<GroupMember>> MembersAsync(RouteContext context, GroupRow group) =>
+        group.Type != "streams" && await DescribeGroupAsync(context, group) is { IsSuccess: true } found ? found.Value.Members : [];
 
     public static Listed<GroupRow> List(ClusterView view, Query query)
     {
@@ -59,9 +47,19 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
             new([.. Paging.Of(query, query["down"] == "true" ? rows.OrderByDescending(by) : rows.OrderBy(by))], rows.Count);
     }
 
+    private static async Task<Outcome<GroupDescription>> DescribeGroupAsync(RouteContext context, GroupRow group)
+    {
+        var admin = context.Clients.Admin;
+        var described =
+            group.Type == "share" ? admin.DescribeShareGroupsAsync([group.Id], cancellationToken: context.Stop)
+            : group.HasOtherProtocol ? admin.DescribeClassicGroupsAsync([group.Id], cancellationToken: context.Stop)
+            : admin.DescribeConsumerGroupsAsync([group.Id], cancellationToken: context.Stop);
+        return (await described)[group.Id];
+    }
+
     private async Task<GroupDetail> DetailAsync(RouteContext context, ClusterView view, GroupRow group)
     {
-        var members = await MembersAsync(context, group);
+        var members = (await DescribeGroupAsync(context, group)).Value.Members;
         var readers = members
             .SelectMany(member => member.Assignment.Select(partition => (partition, member.ClientId)))
             .ToLookup(one => one.partition, one => one.ClientId);
@@ -207,7 +205,12 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         if (await FindGroupAsync(context) is not var (view, group))
             return null;
         var reset = context.Read(ConsoleJson.Default.GroupReset);
-        var committed = view.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
+        if (!view.Sample.Committed.TryGetValue(group.Id, out var committed))
+        {
+            // Reports the cause, such as a missing ACL.
+            _ = (await DescribeGroupAsync(context, group)).Value;
+            throw new KafkaException(ErrorCode.CoordinatorNotAvailable, $"The committed offsets of {group.Id} are unavailable. Try again.");
+        }
         var wanted =
             reset.Topic is null ? committed.Keys
             : view.Sample.Topics.TryGetValue(reset.Topic, out var topic)

@@ -23,6 +23,9 @@ internal sealed record RouteContext(HttpRequest Request, Route Route, string[] S
     /// <summary>The ID of the cluster that authorized this request, or null if the route requires no cluster ACL.</summary>
     public string? ClusterId { get; init; }
 
+    /// <summary>The path prefix of the browser's URLs, without a trailing slash.</summary>
+    public string Prefix { get; init; } = "";
+
     public bool IsKorean => (CookieOf(Request, "language") ?? Request.Header("Accept-Language") ?? "").StartsWith("ko", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>The path segment that matched a parameter of the route's pattern.</summary>

@@ -36,13 +36,13 @@ internal sealed class SessionRoutes(SessionStore sessions, SignInThrottle thrott
             return ApiResults.Failed(401, "Incorrect user name or password.");
         throttle.Succeed(attempt);
         await sessions.SignOutAsync(TokenOf(context.Request));
-        return WithCookie(Describe(login.User), context.Request, token);
+        return WithCookie(Describe(login.User), context, token);
     }
 
     public async Task<HttpAnswer?> SignOutAsync(RouteContext context)
     {
         await sessions.SignOutAsync(TokenOf(context.Request));
-        return WithCookie(ApiResults.Done(""), context.Request, "; Max-Age=0");
+        return WithCookie(ApiResults.Done(""), context, "; Max-Age=0");
     }
 
     // The console serves plain HTTP behind a TLS proxy. A forged header only restricts the sender's own cookie.
@@ -53,9 +53,11 @@ internal sealed class SessionRoutes(SessionStore sessions, SignInThrottle thrott
 
     private HttpAnswer Describe(string? user) => ApiResults.Json(new Session(user, sessions.RequiresSignIn, isReadOnly), ConsoleJson.Default.Session);
 
-    private HttpAnswer WithCookie(HttpAnswer response, HttpRequest request, string value)
+    private HttpAnswer WithCookie(HttpAnswer response, RouteContext context, string value)
     {
-        response.AddHeader("Set-Cookie", $"{cookie}={value}; Path=/; HttpOnly; SameSite=Strict{(IsHttps(request) ? "; Secure" : "")}");
+        // Other applications behind the same proxy must not receive the cookie.
+        var path = context.Prefix.Length > 0 ? context.Prefix : "/";
+        response.AddHeader("Set-Cookie", $"{cookie}={value}; Path={path}; HttpOnly; SameSite=Strict{(IsHttps(context.Request) ? "; Secure" : "")}");
         return response;
     }
 }

@@ -46,7 +46,7 @@ internal static class TopicRoutes
     {
         var sample = view.Sample;
         var partitions = Paging.Of(query, sample.Topics[name].Partitions).Select(partition => RowOf(sample, name, partition));
-        return new TopicDetail(view.Topic(name), [.. partitions], [.. view.ReadersOf(name).Select(view.Group)]);
+        return new TopicDetail(view.Topic(name), [.. partitions], [.. view.GroupsOf(name)]);
     }
 
     public static PartitionRow RowOf(ClusterSample sample, string topic, PartitionDescription partition)
@@ -60,7 +60,10 @@ internal static class TopicRoutes
             sample.FirstOffsets.GetValueOrDefault(key),
             sample.NextOffsets.GetValueOrDefault(key),
             sample.SizeOf(topic, partition)
-        );
+        )
+        {
+            HasOffsets = sample.OffsetRangeOf(key) is not null,
+        };
     }
 
     public static async Task<HttpAnswer?> ConfigsAsync(RouteContext context)

@@ -27,7 +27,7 @@ internal sealed class SessionClients : IAsyncDisposable
         foreach (var name in (string[])["request.timeout.ms", "default.api.timeout.ms"])
             quick.TryAdd(name, TimeoutMs);
         _admin = new AdminClient(AdminClientOptions.Parse(quick), environment);
-        Watch = new ClusterMonitor(_admin, environment.Time);
+        Watch = new ClusterMonitor(_admin, new AdminClient(AdminClientOptions.Parse(quick), environment), environment.Time);
         Flow = new FlowMonitor(_admin, environment.Time);
         // Viewing a page must not auto-create a topic.
         Search = new RecordSearch(ConsumerOptions.Parse(new Dictionary<string, string>(quick) { ["allow.auto.create.topics"] = "false" }), environment);

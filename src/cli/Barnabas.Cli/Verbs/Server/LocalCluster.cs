@@ -28,7 +28,7 @@ internal sealed class LocalCluster(
     string folder,
     int nodes,
     IReadOnlyDictionary<string, string> overrides,
-    Uri? console
+    ConsoleListener? console
 )
 {
     public const int MaxNodes = 9;
@@ -91,7 +91,7 @@ internal sealed class LocalCluster(
         }
     }
 
-    private async Task<NodeConsole?> StartConsoleAsync(Uri url, List<string> files)
+    private async Task<NodeConsole?> StartConsoleAsync(ConsoleListener url, List<string> files)
     {
         // Each node has its own file, and the console connects to all of them.
         var nodeAccess = files.ConvertAll(file => NodeConsoleAccess.Of(BrokerConfig.Create(PropertiesFile.Load(file))));

@@ -52,9 +52,10 @@ internal sealed class StartVerb : Verb
         var consoleListener = parser.Value(
             "console-listener",
             "String: url",
-            $"Where the web console listens; {NodeConsole.NoListener} for no console.",
+            $"Where the web console listens, with an optional base path; {NodeConsole.NoListener} for no console.",
             "http://localhost:8080"
         );
+        var consoleHosts = parser.Value("console-allowed-hosts", "String: hosts", ConsoleListener.AllowedHostsHelp);
         var inContainer = parser.Flag(
             "in-container",
             "Listens on all addresses, and takes the node's configuration from KAFKA_ variables, as Kafka's container images do."
@@ -68,7 +69,7 @@ internal sealed class StartVerb : Verb
         ProcessThreading.DisableInlineCompletions();
         var set = options.ValuesOf(overrides).SelectMany(text => (string[])["--override", text]).ToList();
         var folder = Path.GetFullPath(options.Required(data));
-        var consoleUrl = NodeConsole.Parse(options.Required(consoleListener));
+        var consoleUrl = NodeConsole.Parse(options.Required(consoleListener), options.ValuesOf(consoleHosts));
         if (options.IntOf(nodes) is < 1 or > LocalCluster.MaxNodes)
             throw new VerbException($"--nodes must be between 1 and {LocalCluster.MaxNodes}");
         LocalCluster.CheckFolder(folder, options.IntOf(nodes));
@@ -196,7 +197,7 @@ internal sealed class StartVerb : Verb
 
     private static async Task<(NodeConsole? Console, string? Problem)> StartConsoleAsync(
         VerbContext context,
-        Uri url,
+        ConsoleListener url,
         bool isInContainer,
         Func<ConsoleOptions> options,
         ClientEnvironment clients

@@ -33,8 +33,15 @@ internal sealed class ConsoleVerb : Verb
         var readOnly = parser.Flag("read-only", "Disallow changes to the cluster.");
         var host = parser.Value("host", "String: host", "The host to listen on.", "localhost");
         var port = parser.Value("port", "Integer: port", "The port to listen on; 0 picks a free port.", "8080");
+        var basePath = parser.Value(
+            "base-path",
+            "String: path",
+            "The URL prefix behind a reverse proxy, such as /kafka. Defaults to the X-Forwarded-Prefix header."
+        );
+        var allowedHosts = parser.Value("allowed-hosts", "String: hosts", ConsoleListener.AllowedHostsHelp);
         if (parser.ParseOrPrint(context, arguments, needsArguments: false) is not { } options)
             return 0;
+        var published = ConsoleListener.ParseAddress(options.ValueOf(basePath) ?? "", options.ValuesOf(allowedHosts));
         var properties = ToolClients.LoadProperties(options.ValueOf(config));
         if (options.ValueOf(server) is { } servers)
             properties["bootstrap.servers"] = servers;
@@ -52,13 +59,14 @@ internal sealed class ConsoleVerb : Verb
             new ConsoleOptions
             {
                 Pages = pages,
+                Address = published,
                 Properties = properties,
                 Connect = worker,
                 IsReadOnly = options.Has(readOnly),
             },
             ToolEnvironment.Of(context)
         );
-        var address = string.Create(CultureInfo.InvariantCulture, $"http://{options.Required(host)}:{console.EndPoint.Port}");
+        var address = string.Create(CultureInfo.InvariantCulture, $"http://{options.Required(host)}:{console.EndPoint.Port}{published.BasePath}");
         await console.CheckAsync(context.Stop);
         if (!console.RequiresSignIn && SharedIdentityNotice(properties, hasOwnLogin, worker, console.EndPoint.Address, options.Has(readOnly)) is { } notice)
             context.Error.WriteLine(notice);

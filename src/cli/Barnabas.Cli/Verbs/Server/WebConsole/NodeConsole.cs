@@ -23,24 +23,34 @@ internal sealed class NodeConsole : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _serving;
 
-    private NodeConsole(string host, ITransportListener listener, Func<ConsoleOptions> options, ClientEnvironment environment, Action visited)
+    private NodeConsole(ConsoleListener settings, ITransportListener listener, Func<ConsoleOptions> options, ClientEnvironment environment, Action visited)
     {
-        (_listener, Address) = (listener, string.Create(CultureInfo.InvariantCulture, $"http://{host}:{listener.LocalEndPoint.Port}"));
-        _serving = ServeAsync(host, options, environment, visited);
+        (_listener, Address) = (
+            listener,
+            string.Create(CultureInfo.InvariantCulture, $"http://{settings.Url.Host}:{listener.LocalEndPoint.Port}{settings.Address.BasePath}")
+        );
+        _serving = ServeAsync(settings.Url.Host, () => options() with { Address = settings.Address }, environment, visited);
     }
 
     /// <summary>The console's URL.</summary>
     public string Address { get; }
 
     /// <summary>Starts listening. Falls back to another port if the requested one is in use.</summary>
-    /// <param name="url">The listener URL, as http://HOST:PORT.</param>
+    /// <param name="settings">The listener.</param>
     /// <param name="isInContainer">Whether to bind all interfaces, for a published container port. The console's address still uses the URL's host.</param>
     /// <param name="options">Creates the console options. Called on the first connection.</param>
     /// <param name="environment">The transport, clock and loggers for connecting to the node.</param>
     /// <param name="visited">Called on the first connection.</param>
     /// <exception cref="TransportException">The address cannot be bound.</exception>
-    public static async Task<NodeConsole> StartAsync(Uri url, bool isInContainer, Func<ConsoleOptions> options, ClientEnvironment environment, Action visited)
+    public static async Task<NodeConsole> StartAsync(
+        ConsoleListener settings,
+        bool isInContainer,
+        Func<ConsoleOptions> options,
+        ClientEnvironment environment,
+        Action visited
+    )
     {
+        var url = settings.Url;
         var transport = new SocketTransport();
         var host = isInContainer ? "0.0.0.0" : url.Host;
         ITransportListener listener;
@@ -52,14 +62,15 @@ internal sealed class NodeConsole : IAsyncDisposable
         {
             listener = await transport.ListenAsync(host, 0);
         }
-        return new NodeConsole(url.Host, listener, options, environment, visited);
+        return new NodeConsole(settings, listener, options, environment, visited);
     }
 
-    /// <summary>Parses --console-listener. Returns null for <c>none</c>.</summary>
+    /// <summary>Parses --console-listener, whose path is the base path. Returns null for <c>none</c>.</summary>
     /// <exception cref="VerbException">The URL is invalid.</exception>
-    public static Uri? Parse(string text) =>
+    public static ConsoleListener? Parse(string text, IEnumerable<string> allowedHosts) =>
         text.Equals(NoListener, StringComparison.OrdinalIgnoreCase) ? null
-        : Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out var url) && url.Scheme == "http" ? url
+        : Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out var url) && url.Scheme == "http"
+            ? new(url, ConsoleListener.ParseAddress(url.AbsolutePath, allowedHosts))
         : throw new VerbException($"--console-listener must be http://HOST:PORT or {NoListener}, not {text}");
 
     /// <summary>The options of a node's console.</summary>

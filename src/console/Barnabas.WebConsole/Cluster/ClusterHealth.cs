@@ -1,0 +1,57 @@
+using Barnabas.Client.Admin;
+using Barnabas.Operations.Health;
+using Barnabas.Operations.Snapshots;
+using Barnabas.Protocol;
+using Barnabas.WebConsole.Contracts;
+
+namespace Barnabas.WebConsole.Cluster;
+
+/// <summary>Runs the checks of <c>barnabas cluster health</c> on a sample, and converts the findings to problems that the pages can translate.</summary>
+internal static class ClusterHealth
+{
+    public static IEnumerable<Problem> Check(ClusterSample sample) =>
+        HealthChecks
+            .FindProblems(ToState(sample))
+            .SelectMany(ToProblems)
+            .Where(problem => problem.Kind != ProblemKind.NoQuorum || sample.Controller.IsUnreachable)
+            .Distinct();
+
+    private static ClusterState ToState(ClusterSample sample)
+    {
+        var brokers = sample.Cluster.Nodes.Select(node => new BrokerState(node.Id, node.Rack, sample.IsLive(node.Id))
+        {
+            Directories = sample.Disks.GetValueOrDefault(node.Id) ?? new Dictionary<string, LogDirectory>(),
+        });
+        Dictionary<TopicPartition, long> noSizes = [];
+        var partitions =
+            from topic in sample.Topics.Values
+            from partition in topic.Partitions
+            let state = TopicReader.ToState(topic, partition, sample.MinIsr.GetValueOrDefault(topic.Name, 1), noSizes)
+            let move = sample.Controller.Reassignments?.GetValueOrDefault(state.Id)
+            select move is null ? state : state with { Adding = move.AddingReplicas, Removing = move.RemovingReplicas };
+        return new ClusterState(brokers.ToDictionary(broker => broker.Id), [.. partitions], sample.Controller.Quorum);
+    }
+
+    private static IEnumerable<Problem> ToProblems(Finding finding)
+    {
+        return finding.Code switch
+        {
+            "no-quorum" => [new(ProblemKind.NoQuorum, null, null, 1)],
+            "broker-down" => ForNodes(ProblemKind.NodeSilent),
+            "voter-down" => ForNodes(ProblemKind.VoterDown),
+            "log-dir-offline" => ForNodes(ProblemKind.DirectoryOffline),
+            "disk-almost-full" => ForNodes(ProblemKind.DiskNearlyFull),
+            "partition-offline" => ForPartitions(ProblemKind.NoLeader),
+            "under-min-isr" => ForPartitions(ProblemKind.UnderMinIsr),
+            "under-replicated" => ForPartitions(ProblemKind.UnderReplicated),
+            "reassignment-stalled" => ForPartitions(ProblemKind.ReassignmentStalled),
+            "internal-single-replica" => ForPartitions(ProblemKind.InternalSingleReplica),
+            _ => [new(ProblemKind.Other, finding.ToString(), null, 1)],
+        };
+
+        IEnumerable<Problem> ForNodes(ProblemKind kind) => finding.Nodes.Select(node => new Problem(kind, null, null, node));
+
+        IEnumerable<Problem> ForPartitions(ProblemKind kind) =>
+            [new(kind, finding.Partitions.Select(id => id.Topic).Distinct().ToList() is [var only] ? only : null, null, finding.Partitions.Count)];
+    }
+}

@@ -1,0 +1,82 @@
+using System.Net;
+using System.Text.RegularExpressions;
+using Barnabas.Web;
+
+namespace Barnabas.WebConsole;
+
+/// <summary>The host names and the path under which browsers reach the console. Immutable.</summary>
+public sealed partial class ConsoleAddress
+{
+    private const string AnyHost = "*";
+
+    private static readonly string[] LocalNames = ["localhost", "127.0.0.1", "[::1]"];
+
+    private readonly string[] _hosts;
+
+    private ConsoleAddress(string basePath, string[] hosts) => (BasePath, _hosts) = (basePath, hosts);
+
+    /// <summary>No base path. A console on loopback accepts only local host names, and any other console accepts all.</summary>
+    public static ConsoleAddress Default { get; } = new("", []);
+
+    /// <summary>The path prefix without a trailing slash, such as <c>/kafka</c>. Empty for none.</summary>
+    public string BasePath { get; }
+
+    /// <summary>Parses the settings.</summary>
+    /// <param name="basePath">The path prefix, or an empty string.</param>
+    /// <param name="allowedHosts">Comma-separated lists of the accepted host names in addition to the local ones. <c>*</c> accepts all.</param>
+    /// <exception cref="FormatException">The path or a host name is invalid.</exception>
+    public static ConsoleAddress Parse(string basePath, IEnumerable<string> allowedHosts)
+    {
+        ArgumentNullException.ThrowIfNull(basePath);
+        return new(
+            ParsePath(basePath, "The console's base path"),
+            [.. allowedHosts.SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries)).Select(ParseHost)]
+        );
+    }
+
+    /// <summary>Completes the host names for a listener.</summary>
+    internal ConsoleAddress ForListener(string host, IPAddress address)
+    {
+        var isRestricted = _hosts.Length > 0 || IPAddress.IsLoopback(address) || LocalNames.Contains(host, StringComparer.OrdinalIgnoreCase);
+        return new(BasePath, isRestricted ? [.. LocalNames, host, .. _hosts] : [AnyHost]);
+    }
+
+    /// <summary>Whether a Host header is accepted. Its port is ignored.</summary>
+    internal bool Allows(string header)
+    {
+        var host = header.StartsWith('[') ? header[..(header.IndexOf(']', StringComparison.Ordinal) + 1)] : header.Split(':')[0];
+        return _hosts.Contains(AnyHost) || _hosts.Contains(host, StringComparer.OrdinalIgnoreCase);
+    }
+
+    /// <summary>The prefix of the browser's URLs. It contains no character that needs escaping in HTML or in a cookie.</summary>
+    /// <exception cref="FormatException">The X-Forwarded-Prefix header is invalid.</exception>
+    internal string PrefixOf(HttpRequest request) =>
+        BasePath.Length > 0 ? BasePath : ParsePath(request.Header("X-Forwarded-Prefix") ?? "", "X-Forwarded-Prefix");
+
+    /// <summary>Removes the base path, unless the proxy has already done so.</summary>
+    internal HttpRequest RemoveBasePath(HttpRequest request) =>
+        request.Path == BasePath ? request with { Target = "/" + request.Target[BasePath.Length..] }
+        : request.Path.StartsWith(BasePath + "/", StringComparison.Ordinal) ? request with { Target = request.Target[BasePath.Length..] }
+        : request;
+
+    private static string ParsePath(string text, string subject)
+    {
+        var path = (text.StartsWith('/') ? text : "/" + text).TrimEnd('/');
+        return SafePath().IsMatch(path)
+            ? path
+            : throw new FormatException($"{subject} must be a path such as /kafka, with only letters, digits and . _ ~ : @ -");
+    }
+
+    private static string ParseHost(string text) =>
+        Uri.CheckHostName(text) switch
+        {
+            UriHostNameType.IPv6 => $"[{IPAddress.Parse(text)}]",
+            UriHostNameType.Unknown when text != AnyHost => throw new FormatException(
+                $"An allowed host must be a name or an address without a scheme or port, or *, not \"{text}\""
+            ),
+            _ => text,
+        };
+
+    [GeneratedRegex(@"^(/[A-Za-z0-9_~@-][A-Za-z0-9._~:@-]*)*\z")]
+    private static partial Regex SafePath();
+}

@@ -1,0 +1,57 @@
+namespace Barnabas.WebConsole.Contracts;
+
+/// <summary>A cluster problem, which the page formats as a localized message.</summary>
+/// <param name="Kind">The kind of problem.</param>
+/// <param name="Subject">The affected topic, group or connector, or null if there are several.</param>
+/// <param name="Topic">The topic on which a group's lag is growing, or null for other problems.</param>
+/// <param name="Figure">A count, a node ID or a rate in records per second, depending on the kind.</param>
+public sealed record Problem(ProblemKind Kind, string? Subject, string? Topic, double Figure);
+
+/// <summary>The kinds of cluster problems, the most severe first.</summary>
+public enum ProblemKind
+{
+    /// <summary>No active controller responds.</summary>
+    NoQuorum,
+
+    /// <summary>Partitions are offline because they have no leader.</summary>
+    NoLeader,
+
+    /// <summary>Partitions reject acks=all writes.</summary>
+    UnderMinIsr,
+
+    /// <summary>A log directory is offline.</summary>
+    DirectoryOffline,
+
+    /// <summary>A broker is fenced, unreachable or unregistered.</summary>
+    NodeSilent,
+
+    /// <summary>A connector or one of its tasks has failed.</summary>
+    ConnectorFailed,
+
+    /// <summary>Partitions are under-replicated.</summary>
+    UnderReplicated,
+
+    /// <summary>A controller is offline or lagging.</summary>
+    VoterDown,
+
+    /// <summary>Reassignments need a broker that is down.</summary>
+    ReassignmentStalled,
+
+    /// <summary>A Connect worker that had connectors no longer reports them.</summary>
+    ConnectUnreachable,
+
+    /// <summary>A running connector or task waits for an external system, or reports a warning.</summary>
+    ConnectorBlocked,
+
+    /// <summary>The lag of a consumer group is growing.</summary>
+    FallingBehind,
+
+    /// <summary>A volume is nearly full.</summary>
+    DiskNearlyFull,
+
+    /// <summary>Internal topics are not replicated, although the cluster has several brokers.</summary>
+    InternalSingleReplica,
+
+    /// <summary>A health finding without a translation. The subject is its text.</summary>
+    Other,
+}

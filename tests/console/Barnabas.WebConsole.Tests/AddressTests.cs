@@ -1,0 +1,71 @@
+using System.Net;
+using Barnabas.Testing;
+
+namespace Barnabas.WebConsole.Tests;
+
+public sealed class AddressTests
+{
+    [Fact]
+    public async Task Names_with_dots_are_pages_and_missing_files_are_not()
+    {
+        await using var console = await TestConsole.StartAsync();
+        foreach (var path in (string[])["/topics/shop.orders", "/topics/events.json", "/groups/a%2Fapp.js", "/index.html"])
+            Assert.Equal(TestConsole.FirstPage, await (await console.SendAsync(path)).Content.ReadAsStringAsync());
+        Assert.Equal(HttpStatusCode.NotFound, (await console.SendAsync("/_framework/old.wasm")).StatusCode);
+    }
+
+    [Fact]
+    public async Task Base_path_works_whether_or_not_the_proxy_removes_it()
+    {
+        await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default);
+        await using var console = await StandaloneConsole.StartAsync(broker.BootstrapServers, ConsoleAddress.Parse("console/", []));
+        foreach (var prefix in (string[])["", "/console"])
+        {
+            Assert.Equal("styles", await console.Http.GetStringAsync(prefix + "/console.css"));
+            Assert.Contains(broker.ClusterId, await console.Http.GetStringAsync(prefix + "/api/cluster"), StringComparison.Ordinal);
+            Assert.StartsWith("""<base href="/console/" />""", await console.Http.GetStringAsync(prefix + "/topics/a.b"), StringComparison.Ordinal);
+            Assert.Contains("""<a href="/console/topics">""", await console.Http.GetStringAsync(prefix + "?a=1"), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Forwarded_prefix_scopes_the_cookie_and_must_be_a_plain_path()
+    {
+        await using var console = await TestConsole.StartAsync();
+        using var response = await console.SendAsync("/api/session", HttpMethod.Delete, ("X-Forwarded-Prefix", "/tools/kafka/"));
+        Assert.Contains("; Path=/tools/kafka;", response.Headers.GetValues("Set-Cookie").Single(), StringComparison.Ordinal);
+        foreach (var prefix in (string[])["//other.example", "https://other.example", "/a\"><b>", "/a/../b", "/a;b", "/\\b"])
+            Assert.Equal(HttpStatusCode.BadRequest, (await console.SendAsync("/", headers: ("X-Forwarded-Prefix", prefix))).StatusCode);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", null, "kafka.example", false)]
+    [InlineData("127.0.0.1", "a.example, kafka.example", "Kafka.example:8443", true)]
+    [InlineData("127.0.0.1", "*", "kafka.example", true)]
+    [InlineData("0.0.0.0", null, "kafka.example", true)]
+    [InlineData("0.0.0.0", "kafka.example", "other.example", false)]
+    [InlineData("0.0.0.0", "kafka.example", "localhost:8080", true)]
+    [InlineData("0.0.0.0", "2001:db8:0::1", "[2001:db8::1]:8080", true)]
+    public void Allowed_hosts_apply_to_any_listener(string listener, string? allowed, string header, bool expected) =>
+        Assert.Equal(expected, ConsoleAddress.Parse("", allowed is null ? [] : [allowed]).ForListener(listener, IPAddress.Parse(listener)).Allows(header));
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("https://kafka.example")]
+    [InlineData("kafka.example:8080")]
+    [InlineData("*.example")]
+    public void An_allowed_host_that_could_never_match_is_rejected(string host) => Assert.Throws<FormatException>(() => ConsoleAddress.Parse("", [host]));
+
+    [Theory]
+    [InlineData("kafka.example:81", "kafka.example:81", HttpStatusCode.OK)]
+    [InlineData("kafka.example:82", "kafka.example:81", HttpStatusCode.Forbidden)]
+    [InlineData("other.example", "other.example", HttpStatusCode.Forbidden)]
+    public async Task Origin_may_match_an_allowed_forwarded_host(string origin, string forwarded, HttpStatusCode expected)
+    {
+        await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default);
+        await using var console = await StandaloneConsole.StartAsync(broker.BootstrapServers, ConsoleAddress.Parse("", ["kafka.example"]));
+        console.Http.DefaultRequestHeaders.Add("Origin", "http://" + origin);
+        console.Http.DefaultRequestHeaders.Add("X-Forwarded-Host", forwarded);
+        Assert.Equal(expected, (await console.Http.GetAsync("/api/session")).StatusCode);
+    }
+}
