@@ -98,9 +98,6 @@ internal static class SchemaJson
 
     public static string Abbreviate(JsonElement value) => Abbreviate(value.GetRawText());
 
-    /// <summary>The length of a value's text in bytes.</summary>
-    public static int SizeOf(JsonElement value) => System.Runtime.InteropServices.JsonMarshal.GetRawUtf8Value(value).Length;
-
     private static JsonElement Parse(ReadOnlySpan<byte> json, JsonCommentHandling comments)
     {
         if (json.StartsWith(Encoding.UTF8.Preamble))

@@ -1,5 +1,6 @@
 using Barnabas.SchemaRegistry;
 using Barnabas.Schemas.Avro;
+using Barnabas.Schemas.Json;
 
 namespace Barnabas.Schemas;
 
@@ -19,6 +20,7 @@ internal static class SchemaParser
         return type switch
         {
             SchemaType.Avro => AvroSchema.Parse(text, references, validate),
+            SchemaType.Json => JsonSchema.Parse(text, references, validate),
             _ => throw new InvalidSchemaException($"Unsupported schema type {type}."),
         };
     }

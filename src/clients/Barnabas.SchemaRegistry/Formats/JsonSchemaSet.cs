@@ -4,129 +4,179 @@ using System.Text.Json;
 
 namespace Barnabas.SchemaRegistry.Formats;
 
-/// <summary>A subschema and the base URI for its references.</summary>
-internal readonly record struct JsonSchemaPart(JsonElement Schema, Uri Base);
-
-/// <summary>A JSON Schema and its referenced schemas, keyed by URI. References are loaded only from the registry.</summary>
+/// <summary>A JSON Schema and its referenced schemas. A URI is only a lookup key and is never opened. Thread-safe.</summary>
 internal sealed class JsonSchemaSet
 {
     private const int MaxReferences = 1000;
+    private const int MaxValues = 500_000;
+    private const int MaxResources = 10_000;
+    private const int MaxUriLength = 2048;
 
     // The base URI for schemas without an id.
     private static readonly Uri s_defaultBaseUri = new("schema://registry/");
 
-    private readonly Dictionary<string, JsonSchemaPart> _parts = [];
-    private readonly ConcurrentDictionary<(Uri Base, string Reference), JsonSchemaPart> _found = new();
+    private readonly Dictionary<string, JsonSchemaResource> _byAddress = [];
+    private readonly Dictionary<string, JsonSchemaResource> _byName = [];
+    private readonly ConcurrentDictionary<(JsonSchemaResource From, string Reference), JsonSchemaPart> _found = new();
+    private int _values;
+    private int _resources;
 
-    private JsonSchemaSet(JsonElement root)
+    /// <exception cref="InvalidDataException">The schemas exceed a limit.</exception>
+    public JsonSchemaSet(JsonElement root, IEnumerable<(string Name, JsonElement Schema)> references)
     {
-        // Up to draft 7, keywords next to $ref are ignored.
-        var draft = root.ValueKind == JsonValueKind.Object && root.TryGetProperty("$schema", out var name) ? name.GetString() ?? "" : "";
-        IsReferenceAlone = !draft.Contains("/draft/20", StringComparison.Ordinal);
-        Root = new(root, AddressOf(root, s_defaultBaseUri));
+        Root = AddDocument(root, s_defaultBaseUri, JsonSchemaDraft.UpToDraft7);
+        foreach (var (name, schema) in references)
+            _byName.TryAdd(name.TrimEnd('#'), AddDocument(schema, Combine(Root.Resource.Address, name) ?? s_defaultBaseUri, Root.Resource.Draft).Resource);
+    }
+
+    private enum Role
+    {
+        Document,
+        Schema,
+        SchemasByName,
+        Data,
     }
 
     public JsonSchemaPart Root { get; }
 
-    public bool IsReferenceAlone { get; }
+    public JsonPatterns Patterns { get; } = new();
 
     /// <exception cref="JsonException">A schema is invalid.</exception>
     public static async Task<JsonSchemaSet> LoadAsync(SchemaDefinition definition, SchemaRegistryClient registry)
     {
-        var set = new JsonSchemaSet(Parse(definition.Text));
-        set.Add(set.Root.Schema, s_defaultBaseUri);
-        await set.AddReferencesAsync(definition, [], registry);
-        return set;
-    }
-
-    /// <summary>Resolves a reference against a base URI.</summary>
-    /// <exception cref="InvalidDataException">The reference cannot be resolved.</exception>
-    public JsonSchemaPart Find(string reference, Uri from) =>
-        _found.GetOrAdd((from, reference), static (key, set) => set.Resolve(key.Reference, key.Base), this);
-
-    /// <summary>Returns the base URI of a schema.</summary>
-    public Uri AddressOf(JsonElement schema, Uri outer) => IdOf(schema) is { } id && !id.StartsWith('#') ? WithoutFragment(new Uri(outer, id)) : outer;
-
-    private static JsonElement Parse(string text)
-    {
-        using var document = JsonDocument.Parse(text);
-        return document.RootElement.Clone();
-    }
-
-    private static Uri WithoutFragment(Uri address) => address.Fragment.Length == 0 ? address : new Uri(address.AbsoluteUri[..^address.Fragment.Length]);
-
-    private string? IdOf(JsonElement schema)
-    {
-        if (schema.ValueKind != JsonValueKind.Object || (IsReferenceAlone && schema.TryGetProperty("$ref", out _)))
-            return null;
-        return TextOf(schema, "$id") ?? TextOf(schema, "id");
-    }
-
-    private static string? TextOf(JsonElement schema, string keyword) =>
-        schema.TryGetProperty(keyword, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
-
-    private async Task AddReferencesAsync(SchemaDefinition definition, HashSet<(string Subject, int Version)> known, SchemaRegistryClient registry)
-    {
-        foreach (var reference in definition.References)
+        var documents = new OrderedDictionary<string, JsonElement>();
+        var pending = new Queue<SchemaReference>(definition.References);
+        while (pending.TryDequeue(out var reference))
         {
-            if (!known.Add((reference.Subject, reference.Version)))
+            if (documents.ContainsKey(reference.Name))
                 continue;
-            if (known.Count > MaxReferences)
+            if (documents.Count == MaxReferences)
                 throw new InvalidDataException($"the schema refers to more than {MaxReferences} other schemas");
             var referred = await registry.GetReferencedAsync(reference);
-            var schema = Parse(referred.Text);
-            var address = new Uri(Root.Base, reference.Name);
-            _parts.TryAdd(address.AbsoluteUri, new(schema, AddressOf(schema, address)));
-            Add(schema, address);
-            await AddReferencesAsync(referred, known, registry);
+            documents.Add(reference.Name, JsonElement.Parse(referred.Text));
+            foreach (var next in referred.References)
+                pending.Enqueue(next);
         }
+        return new(JsonElement.Parse(definition.Text), documents.Select(document => (document.Key, document.Value)));
     }
 
-    // Indexes every subschema that has an id or an anchor.
-    private void Add(JsonElement schema, Uri outer)
+    /// <summary>Resolves a reference that appears in the given subschema.</summary>
+    /// <exception cref="InvalidDataException">The reference cannot be resolved.</exception>
+    public JsonSchemaPart Find(string reference, JsonSchemaPart from) =>
+        _found.GetOrAdd((from.Resource, reference), static (key, set) => set.Resolve(key.Reference, key.From), this);
+
+    private JsonSchemaPart AddDocument(JsonElement json, Uri address, JsonSchemaDraft inherited)
     {
-        if (schema.ValueKind == JsonValueKind.Array)
-        {
-            foreach (var item in schema.EnumerateArray())
-                Add(item, outer);
-        }
-        if (schema.ValueKind != JsonValueKind.Object)
-            return;
-        var address = AddressOf(schema, outer);
-        if (address != outer || ReferenceEquals(outer, s_defaultBaseUri))
-            _parts.TryAdd(address.AbsoluteUri, new(schema, address));
-        if (IdOf(schema) is ['#', ..] name)
-            _parts.TryAdd(address.AbsoluteUri + name, new(schema, address));
-        if (TextOf(schema, "$anchor") is { } anchor)
-            _parts.TryAdd($"{address.AbsoluteUri}#{anchor}", new(schema, address));
-        foreach (var member in schema.EnumerateObject())
-        {
-            if (member.Name is not ("enum" or "const" or "default" or "examples"))
-                Add(member.Value, address);
-        }
+        var draft = DraftOf(json) ?? inherited;
+        var resource = AddResource(Combine(address, IdOf(json, draft)) ?? address, draft, null);
+        _byAddress.TryAdd(address.AbsoluteUri, resource);
+        return Add(json, resource, Role.Document);
     }
 
-    private JsonSchemaPart Resolve(string reference, Uri from)
+    private JsonSchemaResource AddResource(Uri address, JsonSchemaDraft draft, JsonSchemaResource? outer)
     {
-        var target = new Uri(from, reference);
-        var fragment = Uri.UnescapeDataString(target.Fragment);
-        var isName = fragment.Length > 1 && fragment[1] != '/';
-        if (!_parts.TryGetValue(WithoutFragment(target).AbsoluteUri + (isName ? fragment : ""), out var part))
-            throw Missing(reference);
-        foreach (var step in isName ? [] : fragment.Split('/').Skip(1))
+        if (++_resources > MaxResources)
+            throw new InvalidDataException($"the schema has more than {MaxResources} ids");
+        var resource = new JsonSchemaResource(address, draft, outer);
+        _byAddress.TryAdd(address.AbsoluteUri, resource);
+        return resource;
+    }
+
+    private JsonSchemaPart Add(JsonElement json, JsonSchemaResource outer, Role role)
+    {
+        if (++_values > MaxValues)
+            throw new InvalidDataException($"the schema has more than {MaxValues} JSON values");
+        var isSchema = role is Role.Document or Role.Schema && json.ValueKind == JsonValueKind.Object;
+        var id = isSchema ? IdOf(json, outer.Draft) : null;
+        var resource =
+            role == Role.Schema && Combine(outer.Address, id) is { } address && address != outer.Address
+                ? AddResource(address, DraftOf(json) ?? outer.Draft, outer)
+                : outer;
+        JsonSchemaPart part = json.ValueKind switch
         {
-            var name = step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal);
-            var outer = part.Schema;
-            var inner = outer.ValueKind switch
-            {
-                JsonValueKind.Object when outer.TryGetProperty(name, out var member) => member,
-                JsonValueKind.Array when uint.TryParse(name, CultureInfo.InvariantCulture, out var at) && at < outer.GetArrayLength() => outer[(int)at],
-                _ => throw Missing(reference),
-            };
-            part = new(inner, AddressOf(inner, part.Base));
+            JsonValueKind.Array => new(json, resource) { Items = [.. json.EnumerateArray().Select(item => Add(item, resource, RoleOf("", role)))] },
+            JsonValueKind.Object => new(json, resource) { Members = AddMembers(json, resource, role) },
+            _ => new(json, resource),
+        };
+        if (role == Role.Document || resource != outer)
+            resource.Anchors[""] = part;
+        foreach (var anchor in isSchema ? new[] { SplitFragment(id ?? "").Fragment, part["$anchor"]?.Text, part["$dynamicAnchor"]?.Text } : [])
+        {
+            if (!string.IsNullOrEmpty(anchor))
+                resource.Anchors.TryAdd(anchor, part);
         }
         return part;
     }
 
-    private static InvalidDataException Missing(string reference) => new($"the schema reference {reference} cannot be resolved");
+    private OrderedDictionary<string, JsonSchemaPart> AddMembers(JsonElement json, JsonSchemaResource resource, Role role)
+    {
+        var members = new OrderedDictionary<string, JsonSchemaPart>();
+        foreach (var member in json.EnumerateObject())
+            members[member.Name] = Add(member.Value, resource, RoleOf(member.Name, role));
+        return members;
+    }
+
+    private static Role RoleOf(string key, Role parent) =>
+        (parent, key) switch
+        {
+            (Role.SchemasByName, _) => Role.Schema,
+            (Role.Data, _) or (_, "enum" or "const" or "default" or "examples") => Role.Data,
+            (_, "properties" or "patternProperties" or "definitions" or "$defs" or "dependencies" or "dependentSchemas") => Role.SchemasByName,
+            _ => Role.Schema,
+        };
+
+    private JsonSchemaPart Resolve(string reference, JsonSchemaResource from)
+    {
+        if (reference.Length > MaxUriLength)
+            throw new InvalidDataException($"a schema reference is longer than {MaxUriLength} characters");
+        var (path, fragment) = SplitFragment(reference);
+        // Generators often give every subschema an id, but still write pointers that start at the document.
+        var part =
+            path.Length == 0
+                ? FindFragment(from, fragment) ?? FindFragment(from.Document, fragment)
+                : FindFragment(_byAddress.GetValueOrDefault(Combine(from.Address, path)?.AbsoluteUri ?? "") ?? _byName.GetValueOrDefault(path), fragment);
+        return part ?? throw new InvalidDataException($"the schema reference {SchemaRegistryException.Quote(reference)} cannot be resolved");
+    }
+
+    private static JsonSchemaPart? FindFragment(JsonSchemaResource? resource, string fragment)
+    {
+        var part = fragment.StartsWith('/') ? resource?.Root : null;
+        foreach (var step in fragment.Split('/').Skip(1))
+        {
+            part =
+                part is { IsArray: true } && int.TryParse(step, CultureInfo.InvariantCulture, out var index)
+                    ? part.Items.ElementAtOrDefault(index)
+                    : part?[step.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal)];
+        }
+        return part ?? resource?.Anchors.GetValueOrDefault(fragment);
+    }
+
+    private static (string Path, string Fragment) SplitFragment(string uri) =>
+        uri.IndexOf('#') is >= 0 and var hash ? (uri[..hash], Uri.UnescapeDataString(uri[(hash + 1)..])) : (uri, "");
+
+    private static Uri? Combine(Uri outer, string? relative) =>
+        SplitFragment(relative ?? "").Path is { Length: > 0 and <= MaxUriLength } path
+        && Uri.TryCreate(outer, path, out var uri)
+        && uri.AbsoluteUri.Length <= MaxUriLength
+            ? uri
+            : null;
+
+    private static string? IdOf(JsonElement schema, JsonSchemaDraft draft) =>
+        draft == JsonSchemaDraft.UpToDraft7 && TextOf(schema, "$ref") is not null
+            ? null
+            : TextOf(schema, "$id") ?? (draft == JsonSchemaDraft.UpToDraft7 ? TextOf(schema, "id") : null);
+
+    private static JsonSchemaDraft? DraftOf(JsonElement schema) =>
+        TextOf(schema, "$schema") switch
+        {
+            { } uri when uri.Contains("/draft-0", StringComparison.Ordinal) => JsonSchemaDraft.UpToDraft7,
+            { } uri when uri.Contains("/draft/2019", StringComparison.Ordinal) => JsonSchemaDraft.Draft2019,
+            { } uri when uri.Contains("/draft/20", StringComparison.Ordinal) => JsonSchemaDraft.Draft2020,
+            _ => null,
+        };
+
+    private static string? TextOf(JsonElement schema, string keyword) =>
+        schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty(keyword, out var value) && value.ValueKind == JsonValueKind.String
+            ? value.GetString()
+            : null;
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Barnabas.Protocol;
+using Barnabas.SchemaRegistry.Formats;
 
 namespace Barnabas.Schemas.Avro;
 
@@ -34,7 +35,7 @@ internal static class AvroDefaults
 
     private static bool Matches(AvroType type, JsonElement value, WorkBudget budget, int depth)
     {
-        budget.Spend(1 + (SchemaJson.SizeOf(value) / 16), depth);
+        budget.Spend(1 + (JsonValues.SizeOf(value) / 16), depth);
         switch (type.Kind, value.ValueKind)
         {
             case (AvroKind.Null, JsonValueKind.Null):

@@ -31,7 +31,7 @@ internal sealed class AvroJsonEncoder(int inputBytes)
 
     private static byte[] Encode(AvroType type, JsonElement value, Syntax syntax)
     {
-        var encoder = new AvroJsonEncoder(SchemaJson.SizeOf(value));
+        var encoder = new AvroJsonEncoder(JsonValues.SizeOf(value));
         if (encoder.Write(type, value, syntax, 0) is { } mismatch)
             throw new InvalidDataException(
                 $"{(mismatch.Path.Length == 0 ? "The value" : $"The field '{mismatch.Path.TrimStart('.')}'")} {mismatch.Describe()}."
@@ -43,7 +43,7 @@ internal sealed class AvroJsonEncoder(int inputBytes)
     {
         if (depth > SchemaLimits.MaxDataDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
             throw new InvalidDataException($"The value is nested more than {SchemaLimits.MaxDataDepth} levels deep.");
-        _remainingSteps -= 1 + (type.Branches.Count / 8) + (SchemaJson.SizeOf(value) / 32);
+        _remainingSteps -= 1 + (type.Branches.Count / 8) + (JsonValues.SizeOf(value) / 32);
         if (_remainingSteps < 0 || _writer.Length > SchemaLimits.MaxDecodedBytes)
             throw new InvalidDataException("The value is too large or too complex to encode with this schema.");
         return (type.Kind, value.ValueKind) switch

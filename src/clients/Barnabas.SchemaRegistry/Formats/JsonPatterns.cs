@@ -1,0 +1,115 @@
+using System.Collections.Concurrent;
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Barnabas.SchemaRegistry.Formats;
+
+/// <summary>Compiles and runs a schema's untrusted regular expressions. Thread-safe.</summary>
+internal sealed class JsonPatterns
+{
+    private const int MaxLength = 10_000;
+    private const int MaxCached = 1000;
+    private static readonly TimeSpan s_firstTimeout = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan s_maxTotalTime = TimeSpan.FromSeconds(2);
+
+    // Escapes that differ between .NET and ECMA-262 or Java, each with the equivalent contents of a character class.
+    private static readonly (string Escape, string Characters)[] s_classes =
+    [
+        (@"\d", "0-9"),
+        (@"\D", @"\x00-/:-\uFFFF"),
+        (@"\w", "_0-9A-Za-z"),
+        (@"\W", @"\x00-/:-@\x5B-\x5E`{-\uFFFF"),
+        (@"\p{Letter}", @"\p{L}"),
+        (@"\p{digit}", @"\p{Nd}"),
+        (@"\p{Digit}", "0-9"),
+        (@"\p{Alpha}", "A-Za-z"),
+        (@"\p{Alnum}", "0-9A-Za-z"),
+        (@"\_", "_"),
+    ];
+
+    private readonly ConcurrentDictionary<string, Regex> _compiled = new();
+
+    /// <summary>Matches a text, and adds the time taken to the total of the caller's operation.</summary>
+    /// <exception cref="InvalidDataException">The pattern is invalid, or the total time exceeds the limit.</exception>
+    public bool IsMatch(string pattern, string text, ref TimeSpan spent)
+    {
+        if (pattern.Length > MaxLength)
+            throw new InvalidDataException($"a pattern is longer than {MaxLength} characters");
+        if (spent > s_maxTotalTime)
+            throw TooSlow(pattern);
+        // Regex measures its timeouts in real time, so the total is measured in real time too.
+        var start = TimeProvider.System.GetTimestamp();
+        try
+        {
+            return Run(pattern, text);
+        }
+        catch (RegexParseException e)
+        {
+            throw new InvalidDataException($"the pattern {SchemaRegistryException.Quote(pattern)} is invalid or not supported ({e.Error})", e);
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            throw TooSlow(pattern);
+        }
+        finally
+        {
+            spent += TimeProvider.System.GetElapsedTime(start);
+        }
+    }
+
+    // The linear-time engine is expensive to build, so it is used only for patterns that turn out to need it.
+    private bool Run(string pattern, string text)
+    {
+        if (!_compiled.TryGetValue(pattern, out var regex))
+        {
+            if (_compiled.Count >= MaxCached)
+                _compiled.Clear();
+            regex = _compiled[pattern] = new(Translate(pattern), RegexOptions.CultureInvariant, s_firstTimeout);
+        }
+        try
+        {
+            return regex.IsMatch(text);
+        }
+        catch (RegexMatchTimeoutException) when (regex.MatchTimeout == s_firstTimeout)
+        {
+            return (_compiled[pattern] = CompileLinear(regex.ToString())).IsMatch(text);
+        }
+    }
+
+    private static Regex CompileLinear(string pattern)
+    {
+        try
+        {
+            return new(pattern, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking, s_maxTotalTime);
+        }
+        catch (NotSupportedException)
+        {
+            // Lookarounds and backreferences need the backtracking engine, whose memory grows with its running time.
+            return new(pattern, RegexOptions.CultureInvariant, 2 * s_firstTimeout);
+        }
+    }
+
+    private static string Translate(string pattern)
+    {
+        var (result, isInClass) = (new StringBuilder(), false);
+        for (var at = 0; at < pattern.Length; at++)
+        {
+            var next = pattern[at];
+            if (next == '\\' && Array.Find(s_classes, entry => pattern.AsSpan(at).StartsWith(entry.Escape)) is ({ } escape, var characters))
+            {
+                result.Append(isInClass ? characters : $"[{characters}]");
+                at += escape.Length - 1;
+            }
+            else if (next == '\\' && at + 1 < pattern.Length)
+                result.Append(next).Append(pattern[++at]);
+            else
+            {
+                isInClass = next == '[' || (isInClass && next != ']');
+                result.Append(next);
+            }
+        }
+        return result.ToString();
+    }
+
+    private static InvalidDataException TooSlow(string pattern) => new($"the pattern {SchemaRegistryException.Quote(pattern)} takes too long to match");
+}

@@ -1,0 +1,97 @@
+using Barnabas.SchemaRegistry.Formats;
+
+namespace Barnabas.Schemas.Json;
+
+/// <summary>Compares two JSON Schemas by structure. docs/schema-compatibility.md lists the rules.</summary>
+internal sealed class JsonCompatibility
+{
+    private readonly Dictionary<(JsonShape Reader, JsonShape Writer), JsonProblem[]?> _results = [];
+    private readonly HashSet<(JsonShape, JsonShape)> _assumed = [];
+    private readonly Stack<(JsonShape, JsonShape)> _compatible = [];
+    private int _depth;
+
+    private JsonCompatibility(JsonSchemaSet reader, JsonSchemaSet writer, bool lenient) =>
+        (Readers, Writers, IsLenient) = (new(reader, Budget), new(writer, Budget), lenient);
+
+    public WorkBudget Budget { get; } = new("check its compatibility");
+
+    /// <summary>The shapes of the reader schema. Inside <c>not</c>, they are swapped with <see cref="Writers"/>.</summary>
+    public JsonShapes Readers { get; private set; }
+
+    public JsonShapes Writers { get; private set; }
+
+    public bool IsLenient { get; }
+
+    public static IReadOnlyList<Incompatibility> Check(JsonSchemaSet reader, JsonSchemaSet writer, bool lenient)
+    {
+        var problems = new JsonCompatibility(reader, writer, lenient).Compare(reader.Root, writer.Root, JsonLocation.Root);
+        return [.. problems.Select(problem => problem.ToIncompatibility()).Distinct()];
+    }
+
+    public JsonProblem[] Compare(JsonSchemaPart? reader, JsonSchemaPart? writer, JsonLocation at) => Compare(Readers.Of(reader), Writers.Of(writer), at);
+
+    public JsonProblem[] Compare(JsonShape reader, JsonShape writer, JsonLocation at)
+    {
+        Budget.Spend(5, _depth);
+        if (reader.Kind == JsonShape.Any || writer.Kind == JsonShape.Nothing)
+            return [];
+        var pair = (reader, writer);
+        if (!_results.TryAdd(pair, null))
+        {
+            // A pair that is still being compared is assumed to be compatible, which ends the recursion.
+            if (_results[pair] is null)
+                _assumed.Add(pair);
+            return _results[pair] ?? [];
+        }
+        var start = _compatible.Count;
+        _depth++;
+        JsonProblem[] problems = [.. FindProblems(reader, writer, at).Take(SchemaLimits.MaxIncompatibilities)];
+        _depth--;
+        Budget.Spend(5 * problems.Length, _depth);
+        if (problems.Length == 0)
+            _compatible.Push(pair);
+        else if (_assumed.Contains(pair))
+        {
+            // The assumption was wrong, so the results that may depend on it are discarded.
+            while (_compatible.Count > start)
+                _results.Remove(_compatible.Pop());
+        }
+        return _results[pair] = problems;
+    }
+
+    /// <summary>Counts the work of hashing or comparing a string.</summary>
+    public string Charge(string text)
+    {
+        Budget.Spend(1 + (text.Length / 64), _depth);
+        return text;
+    }
+
+    private IEnumerable<JsonProblem> FindProblems(JsonShape reader, JsonShape writer, JsonLocation at)
+    {
+        if (reader.IsCombination || writer.IsCombination)
+            return new JsonCombinationRules(this, reader, writer, at).Check();
+        var values = new JsonValueRules(this, reader.Schema, writer.Schema, at);
+        return (reader.Kind, writer.Kind) switch
+        {
+            ("object", "object") => values.CheckSize("Properties").Concat(new JsonObjectRules(this, reader.Schema, writer.Schema, at).Check()),
+            ("array", "array") => values.CheckSize("Items").Concat(new JsonArrayRules(this, reader.Schema, writer.Schema, at).Check()),
+            ("string", "string") => values.CheckSize("Length").Concat(values.CheckPattern()),
+            ("integer", "number") => [TypeProblem("TYPE_NARROWED", reader, writer, at)],
+            ("integer" or "number", "integer" or "number") => values.CheckNumber(),
+            ("enum" or "const", "enum" or "const") => values.CheckEnum(reader.Kind, writer.Kind),
+            ("not", "not") => CompareNegations(reader.Schema["not"], writer.Schema["not"], at.Enter("not")),
+            _ => reader.Kind == writer.Kind ? [] : [TypeProblem("TYPE_CHANGED", reader, writer, at)],
+        };
+    }
+
+    public static JsonProblem TypeProblem(string rule, JsonShape reader, JsonShape writer, JsonLocation at) =>
+        new(rule, at, $"is {reader} in the reader schema but {writer} in the writer schema");
+
+    private JsonProblem[] CompareNegations(JsonSchemaPart? excludedByReader, JsonSchemaPart? excludedByWriter, JsonLocation at)
+    {
+        (Readers, Writers) = (Writers, Readers);
+        var problems = Compare(excludedByWriter, excludedByReader, at);
+        (Readers, Writers) = (Writers, Readers);
+        return problems.Length == 0 ? [] : [new("NOT_TYPE_EXTENDED", at, $"excludes values in the reader schema that the writer schema allows")];
+    }
+}

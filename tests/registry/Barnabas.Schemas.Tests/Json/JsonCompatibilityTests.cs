@@ -1,0 +1,89 @@
+using static Barnabas.Schemas.Tests.TestSchemas;
+
+namespace Barnabas.Schemas.Tests.Json;
+
+public sealed class JsonCompatibilityTests
+{
+    private const string Text = "{'type':'string'}";
+    private const string Closed = "'additionalProperties':false";
+    private const string Note = $"'properties':{{'note':{Text}}}";
+
+    [Theory]
+    [InlineData("{'type':'number'}", "{'type':'integer'}", "TYPE_NARROWED")]
+    [InlineData("{}", Text, "TYPE_CHANGED")]
+    [InlineData(Text, "false", "TYPE_CHANGED")]
+    [InlineData("{'type':['null','string']}", Text, "TYPE_CHANGED")]
+    [InlineData(Text, "{'type':'string','enum':['a']}", "TYPE_CHANGED")]
+    [InlineData(Text, "{'type':'string','maxLength':3}", "MAX_LENGTH_ADDED")]
+    [InlineData(Text, "{'type':'string','pattern':'a'}", "PATTERN_ADDED")]
+    [InlineData("{'minItems':1}", "{'minItems':2}", "MIN_ITEMS_INCREASED")]
+    [InlineData("{'maximum':9007199254740993}", "{'maximum':9007199254740992}", "MAXIMUM_DECREASED")]
+    [InlineData("{'minimum':1}", "{'minimum':1,'exclusiveMinimum':true}", "EXCLUSIVE_MINIMUM_ADDED")]
+    [InlineData("{'multipleOf':0.1}", "{'multipleOf':0.3}", "MULTIPLE_OF_EXPANDED")]
+    [InlineData("{'enum':[1.0,2]}", "{'const':1}", "ENUM_ARRAY_NARROWED")]
+    [InlineData("{'type':'string','enum':['a','b']}", "{'enum':['a'],'type':'string'}", "COMBINED_TYPE_SUBSCHEMAS_CHANGED ENUM_ARRAY_NARROWED")]
+    [InlineData("{'type':['null','string','number']}", "{'type':['string','null']}", "SUM_TYPE_NARROWED")]
+    [InlineData("{'type':['number','integer','null']}", "{'type':['integer','number']}", "SUM_TYPE_NARROWED")]
+    [InlineData("{'anyOf':[{'const':1},{'const':2}]}", "{'oneOf':[{'const':1},{'const':2}]}", "COMBINED_TYPE_CHANGED")]
+    [InlineData("{'allOf':[{'minimum':1},{'maximum':5}]}", "{'allOf':[{'multipleOf':2},{'minimum':1},{'maximum':5}]}", "PRODUCT_TYPE_EXTENDED")]
+    [InlineData("{'not':{'$ref':'#/a'},'a':{'type':'integer'}}", "{'not':{'$ref':'#/b'},'b':{'type':'number'}}", "NOT_TYPE_EXTENDED")]
+    [InlineData("{'type':'object'}", $"{{{Note}}}", "PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL")]
+    [InlineData($"{{{Note},{Closed}}}", $"{{{Closed}}}", "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL")]
+    [InlineData($"{{{Note}}}", $"{{{Note},{Closed}}}", "ADDITIONAL_PROPERTIES_REMOVED")]
+    [InlineData($"{{{Note}}}", $"{{{Note},'required':['note']}}", "REQUIRED_ATTRIBUTE_ADDED")]
+    [InlineData("{'patternProperties':{'^n':{}}}", $"{{{Note}}}", "PROPERTY_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL")]
+    [InlineData("{'dependencies':{'a':['b']}}", "{'dependentRequired':{'a':['b','c']}}", "DEPENDENCY_ARRAY_EXTENDED")]
+    [InlineData($"{{'items':[{Text}]}}", $"{{'prefixItems':[{Text},{Text}]}}", "ITEM_ADDED_TO_OPEN_CONTENT_MODEL")]
+    [InlineData($"{{'items':[{Text}]}}", $"{{'items':[{Text}],'additionalItems':false}}", "ADDITIONAL_ITEMS_REMOVED")]
+    [InlineData("{'type':'array'}", "{'uniqueItems':true}", "UNIQUE_ITEMS_ADDED")]
+    [InlineData("{'items':{'$ref':'#'}}", "{'items':{'$ref':'#'},'maxItems':2}", "MAX_ITEMS_ADDED")]
+    public void Wider_schema_reads_the_narrower_one_but_not_the_reverse(string wide, string narrow, string rules)
+    {
+        Assert.Equal("", Rules(wide, narrow, lenient: false));
+        Assert.Equal(rules, Rules(narrow, wide, lenient: false));
+    }
+
+    [Theory]
+    [InlineData($"{{{Note}}}", "{'type':'object'}", "")]
+    [InlineData($"{{{Closed}}}", $"{{{Note},{Closed}}}", "")]
+    [InlineData("{'properties':{'note':{'default':1}},'required':['note']}", "{'type':'object'}", "")]
+    [InlineData($"{{{Note},'required':['note']}}", "{'type':'object'}", "REQUIRED_PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL")]
+    [InlineData($"{{{Note},'required':['note']}}", $"{{{Closed}}}", "REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL")]
+    [InlineData($"{{{Note}}}", "{'properties':{'note':{'type':'null'}}}", "TYPE_CHANGED")]
+    public void Lenient_policy_allows_optional_properties_to_be_added_and_removed(string reader, string writer, string rules) =>
+        Assert.Equal(rules, Rules(reader, writer, lenient: true));
+
+    [Fact]
+    public void Change_in_a_referenced_schema_names_the_property()
+    {
+        const string Order = "{'properties':{'unit':{'$ref':'unit.json'}}}";
+        var reader = ParseJson(Order, new ResolvedReference("unit.json", Text));
+        Assert.Equal(
+            [new("TYPE_CHANGED", "#/properties/unit", "The property 'unit' is string in the reader schema but integer in the writer schema.")],
+            reader.CheckCanRead(ParseJson(Order, new ResolvedReference("unit.json", "{'type':'integer'}")), lenient: false)
+        );
+    }
+
+    [Fact]
+    public void Result_that_depends_on_a_disproved_assumption_is_not_reused()
+    {
+        const string Rest = "'y':{'$ref':'#/list'}},'list':{'items':{'$ref':'#/node'}},'node':{'properties':{'children':{'$ref':'#/list'},'value':";
+        var reader = "{'properties':{'x':{'anyOf':[{'$ref':'#/node'},{}]}," + Rest + "{'type':'integer'}}}}";
+        var writer = "{'properties':{'x':{'$ref':'#/node'}," + Rest + "{'type':'number'}}}}";
+        Assert.Equal("TYPE_NARROWED", Rules(reader, writer, lenient: false));
+    }
+
+    [Fact]
+    public void Comparison_has_bounded_depth_and_work()
+    {
+        var chain = $"{{'$ref':'#/d/0','d':[{Join(5000, i => $"{{'items':{{'$ref':'#/d/{i + 1}'}}}}")},{{}}]}}";
+        Assert.Contains("nested too deeply", Assert.Throws<InvalidSchemaException>(() => Rules(chain, chain, lenient: false)).Message);
+        var ascending = $"{{'oneOf':[{Join(5000, i => $"{{'const':{i}}}")}]}}";
+        var descending = $"{{'oneOf':[{Join(5000, i => $"{{'const':{4999 - i}}}")}]}}";
+        Assert.Equal("", Rules(ascending, ascending, lenient: false));
+        Assert.Contains("too complex", Assert.Throws<InvalidSchemaException>(() => Rules(ascending, descending, lenient: false)).Message);
+    }
+
+    private static string Rules(string reader, string writer, bool lenient) =>
+        string.Join(' ', ParseJson(reader).CheckCanRead(ParseJson(writer), lenient).Select(problem => problem.Rule));
+}
