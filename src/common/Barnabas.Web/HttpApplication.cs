@@ -46,6 +46,8 @@ internal sealed class HttpApplication(IHttpHandler handler, HttpServerOptions op
         }
 
         await WriteAsync(context, response, isHead: requestFeature.Method == "HEAD", stop);
+        if (!logger.IsEnabled(options.RequestLevel))
+            return;
         HttpLogMessages.Answered(
             logger,
             options.RequestLevel,

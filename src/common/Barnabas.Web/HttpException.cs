@@ -1,6 +1,6 @@
 namespace Barnabas.Web;
 
-/// <summary>A request is malformed or exceeds a limit, and was not read completely. The connection is closed after the response.</summary>
+/// <summary>A request is malformed, exceeds a limit or has no route. If it was not read completely, the connection is closed after the response.</summary>
 /// <param name="status">The HTTP status.</param>
 /// <param name="message">The error message.</param>
 public sealed class HttpException(int status, string message) : Exception(message)

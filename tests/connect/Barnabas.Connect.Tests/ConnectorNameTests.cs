@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
-using Barnabas.Connect.Rest;
 using Barnabas.Connect.Tests.Support;
+using Barnabas.Web.Rest;
 
 namespace Barnabas.Connect.Tests;
 

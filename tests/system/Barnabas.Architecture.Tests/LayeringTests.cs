@@ -13,7 +13,7 @@ public sealed class LayeringTests
         ["Protocol"] = ["Protocol.Generator"],
         ["Storage"] = ["Protocol"],
         ["Transport"] = ["Protocol"],
-        ["Web"] = ["Transport"],
+        ["Web"] = ["Transport", "Configuration"],
         ["Raft"] = ["Storage", "Transport", "Protocol"],
         ["Metadata"] = ["Raft", "Configuration", "Storage", "Protocol"],
         ["Coordination"] = ["Metadata", "Raft", "Configuration", "Storage", "Protocol"],

@@ -40,13 +40,13 @@ internal sealed class RestHandler(RouteTable routes, BasicAuthentication? users,
 
             return context.Response;
         }
-        catch (RestException error)
+        catch (HttpException error)
         {
             var response = RestJson.Error(error.Status, error.Message);
             response.Allow = context?.Response.Allow;
             return response;
         }
-        catch (HttpException error)
+        catch (RestException error)
         {
             return RestJson.Error(error.Status, error.Message);
         }

@@ -40,15 +40,15 @@ internal sealed record RestOptions
         if (listeners.Count == 0)
             throw new ConfigException("Invalid value for listeners, at least one URL is expected, ex: http://localhost:8080,https://localhost:8443.");
         var adminListeners = config.Values.IsGiven(AdminListenersKey) ? Parse(AdminListenersKey) : null;
-        RestTls.CheckClientAuth(config, ListenersKey, listeners);
+        RestTls.CheckClientAuth(config.Values.Originals, ListenersKey, listeners);
         if (adminListeners is not { Count: 0 })
-            RestTls.CheckClientAuth(config, AdminListenersKey, adminListeners ?? []);
+            RestTls.CheckClientAuth(config.Values.Originals, AdminListenersKey, adminListeners ?? []);
         return new RestOptions
         {
             Listeners = listeners,
-            Tls = RestTls.Of(config, ListenersKey, listeners, time, logger),
+            Tls = RestTls.Of(config.Values.Originals, ListenersKey, listeners, time, logger),
             AdminListeners = adminListeners,
-            AdminTls = adminListeners is { Count: > 0 } ? RestTls.Of(config, AdminListenersKey, adminListeners, time, logger) : null,
+            AdminTls = adminListeners is { Count: > 0 } ? RestTls.Of(config.Values.Originals, AdminListenersKey, adminListeners, time, logger) : null,
             Users = BasicAuthentication.Of(config),
             Headers = ResponseHeaders.Parse(config.Values.GetString(ResponseHeaders.Key)),
             Origins = CorsPolicy.Of(config.Values.GetString(CorsPolicy.OriginsKey), config.Values.GetString(CorsPolicy.MethodsKey)),

@@ -120,19 +120,7 @@ internal sealed class RestServer : IAsyncDisposable
         ITransport transport
     )
     {
-        var bound = new List<ITransportListener>();
-        try
-        {
-            foreach (var listener in listeners)
-                bound.Add(await (listener.IsTls ? new TlsTransport(transport, tls!, _logger) : transport).ListenAsync(listener.Host, listener.Port));
-        }
-        catch
-        {
-            foreach (var listener in bound)
-                await listener.DisposeAsync();
-            throw;
-        }
-
+        var bound = await RestListener.BindAsync(listeners, tls, transport, _logger);
         _servers.Add(await _http.ServeAsync(bound, handler, name, _time, _logger));
         return [.. listeners.Zip(bound, (listener, socket) => listener.AddressOf(socket.LocalEndPoint))];
     }

@@ -70,9 +70,9 @@ public sealed class KafkaLog
         OneThread.LeaveCallersContext();
         var topic = _options.Topic.Name;
         _admin = new AdminClient(_options.Admin, _environment);
-        var retention = await InternalTopic.EnsureAsync(_admin, _options, _logger, cancellationToken);
+        var retention = await InternalTopic.EnsureAsync(_admin, _options.ToStoreTopic(), _logger, cancellationToken);
         _producer = CreateProducer();
-        _reader = new KafkaLogReader(_options, _admin, _listener, retention, _environment, _logger);
+        _reader = new KafkaLogReader(_options.ToStoreTopic(), _admin, _listener, retention, _environment, _logger);
         try
         {
             PartitionCount = await _reader.StartAsync(cancellationToken);

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
+using Barnabas.Connect.Errors;
 
 namespace Barnabas.Connect.Stores;
 
@@ -25,4 +26,15 @@ public sealed record KafkaLogOptions(string Key, NewTopic Topic, ProducerOptions
 
     /// <summary>Whether only partition 0 is read and written, even if partitions are added.</summary>
     internal bool IsSinglePartition { get; init; }
+
+    internal StoreTopic ToStoreTopic() =>
+        new(Key, Topic, Consumer, (message, cause) => cause is null ? new ConnectException(message) : new ConnectException(message, cause))
+        {
+            Service = "Connect cluster",
+            Member = "worker",
+            TopicSetting = TopicSetting,
+            Remedy = Remedy,
+            LimitsReplicasToBrokers = LimitsReplicasToBrokers,
+            IsSinglePartition = IsSinglePartition,
+        };
 }

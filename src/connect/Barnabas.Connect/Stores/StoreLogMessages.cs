@@ -1,36 +1,11 @@
-using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Stores;
 
 internal static partial class StoreLogMessages
 {
-    [LoggerMessage(Level = LogLevel.Information, Message = "Created the compacted internal topic {Topic}.")]
-    public static partial void TopicCreated(ILogger logger, string topic);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Could not verify that the topic {Topic} is compacted: {Reason}")]
-    public static partial void PolicyNotKnown(ILogger logger, string topic, string reason);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "Failed to read the topic {Topic}: {Reason} Retrying.")]
-    public static partial void ReadFailed(ILogger logger, string topic, string reason, Exception error);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The topic {Topic} is unavailable: {Reason} Retrying.")]
-    public static partial void ReadDelayed(ILogger logger, string topic, string reason);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "{Change}")]
-    public static partial void TopicChanged(ILogger logger, string change);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "The topic {Topic} now has {Count} partitions. Reading all of them.")]
-    public static partial void PartitionsAdded(ILogger logger, string topic, int count);
-
     [LoggerMessage(EventId = 3, Level = LogLevel.Warning, Message = "Skipped an invalid record of the topic {Topic}: {Reason}.")]
     public static partial void RecordSkipped(ILogger logger, string topic, string reason);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "Failed to process the record at offset {Offset} of {Partition}. Continuing with the next record.")]
-    public static partial void RecordFailed(ILogger logger, TopicPartition partition, long offset, Exception error);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Fell behind the topic {Topic} by more than delete.retention.ms. Removing {Count} deleted keys.")]
-    public static partial void TombstonesMissed(ILogger logger, string topic, int count);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Failed to write {Subject} to the topic {Topic}: {Reason} {Consequence}")]
     public static partial void StatusNotWritten(ILogger logger, string subject, string topic, string reason, string consequence);
@@ -40,10 +15,4 @@ internal static partial class StoreLogMessages
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Rewriting the records of connector {Name} so that all workers read the same tasks from {Topic}.")]
     public static partial void RepairingTasks(ILogger logger, string name, string topic);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The topic {Topic} has replication factor {Brokers}, because the cluster has too few brokers for the default of {Key}.replication.factor."
-    )]
-    public static partial void ReplicasLimited(ILogger logger, string topic, int brokers, string key);
 }

@@ -1,10 +1,10 @@
 using Barnabas.Client.Metadata;
 using Barnabas.Protocol;
 
-namespace Barnabas.Connect.Stores;
+namespace Barnabas.Client.Stores;
 
-/// <summary>Detects from metadata that the topic of a <see cref="KafkaLog"/> was deleted, re-created or given more partitions. Thread-safe.</summary>
-internal sealed class TopicChanges(KafkaLogOptions options, TimeProvider time)
+/// <summary>Detects from metadata that the topic of a topic-backed store was deleted, re-created or given more partitions. Thread-safe.</summary>
+internal sealed class TopicChanges(StoreTopic options, TimeProvider time)
 {
     // Longer than it takes a broker with stale metadata to catch up or be fenced.
     private static readonly TimeSpan MissingTimeout = TimeSpan.FromSeconds(15);
@@ -58,8 +58,8 @@ internal sealed class TopicChanges(KafkaLogOptions options, TimeProvider time)
         Loss
         ?? (
             options.IsSinglePartition && PartitionCount is > 1 and var count
-                ? $"{Subject} now has {count} partitions, and workers do not start with more than one. "
-                    + "Copy its partition 0 to a new compacted topic, and restart all workers with that topic."
+                ? $"{Subject} now has {count} partitions, and {options.Member}s do not start with more than one. "
+                    + $"Copy its partition 0 to a new compacted topic, and restart all {options.Member}s with that topic."
                 : null
         );
 

@@ -1,9 +1,8 @@
 using System.Text.RegularExpressions;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
-using Barnabas.Web;
 
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>
 /// The CORS policy of the REST API, from <c>access.control.allow.origin</c> and <c>access.control.allow.methods</c>. It only adds response headers; browsers

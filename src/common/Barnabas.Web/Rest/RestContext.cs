@@ -1,6 +1,4 @@
-using Barnabas.Web;
-
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>A REST request and its response. Not thread-safe.</summary>
 /// <param name="request">The request.</param>

@@ -1,24 +1,23 @@
 using Barnabas.Configuration;
-using Barnabas.Connect.Worker;
 using Barnabas.Transport.Tls;
 using Microsoft.Extensions.Logging;
 
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>
-/// TLS settings of the REST API. If any <c>listeners.https.ssl.*</c> key is set, only those keys apply; otherwise the worker's <c>ssl.*</c> keys apply. The
+/// TLS settings of the REST API. If any <c>listeners.https.ssl.*</c> key is set, only those keys apply; otherwise the unprefixed <c>ssl.*</c> keys apply. The
 /// same rule holds for <c>admin.listeners.https.ssl.*</c>.
 /// </summary>
 internal static class RestTls
 {
     /// <summary>Creates the TLS context for HTTPS listeners and HTTPS requests to other workers. Returns null if TLS is not configured.</summary>
     /// <exception cref="ConfigException">A store cannot be read, or an https listener has no certificate.</exception>
-    public static TlsContext? Of(WorkerConfig config, string listenersKey, IReadOnlyList<RestListener> listeners, TimeProvider time, ILogger logger)
+    public static TlsContext? Of(IReadOnlyDictionary<string, string> config, string listenersKey, IReadOnlyList<RestListener> listeners, TimeProvider time, ILogger logger)
     {
         var own = $"{listenersKey}.https.";
         // The prefix is case-insensitive, because an ignored setting could leave the listener unprotected.
         var all = config
-            .Values.Originals.OrderBy(pair => pair.Key, StringComparer.Ordinal)
+            .OrderBy(pair => pair.Key, StringComparer.Ordinal)
             .GroupBy(pair => pair.Key.StartsWith(own, StringComparison.OrdinalIgnoreCase) ? own + pair.Key[own.Length..] : pair.Key, StringComparer.Ordinal)
             .ToDictionary(group => group.Key, group => group.Last().Value, StringComparer.Ordinal);
         var prefix = all.Keys.Any(name => name.StartsWith(own + "ssl.", StringComparison.Ordinal)) ? own : "";
@@ -43,11 +42,11 @@ internal static class RestTls
 
     /// <summary>Rejects a configuration that requires client certificates in a setting that would have no effect.</summary>
     /// <exception cref="ConfigException">The listeners would accept clients without a certificate.</exception>
-    public static void CheckClientAuth(WorkerConfig config, string listenersKey, IReadOnlyList<RestListener> listeners)
+    public static void CheckClientAuth(IReadOnlyDictionary<string, string> config, string listenersKey, IReadOnlyList<RestListener> listeners)
     {
         const string Key = "ssl.client.auth";
         var prefix = $"{listenersKey}.https.";
-        var all = config.Values.Originals;
+        var all = config;
         var own = all.FirstOrDefault(pair => pair.Key.Equals(prefix + Key, StringComparison.OrdinalIgnoreCase)).Value;
         var listens = listeners.Any(listener => listener.IsTls);
         if (IsRequired(own) && !listens)

@@ -1,4 +1,4 @@
-namespace Barnabas.Connect.Stores;
+namespace Barnabas.Client.Stores;
 
 /// <summary>A byte array with value equality, for use as a dictionary key.</summary>
 internal readonly struct ByteKey(byte[] bytes) : IEquatable<ByteKey>

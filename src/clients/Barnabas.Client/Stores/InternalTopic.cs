@@ -1,19 +1,18 @@
 using System.Globalization;
 using Barnabas.Client.Admin;
-using Barnabas.Connect.Errors;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 
-namespace Barnabas.Connect.Stores;
+namespace Barnabas.Client.Stores;
 
-/// <summary>Creates and validates the compacted topic of a <see cref="KafkaLog"/>.</summary>
+/// <summary>Creates and validates the compacted topic of a store.</summary>
 internal static class InternalTopic
 {
     private static readonly TimeSpan DefaultTombstoneRetention = TimeSpan.FromDays(1);
 
-    /// <returns>The topic's <c>delete.retention.ms</c>, or Kafka's default if the worker cannot describe the topic.</returns>
-    /// <exception cref="ConnectException">The topic cannot be created, or is not compacted.</exception>
-    public static async Task<TimeSpan> EnsureAsync(AdminClient admin, KafkaLogOptions options, ILogger logger, CancellationToken cancellationToken)
+    /// <returns>The topic's <c>delete.retention.ms</c>, or Kafka's default if the principal cannot describe the topic.</returns>
+    /// <exception cref="Exception">The topic cannot be created, or is not compacted.</exception>
+    public static async Task<TimeSpan> EnsureAsync(AdminClient admin, StoreTopic options, ILogger logger, CancellationToken cancellationToken)
     {
         var (name, key, setting) = (options.Topic.Name, options.Key, options.TopicSetting);
         var error = (await admin.CreateTopicsAsync([options.Topic], cancellationToken: cancellationToken))[name].Error;
@@ -23,17 +22,18 @@ internal static class InternalTopic
             var limited = options.Topic with { ReplicationFactor = (short)Math.Min(brokers, options.Topic.ReplicationFactor) };
             error = (await admin.CreateTopicsAsync([limited], cancellationToken: cancellationToken))[name].Error;
             if (error is null)
-                StoreLogMessages.ReplicasLimited(logger, name, brokers, key);
+                StoreTopicLogMessages.ReplicasLimited(logger, name, brokers, key);
         }
 
         if (error is null)
-            StoreLogMessages.TopicCreated(logger, name);
+            StoreTopicLogMessages.TopicCreated(logger, name);
 
-        // A worker that may not create the topic can still use an existing one.
+        // A principal that may not create the topic can still use an existing one.
         if (error is { ErrorCode: not (ErrorCode.TopicAlreadyExists or ErrorCode.TopicAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed) })
         {
-            throw new ConnectException(
-                $"The topic '{name}', named by {setting}, cannot be created: {error.Message} Check {key}.replication.factor and {key}.partitions.",
+            var partitions = options.IsSinglePartition ? "" : $" and {key}.partitions";
+            throw options.Failure(
+                $"The topic '{name}', named by {setting}, cannot be created: {error.Message} Check {key}.replication.factor{partitions}.",
                 error
             );
         }
@@ -42,7 +42,7 @@ internal static class InternalTopic
         var described = (await admin.DescribeConfigsAsync([resource], cancellationToken: cancellationToken))[resource];
         if (described.Error is not { } failure)
         {
-            RequireCompaction(name, setting, described.Value.First(config => config.Name == "cleanup.policy").Value);
+            RequireCompaction(options, described.Value.First(config => config.Name == "cleanup.policy").Value);
             return RetentionOf(described.Value.FirstOrDefault(config => config.Name == "delete.retention.ms")?.Value);
         }
 
@@ -56,13 +56,13 @@ internal static class InternalTopic
             && (await admin.DescribeTopicsAsync([name], cancellationToken: cancellationToken))[name].Error is { ErrorCode: ErrorCode.UnknownTopicOrPartition }
         )
         {
-            throw new ConnectException(
-                $"The topic '{name}', named by {setting}, does not exist, and the worker may not create it. Create it with cleanup.policy=compact.",
+            throw options.Failure(
+                $"The topic '{name}', named by {setting}, does not exist, and the {options.Member} may not create it. Create it with cleanup.policy=compact.",
                 failure
             );
         }
 
-        StoreLogMessages.PolicyNotKnown(logger, name, failure.Message);
+        StoreTopicLogMessages.PolicyNotKnown(logger, name, failure.Message);
         return DefaultTombstoneRetention;
     }
 
@@ -71,14 +71,15 @@ internal static class InternalTopic
             ? TimeSpan.FromMilliseconds(Math.Clamp(value, 0, int.MaxValue))
             : DefaultTombstoneRetention;
 
-    private static void RequireCompaction(string name, string setting, string? policy)
+    private static void RequireCompaction(StoreTopic options, string? policy)
     {
+        var (name, setting) = (options.Topic.Name, options.TopicSetting);
         if (policy == "compact")
             return;
-        throw new ConnectException(
+        throw options.Failure(
             $"Topic '{name}' supplied via the '{setting}' property is required to have 'cleanup.policy=compact' "
                 + $"to guarantee consistency and durability of its records, but found the topic currently has 'cleanup.policy={policy}'. "
-                + "Continuing would likely result in eventually losing data and problems restarting this Connect cluster in the future. "
+                + $"Continuing would likely result in eventually losing data and problems restarting this {options.Service} in the future. "
                 + $"Change the topic (kafka-configs --alter --entity-type topics --entity-name {name} --add-config cleanup.policy=compact), "
                 + $"or name another one in '{setting}'."
         );

@@ -1,8 +1,8 @@
 using Barnabas.Protocol;
 
-namespace Barnabas.Connect.Stores;
+namespace Barnabas.Client.Stores;
 
-/// <summary>Tracks the read position of a <see cref="KafkaLog"/>, the callers waiting for it, and read failures. Thread-safe.</summary>
+/// <summary>Tracks the read position of a topic-backed store, the callers waiting for it, and read failures. Thread-safe.</summary>
 internal sealed class LogProgress(TimeProvider time)
 {
     // Longer than a leader election or a broker restart.

@@ -1,15 +1,14 @@
 using System.Globalization;
 using System.Text;
-using Barnabas.Web;
 
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>Decodes URL paths and query strings.</summary>
 internal static class UrlText
 {
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <summary>Splits a path and decodes each segment separately, so that any connector name can be addressed. Ignores a trailing slash.</summary>
+    /// <summary>Splits a path and decodes each segment separately, so that any name can be addressed. Ignores a trailing slash.</summary>
     /// <exception cref="HttpException">The path has invalid encoding or an empty segment (400).</exception>
     public static List<string> Path(string path)
     {

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>Decodes JSON request bodies in UTF-8, UTF-16 or UTF-32, with or without a byte order mark.</summary>
 internal static class BodyText

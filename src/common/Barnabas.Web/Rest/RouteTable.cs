@@ -1,7 +1,6 @@
 using System.Text;
-using Barnabas.Connect.Herding;
 
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>Maps HTTP methods and paths to handlers. Populated at startup and read-only afterwards.</summary>
 internal sealed class RouteTable
@@ -33,7 +32,7 @@ internal sealed class RouteTable
         _routes.Exists(route => route.IsBetweenWorkers && route.Method == context.Request.Method && route.Matches(context.Path));
 
     /// <summary>Dispatches a request to its handler.</summary>
-    /// <exception cref="RestException">The path is unknown (404), or does not support the method (405).</exception>
+    /// <exception cref="HttpException">The path is unknown (404), or does not support the method (405).</exception>
     public Task DispatchAsync(RestContext context)
     {
         var method = context.Request.Method == "HEAD" ? "GET" : context.Request.Method;
@@ -52,12 +51,12 @@ internal sealed class RouteTable
         }
 
         if (methods.Count == 0)
-            throw new RestException(404, "HTTP 404 Not Found");
+            throw new HttpException(404, "HTTP 404 Not Found");
         if (methods.Contains("GET"))
             methods.Add("HEAD");
         context.Response.Allow = string.Join(",", methods.Append("OPTIONS"));
         if (method != "OPTIONS")
-            throw new RestException(405, "HTTP 405 Method Not Allowed");
+            throw new HttpException(405, "HTTP 405 Method Not Allowed");
         context.Response.ContentType = "text/plain";
         context.Response.Body = Encoding.ASCII.GetBytes(string.Join(", ", methods.Append("OPTIONS")));
         return Task.CompletedTask;

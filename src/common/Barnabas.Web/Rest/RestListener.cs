@@ -1,8 +1,11 @@
 using System.Globalization;
 using System.Net;
 using Barnabas.Configuration;
+using Barnabas.Transport;
+using Barnabas.Transport.Tls;
+using Microsoft.Extensions.Logging;
 
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>An entry of <c>listeners</c> or <c>admin.listeners</c>.</summary>
 /// <param name="Host">The host, or empty to bind to all interfaces.</param>
@@ -23,6 +26,25 @@ internal sealed record RestListener(string Host, int Port, bool IsTls)
         )
             throw new ConfigException(key, listener, "Malformed listener: expected http://host:port or https://host:port");
         return new RestListener(uri.Host == WildcardAddress ? "" : uri.Host.Trim('[', ']'), uri.Port, uri.Scheme == "https");
+    }
+
+    /// <summary>Binds all of the listeners, or none.</summary>
+    public static async Task<List<ITransportListener>> BindAsync(IReadOnlyList<RestListener> listeners, TlsContext? tls, ITransport transport, ILogger logger)
+    {
+        var bound = new List<ITransportListener>();
+        try
+        {
+            foreach (var listener in listeners)
+                bound.Add(await (listener.IsTls ? new TlsTransport(transport, tls!, logger) : transport).ListenAsync(listener.Host, listener.Port));
+        }
+        catch
+        {
+            foreach (var listener in bound)
+                await listener.DisposeAsync();
+            throw;
+        }
+
+        return bound;
     }
 
     /// <summary>Returns the listener's URL with the port that was bound.</summary>

@@ -1,21 +1,19 @@
-using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Metadata;
 using Barnabas.Client.Serialization;
-using Barnabas.Connect.Errors;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
-namespace Barnabas.Connect.Stores;
+namespace Barnabas.Client.Stores;
 
 /// <summary>
-/// The reading side of a <see cref="KafkaLog"/>. Its loop logs every error and continues; only disposal ends it.
+/// The reading side of a topic-backed store. Its loop logs every error and continues; only disposal ends it.
 /// <see cref="ReadToEndAsync"/> and <see cref="Problem"/> are thread-safe.
 /// </summary>
 internal sealed class KafkaLogReader(
-    KafkaLogOptions options,
+    StoreTopic options,
     AdminClient admin,
     Action<byte[]?, byte[]?, long> listener,
     TimeSpan tombstoneRetention,
@@ -76,6 +74,20 @@ internal sealed class KafkaLogReader(
     /// <summary>Like <see cref="ReadToEndAsync"/>, but a <c>read_committed</c> consumer stops at the last stable offsets.</summary>
     public Task ReadAvailableAsync(CancellationToken cancellationToken) => ReadUpToAsync(options.Consumer.IsolationLevel, cancellationToken);
 
+    /// <summary>Waits until the reader has passed an offset of partition 0. Unlike an end offset, an acknowledged write's offset is never stale.</summary>
+    public async Task ReadThroughAsync(long offset, CancellationToken cancellationToken)
+    {
+        var reached = _progress.Add(new Dictionary<TopicPartition, long> { [new(Topic, 0)] = offset + 1 }, _progress.CaughtUpAt);
+        try
+        {
+            await reached.Joined().WaitAsync(cancellationToken);
+        }
+        finally
+        {
+            _progress.Remove(reached);
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelLaterAsync();
@@ -101,7 +113,7 @@ internal sealed class KafkaLogReader(
         }
         catch (Exception error) when (_stopping.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw new ConnectException($"Topic {Topic} could not be read to its end: the log has stopped.", error);
+            throw options.Failure($"Topic {Topic} could not be read to its end: the log has stopped.", error);
         }
         catch (KafkaException error)
         {
@@ -130,7 +142,7 @@ internal sealed class KafkaLogReader(
                 if (_needsRescan)
                     await RescanAsync();
                 if (_changes.Loss is { } loss)
-                    _progress.FailWaiters(new ConnectException(loss));
+                    _progress.FailWaiters(options.Failure(loss));
                 else
                     _progress.Advance(_positions);
                 if (_progress.CaughtUpAt > _evictedAt)
@@ -165,7 +177,7 @@ internal sealed class KafkaLogReader(
     {
         var change = _changes.Problem;
         if (change is not null && change != _loggedChange)
-            StoreLogMessages.TopicChanged(logger, change);
+            StoreTopicLogMessages.TopicChanged(logger, change);
         _loggedChange = change;
         if (PartitionsToRead <= _partitions.Count)
             return;
@@ -174,7 +186,7 @@ internal sealed class KafkaLogReader(
         _consumer.Assign(_partitions = partitions);
         _consumer.SeekToBeginning(added);
         _positions = partitions.ToDictionary(partition => partition, _positions.GetValueOrDefault);
-        StoreLogMessages.PartitionsAdded(logger, Topic, partitions.Count);
+        StoreTopicLogMessages.PartitionsAdded(logger, Topic, partitions.Count);
     }
 
     private List<TopicPartition> ListPartitions() => [.. Enumerable.Range(0, PartitionsToRead).Select(partition => new TopicPartition(Topic, partition))];
@@ -224,7 +236,7 @@ internal sealed class KafkaLogReader(
         }
         catch (Exception error)
         {
-            StoreLogMessages.RecordFailed(logger, partition, offset, error);
+            StoreTopicLogMessages.RecordFailed(logger, partition, offset, error);
         }
     }
 
@@ -253,7 +265,7 @@ internal sealed class KafkaLogReader(
         }
 
         if (missing.Count > 0)
-            StoreLogMessages.TombstonesMissed(logger, Topic, missing.Count);
+            StoreTopicLogMessages.TombstonesMissed(logger, Topic, missing.Count);
         foreach (var (key, partition) in missing)
             Deliver(partition, key.Bytes, null, _positions[partition] - 1, startedAt.ToUnixTimeMilliseconds());
         _progress.MarkCaughtUp(startedAt);
@@ -292,9 +304,10 @@ internal sealed class KafkaLogReader(
             try
             {
                 // A producer may already write to partitions that were added since the last metadata update.
-                await _consumer.Cluster.Metadata.RefreshAsync(cancellationToken).Joined();
+                if (options.RefreshesMetadata)
+                    await _consumer.Cluster.Metadata.RefreshAsync(cancellationToken).Joined();
                 if (_changes.Loss is { } loss)
-                    throw new ConnectException(loss);
+                    throw options.Failure(loss);
                 var latest = ListPartitions().ToDictionary(partition => partition, _ => OffsetSpec.Latest);
                 var listed = await admin.ListOffsetsAsync(latest, isolation, timeout, cancellationToken);
                 return listed.ToDictionary(entry => entry.Key, entry => entry.Value.Value.Offset);
@@ -314,12 +327,12 @@ internal sealed class KafkaLogReader(
     {
         _progress.MarkFailing(error.Message);
         if (IsRetriable(error))
-            StoreLogMessages.ReadDelayed(logger, Topic, error.Message);
+            StoreTopicLogMessages.ReadDelayed(logger, Topic, error.Message);
         else
-            StoreLogMessages.ReadFailed(logger, Topic, error.Message, error);
+            StoreTopicLogMessages.ReadFailed(logger, Topic, error.Message, error);
     }
 
     private static bool IsRetriable(Exception error) => error is KafkaException kafka && ErrorCodes.IsRetriable(kafka.ErrorCode);
 
-    private ConnectException CannotRead(Exception cause) => new($"Topic {Topic} could not be read to its end: {cause.Message}", cause);
+    private Exception CannotRead(Exception cause) => options.Failure($"Topic {Topic} could not be read to its end: {cause.Message}", cause);
 }

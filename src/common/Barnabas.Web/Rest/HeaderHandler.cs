@@ -1,6 +1,4 @@
-using Barnabas.Web;
-
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>Wraps a handler and adds the configured custom and CORS headers to its responses.</summary>
 internal sealed class HeaderHandler(IHttpHandler inner, ResponseHeaders headers, CorsPolicy? origins, TimeProvider time) : IHttpHandler

@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Barnabas.Configuration;
-using Barnabas.Web;
 
-namespace Barnabas.Connect.Rest;
+namespace Barnabas.Web.Rest;
 
 /// <summary>
 /// Custom REST response headers (KIP-577). <c>response.http.headers.config</c> is a comma-separated list of rules such as <c>set X-Frame-Options: DENY</c>. A

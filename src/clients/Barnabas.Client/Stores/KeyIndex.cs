@@ -1,9 +1,9 @@
 using Barnabas.Protocol;
 
-namespace Barnabas.Connect.Stores;
+namespace Barnabas.Client.Stores;
 
 /// <summary>
-/// Tracks the latest record of each key of a <see cref="KafkaLog"/>. Adding partitions moves keys between partitions, whose offsets are not comparable, so such
+/// Tracks the latest record of each key of a topic-backed store. Adding partitions moves keys between partitions, whose offsets are not comparable, so such
 /// records are ordered by timestamp. Not thread-safe.
 /// </summary>
 internal sealed class KeyIndex
