@@ -12,7 +12,13 @@ internal static class RestTls
 {
     /// <summary>Creates the TLS context for HTTPS listeners and HTTPS requests to other workers. Returns null if TLS is not configured.</summary>
     /// <exception cref="ConfigException">A store cannot be read, or an https listener has no certificate.</exception>
-    public static TlsContext? Of(IReadOnlyDictionary<string, string> config, string listenersKey, IReadOnlyList<RestListener> listeners, TimeProvider time, ILogger logger)
+    public static TlsContext? Of(
+        IReadOnlyDictionary<string, string> config,
+        string listenersKey,
+        IReadOnlyList<RestListener> listeners,
+        TimeProvider time,
+        ILogger logger
+    )
     {
         var own = $"{listenersKey}.https.";
         // The prefix is case-insensitive, because an ignored setting could leave the listener unprotected.

@@ -1,0 +1,37 @@
+using Barnabas.Registry.Rest;
+using Barnabas.Registry.State;
+using Barnabas.Registry.Store;
+using Barnabas.Schemas;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Registry;
+
+/// <summary>The validated configuration of a registry instance.</summary>
+internal sealed record RegistryOptions(StoreOptions Store, RestOptions Rest, string DefaultLevel, bool IsModeMutable, int MaxSchemaBytes)
+{
+    public const string MaxSchemaBytesKey = "barnabas.schema.max.bytes";
+
+    public int MaxRequestBytes => EscapedSize(MaxSchemaBytes);
+
+    /// <exception cref="Configuration.ConfigException">A setting is invalid, or a file that it names cannot be read.</exception>
+    public static RegistryOptions Parse(IReadOnlyDictionary<string, string> properties, TimeProvider time, ILogger logger)
+    {
+        var settings = new RegistrySettings(properties);
+        var maxSchemaBytes = (int)settings.Number(MaxSchemaBytesKey, 1024 * 1024, SchemaLimits.MaxTextLength);
+        var options = new RegistryOptions(
+            StoreOptions.Read(settings, EscapedSize(maxSchemaBytes)),
+            RestOptions.Read(settings, time, logger),
+            settings.Choice("schema.compatibility.level", SubjectConfig.Levels)
+                ?? settings.Choice("avro.compatibility.level", SubjectConfig.Levels)
+                ?? "BACKWARD",
+            settings.Flag("mode.mutability", true),
+            maxSchemaBytes
+        );
+        if (settings.DescribeUnread() is { Length: > 0 } unread)
+            RegistryLogMessages.IgnoredSettings(logger, unread);
+        return options;
+    }
+
+    // Requests and records contain the schema as a JSON string.
+    private static int EscapedSize(int schemaBytes) => 3 * schemaBytes + 64 * 1024;
+}

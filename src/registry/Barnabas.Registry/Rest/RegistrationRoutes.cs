@@ -1,0 +1,93 @@
+using System.Text;
+using System.Text.Json;
+using Barnabas.Registry.Rules;
+using Barnabas.Registry.State;
+using Barnabas.Registry.Store;
+using Barnabas.Web.Rest;
+
+namespace Barnabas.Registry.Rest;
+
+/// <summary>The routes that take a schema: registration, lookup and the compatibility test.</summary>
+internal sealed class RegistrationRoutes(SchemaStore store, int maxSchemaBytes)
+{
+    private readonly RegistryState _state = store.State;
+    private readonly SchemaTable _table = store.State.Schemas;
+
+    public void Map(RouteTable routes)
+    {
+        routes.Post("/subjects/{subject}/versions", RegisterAsync);
+        routes.Post("/subjects/{subject}", store.Query(LookUp));
+        routes.Post("/compatibility/subjects/{subject}/versions", store.Query(request => Test(request, null)));
+        routes.Post("/compatibility/subjects/{subject}/versions/{version}", store.Query(request => Test(request, request.Version())));
+    }
+
+    // Every producer registers its schema when it starts. If the schema exists, that needs neither Kafka nor the write queue.
+    private async Task RegisterAsync(RestContext request)
+    {
+        var schema = Read(request);
+        var version = await store.ReadAsync(() => Registration.FindExisting(_state, schema, new SchemaCandidate(_state, schema)))
+            ?? await store.WriteAsync(() => Registration.Decide(_state, schema));
+        request.Response.Body = JsonText.Object(json =>
+        {
+            json.WriteNumber("id", version.Id);
+            json.WriteNumber("version", version.Version);
+            json.WriteString("guid", version.Guid);
+            request.Format(_table, version).Write(json);
+        });
+    }
+
+    private byte[] LookUp(RestContext request)
+    {
+        var schema = Read(request);
+        var versions = _table.Versions(schema.Subject, request.IncludesDeleted());
+        if (versions.Count == 0)
+            throw RegistryException.SubjectNotFound(schema.Subject);
+        return request.Describe(_table, new SchemaCandidate(_state, schema).FindEquivalent(versions) ?? throw RegistryException.SchemaNotFound());
+    }
+
+    // A subject that does not exist accepts any first schema.
+    private byte[] Test(RestContext request, int? number)
+    {
+        var schema = Read(request);
+        var versions = number switch
+        {
+            null => _table.Versions(schema.Subject, includeDeleted: false),
+            -1 => _table.Latest(schema.Subject, includeDeleted: false) is { } latest ? [latest] : [],
+            int given => [_table.Find(schema.Subject, given, includeDeleted: false) ?? throw RegistryException.VersionNotFound(given)],
+        };
+        var candidate = new SchemaCandidate(_state, schema);
+        candidate.Validate();
+        var reasons = CompatibilityCheck.Run(_table, candidate, versions);
+        return JsonText.Object(json =>
+        {
+            json.WriteBoolean("is_compatible", reasons.Count == 0);
+            if (request.Flag("verbose"))
+                json.WriteRaw("messages", Encoding.UTF8.GetString(Responses.Strings(reasons)));
+        });
+    }
+
+    private SchemaRequest Read(RestContext request) =>
+        request.ReadBody(body =>
+        {
+            var (subject, content) = (request.Subject(_state), SchemaContent.Read(body));
+            if (content.Size > maxSchemaBytes)
+                throw RegistryException.TooLarge($"The schema is larger than {maxSchemaBytes} bytes ({RegistryOptions.MaxSchemaBytesKey}).");
+            foreach (var field in (string[])["schemaTagsToAdd", "schemaTagsToRemove"])
+                if (body.Find(field, JsonValueKind.Array)?.GetArrayLength() > 0)
+                    throw RegistryException.InvalidRequest($"The field '{field}' is not supported. Put the tags in the schema or its metadata.");
+
+            // Clients send 0 or -1 for an unset number, but old registries did assign the ID 0.
+            var (id, version) = (body.FindInt("id"), body.FindInt("version"));
+            var hasId = id > 0 || (id == 0 && _state.ModeOf(subject) == Modes.Import);
+            return new SchemaRequest(
+                subject,
+                content with
+                {
+                    Type = content.Type.ToUpperInvariant(),
+                },
+                request.Flag("normalize"),
+                hasId ? id : null,
+                version > 0 ? version : null
+            );
+        });
+}

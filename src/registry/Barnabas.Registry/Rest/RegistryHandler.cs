@@ -1,0 +1,102 @@
+using Barnabas.Registry.Rules;
+using Barnabas.Registry.State;
+using Barnabas.Registry.Store;
+using Barnabas.Schemas;
+using Barnabas.Web;
+using Barnabas.Web.Rest;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Registry.Rest;
+
+/// <summary>Authenticates and routes requests, and returns every error as JSON. Thread-safe.</summary>
+internal sealed class RegistryHandler : IHttpHandler
+{
+    private const string MediaType = "application/vnd.schemaregistry.v1+json";
+
+    private static readonly string[] MediaTypes = [MediaType, "application/vnd.schemaregistry+json", "application/json"];
+
+    private readonly RouteTable _routes = new();
+    private readonly BasicCredentials? _users;
+    private readonly ILogger _logger;
+
+    public RegistryHandler(SchemaStore store, RegistryOptions options, ILogger logger)
+    {
+        (_users, _logger) = (options.Rest.Users, logger);
+        new SchemaRoutes(store).Map(_routes);
+        new SubjectRoutes(store).Map(_routes);
+        new RegistrationRoutes(store, options.MaxSchemaBytes).Map(_routes);
+        new SettingRoutes(store, options).Map(_routes);
+    }
+
+    public HttpAnswer Refuse(HttpException error) => ToResponse(new RegistryException(error.Status, error.Message));
+
+    public async Task<HttpAnswer> AnswerAsync(HttpRequest request, CancellationToken stop)
+    {
+        RestContext? context = null;
+        try
+        {
+            if (_users?.Admits(request) == false)
+                throw new RegistryException(401, "Unauthorized");
+            CheckContentType(request);
+            context = CreateContext(request, stop);
+            context.Response.ContentType = Negotiate(request.Header("Accept"));
+            await _routes.DispatchAsync(context);
+            return context.Response;
+        }
+        catch (Exception cause) when (Translate(cause) is { } error)
+        {
+            if (error.Status >= 500)
+                RegistryLogMessages.RequestFailed(_logger, request.Method, request.Path, error.Message);
+            var response = ToResponse(error);
+            response.Allow = context?.Response.Allow;
+            return response;
+        }
+    }
+
+    private static RegistryException? Translate(Exception error) =>
+        error switch
+        {
+            InvalidSchemaException or MissingReferenceException => RegistryException.InvalidSchema(error.Message),
+            HttpException http => new RegistryException(http.Status, http.Message),
+            _ => error as RegistryException,
+        };
+
+    // Clients select a context with the base URL /contexts/NAME. A base URL with a trailing slash makes some of them send two slashes.
+    private static RestContext CreateContext(HttpRequest request, CancellationToken stop)
+    {
+        var path = UrlText.Path(request.Path.StartsWith("//", StringComparison.Ordinal) ? request.Path[1..] : request.Path);
+        var hasContext = path is ["contexts", _, _, ..];
+        var context = new RestContext(request, hasContext ? path[2..] : path, stop);
+        context.Set(Requests.ContextParameter, hasContext ? Requests.ParseContext(path[1]) : SubjectNames.DefaultContext);
+        return context;
+    }
+
+    // Any web page can make a browser post a form, plain text or an untyped body to a loopback address.
+    private static void CheckContentType(HttpRequest request)
+    {
+        if (request.Body.IsEmpty)
+            return;
+        var type = request.Header("Content-Type")?.Split(';')[0].Trim().ToLowerInvariant();
+        if (type is null ? request.Header("Origin") is not null : type != "application/octet-stream" && !MediaTypes.Contains(type))
+            throw new RegistryException(415, "HTTP 415 Unsupported Media Type");
+    }
+
+    private static string Negotiate(string? accept) =>
+        string.IsNullOrEmpty(accept)
+            ? MediaType
+            : Array.Find(MediaTypes, type => accept.Contains(type, StringComparison.OrdinalIgnoreCase))
+                ?? (accept.Contains('*', StringComparison.Ordinal) ? MediaType : throw new RegistryException(406, "HTTP 406 Not Acceptable"));
+
+    private static HttpAnswer ToResponse(RegistryException error)
+    {
+        var response = new HttpAnswer { Status = error.Status, ContentType = MediaType };
+        response.Body = JsonText.Object(json =>
+        {
+            json.WriteNumber("error_code", error.Code);
+            json.WriteString("message", error.Message);
+        });
+        if (error.Status == 401)
+            response.AddHeader("WWW-Authenticate", "Basic realm=\"SchemaRegistry\"");
+        return response;
+    }
+}

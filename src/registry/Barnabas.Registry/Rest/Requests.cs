@@ -1,0 +1,73 @@
+using System.Text.Json;
+using Barnabas.Registry.State;
+using Barnabas.Web.Rest;
+
+namespace Barnabas.Registry.Rest;
+
+/// <summary>Reads the parameters that several routes share.</summary>
+internal static class Requests
+{
+    public const string ContextParameter = "context";
+
+    public static string ParseContext(string text) => "." + text.Trim(':').TrimStart('.');
+
+    /// <summary>Qualifies a subject with the context of the URL.</summary>
+    public static string Qualify(this RestContext request, string subject) => SubjectNames.Qualify(request.Parameter(ContextParameter), subject);
+
+    /// <summary>Returns the path's subject, or the subject for which it is an alias.</summary>
+    public static string Subject(this RestContext request, RegistryState state)
+    {
+        var subject = request.Qualify(request.Parameter("subject"));
+        return state.OwnConfig(subject)?.Alias is { Length: > 0 } alias ? SubjectNames.Qualify(SubjectNames.ContextOf(subject), alias) : subject;
+    }
+
+    public static string SubjectPrefix(this RestContext request) =>
+        request.QueryValue("subjectPrefix") is { } prefix and not SubjectNames.AnyContext ? request.Qualify(prefix)
+        : request.Qualify("") is { Length: > 0 } context ? context
+        : SubjectNames.AnyContext;
+
+    /// <summary>Returns the path's version, or -1 for the latest.</summary>
+    public static int Version(this RestContext request) =>
+        request.Parameter("version").Trim() is var text && text.Equals("latest", StringComparison.OrdinalIgnoreCase) ? -1
+        : int.TryParse(text, out var version) && version is -1 or > 0 ? version
+        : throw RegistryException.InvalidVersion(text);
+
+    public static bool IncludesDeleted(this RestContext request) => request.Flag("deleted") || request.Flag("deletedOnly");
+
+    /// <summary>Applies <c>offset</c> and <c>limit</c>.</summary>
+    public static IEnumerable<T> Page<T>(this RestContext request, IEnumerable<T> items) =>
+        items.Skip(request.Number("offset") ?? 0).Take(request.Number("limit") is > 0 and var limit ? limit : int.MaxValue);
+
+    public static T ReadBody<T>(this RestContext request, Func<JsonElement, T> read)
+    {
+        if (request.Request.Body.IsEmpty)
+            throw RegistryException.InvalidRequest("The request has no body.");
+        using var document = ParseBody(request);
+        try
+        {
+            return read(document.RootElement);
+        }
+        catch (Exception error) when (error is JsonException or InvalidOperationException)
+        {
+            // Invalid UTF-8 and unpaired surrogates cause an InvalidOperationException when a string is read.
+            throw RegistryException.InvalidRequest(error.Message);
+        }
+    }
+
+    private static JsonDocument ParseBody(RestContext request)
+    {
+        try
+        {
+            return JsonDocument.Parse(BodyText.ToUtf8(request.Request.Body), new JsonDocumentOptions { MaxDepth = 32 });
+        }
+        catch (JsonException error)
+        {
+            throw new RegistryException(400, $"The request body is not valid JSON: {error.Message}");
+        }
+    }
+
+    private static int? Number(this RestContext request, string name) =>
+        request.QueryValue(name) is not { Length: > 0 } text ? null
+        : int.TryParse(text, out var number) ? number
+        : throw new RegistryException(400, $"The query parameter '{name}' must be an integer.");
+}

@@ -1,0 +1,98 @@
+using System.Buffers;
+using Barnabas.Registry.State;
+using Barnabas.Registry.Store;
+using Barnabas.Web.Rest;
+
+namespace Barnabas.Registry.Rest;
+
+/// <summary>The routes under <c>/schemas</c>.</summary>
+internal sealed class SchemaRoutes(SchemaStore store)
+{
+    private readonly SchemaTable _table = store.State.Schemas;
+
+    public void Map(RouteTable routes)
+    {
+        routes.Get("/schemas/ids/{id}", store.Query(request => Describe(request, ById(request))));
+        routes.Get("/schemas/ids/{id}/schema", store.Query(request => request.Format(_table, ById(request)).Utf8Text));
+        routes.Get("/schemas/ids/{id}/subjects", store.Query(request => Responses.Strings(request.Page(Uses(request).Select(use => use.Subject).Distinct()))));
+        routes.Get("/schemas/ids/{id}/versions", store.Query(ListVersions));
+        routes.Get("/schemas/guids/{guid}", store.Query(request => Describe(request, ByGuid(request)[0])));
+        routes.Get("/schemas/guids/{guid}/ids", store.Query(ListIds));
+        routes.Get("/schemas/types", store.Query(_ => Responses.Strings([SchemaContent.Json, SchemaContent.Protobuf, SchemaContent.Avro])));
+        routes.Get("/schemas", ListAsync);
+    }
+
+    private SchemaVersion ById(RestContext request)
+    {
+        var text = request.Parameter("id");
+        if (!int.TryParse(text, out var id))
+            throw new Web.HttpException(404, "HTTP 404 Not Found");
+        var (context, name) = SubjectNames.Split(request.Qualify(request.QueryValue("subject") ?? ""));
+        var found = _table.FindById(context, id);
+
+        // A deserializer sends its subject without a context. The context in which that subject has the ID takes precedence.
+        if (context == SubjectNames.DefaultContext && name.Length > 0 && found?.Subject != name)
+            found = store
+                .State.Contexts.SelectMany(other => _table.Versions(SubjectNames.Qualify(other, name), includeDeleted: true))
+                .FirstOrDefault(use => use.Id == id)
+                ?? found;
+        return found ?? throw RegistryException.SchemaNotFound(text);
+    }
+
+    private List<SchemaVersion> ByGuid(RestContext request) =>
+        Guid.TryParse(request.Parameter("guid"), out var guid) && _table.WithGuid(guid) is { Count: > 0 } versions
+            ? versions
+            : throw RegistryException.SchemaNotFound(request.Parameter("guid"));
+
+    private IEnumerable<SchemaVersion> Uses(RestContext request)
+    {
+        var schema = ById(request);
+        return _table
+            .WithId(schema.Context, schema.Id)
+            .Where(use => !use.IsDeleted || request.IncludesDeleted())
+            .OrderBy(use => use.Subject, StringComparer.Ordinal)
+            .ThenBy(use => use.Version);
+    }
+
+    private byte[] Describe(RestContext request, SchemaVersion version) =>
+        JsonText.Object(json =>
+        {
+            request.Format(_table, version).Write(json);
+            if (request.Flag("fetchMaxId"))
+                json.WriteNumber("maxId", store.State.HighestId(version.Context));
+        });
+
+    private byte[] ListVersions(RestContext request) => Responses.Objects(request.Page(Uses(request)), (json, use) =>
+        {
+            json.WriteString("subject", use.Subject);
+            json.WriteNumber("version", use.Version);
+        });
+
+    private byte[] ListIds(RestContext request) => Responses.Objects(ByGuid(request).DistinctBy(use => (use.Context, use.Id)), (json, use) =>
+        {
+            json.WriteString("context", use.Context);
+            json.WriteNumber("id", use.Id);
+        });
+
+    // The response can be as large as the registry, so it is streamed.
+    private Task ListAsync(RestContext request)
+    {
+        const int FlushBytes = 32 * 1024;
+        var (includeDeleted, count) = (request.IncludesDeleted(), request.Flag("latestOnly") ? 1 : int.MaxValue);
+        var subjects = _table.Subjects(request.SubjectPrefix(), includeDeleted);
+        var versions = request.Page(subjects.SelectMany(subject => _table.Versions(subject, includeDeleted).TakeLast(count)));
+        request.Response.Stream = async (body, stop) =>
+        {
+            body.Write("["u8);
+            foreach (var (index, version) in versions.Index())
+            {
+                body.Write(index == 0 ? ""u8 : ","u8);
+                body.Write(request.Describe(_table, version));
+                if (body.UnflushedBytes >= FlushBytes && (await body.FlushAsync(stop)).IsCompleted)
+                    return;
+            }
+            body.Write("]"u8);
+        };
+        return Task.CompletedTask;
+    }
+}

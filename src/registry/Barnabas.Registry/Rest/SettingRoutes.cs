@@ -1,0 +1,98 @@
+using System.Text.Json;
+using Barnabas.Client.Networking;
+using Barnabas.Registry.Rules;
+using Barnabas.Registry.State;
+using Barnabas.Registry.Store;
+using Barnabas.Web.Rest;
+
+namespace Barnabas.Registry.Rest;
+
+/// <summary>The routes for configurations, modes and the server's identity.</summary>
+internal sealed class SettingRoutes(SchemaStore store, RegistryOptions options)
+{
+    private const string RequestLevelField = "compatibility";
+
+    private readonly RegistryState _state = store.State;
+
+    public void Map(RouteTable routes)
+    {
+        foreach (var suffix in (string[])["", "/{subject}"])
+        {
+            routes.Get("/config" + suffix, store.Query(GetConfig));
+            routes.Put("/config" + suffix, PutConfigAsync);
+            routes.Delete("/config" + suffix, DeleteConfigAsync);
+            routes.Get("/mode" + suffix, store.Query(GetMode));
+            routes.Put("/mode" + suffix, PutModeAsync);
+            routes.Delete("/mode" + suffix, request => ChangeModeAsync(request, () => SettingChanges.DeleteMode(_state, ScopeOf(request))));
+        }
+        routes.Get("/", store.Query(_ => [.. "{}"u8]));
+        routes.Post("/", store.Query(_ => [.. "{}"u8]));
+        routes.Get("/v1/metadata/id", store.Query(_ => JsonText.Object(WriteIdentity)));
+        routes.Get("/v1/metadata/version", store.Query(_ => JsonText.Object(json => json.WriteString("version", ClientVersion.Text))));
+    }
+
+    private static string ScopeOf(RestContext request) => request.Qualify(request.Path is [_, var subject] ? subject : RegistryState.Global);
+
+    private static bool Inherits(RestContext request) => request.Path.Count == 1 || ScopeOf(request) == RegistryState.Global || request.Flag("defaultToGlobal");
+
+    private static byte[] Describe(string mode) => JsonText.Object(json => json.WriteString("mode", mode));
+
+    private static byte[] Describe(SubjectConfig config, string levelField) => JsonText.Object(json => config.Write(json, levelField));
+
+    private static SubjectConfig ReadConfig(JsonElement body)
+    {
+        foreach (var field in (string[])["validateFields", "validateRules"])
+            if (body.FindBoolean(field) == true)
+                throw RegistryException.InvalidConfig($"The setting '{field}' is not supported.");
+        return SubjectConfig.Read(body, body.Find(RequestLevelField) is null ? SubjectConfig.StoredLevelField : RequestLevelField);
+    }
+
+    private byte[] GetConfig(RestContext request)
+    {
+        var scope = ScopeOf(request);
+        var config = _state.ConfigOf(scope);
+        if (!Inherits(request))
+            config = (_state.OwnConfig(scope) ?? throw RegistryException.NoConfig(scope)) with { Level = config.Level };
+        return Describe(config, SubjectConfig.StoredLevelField);
+    }
+
+    private async Task PutConfigAsync(RestContext request)
+    {
+        var update = request.ReadBody(ReadConfig);
+        request.Response.Body = Describe(await store.WriteAsync(() => SettingChanges.UpdateConfig(_state, ScopeOf(request), update)), RequestLevelField);
+    }
+
+    private async Task DeleteConfigAsync(RestContext request) =>
+        request.Response.Body = Describe(await store.WriteAsync(() => SettingChanges.DeleteConfig(_state, ScopeOf(request))), SubjectConfig.StoredLevelField);
+
+    private byte[] GetMode(RestContext request)
+    {
+        var scope = ScopeOf(request);
+        return Describe(Inherits(request) ? _state.ModeOf(scope) : _state.OwnMode(scope) ?? throw RegistryException.NoMode(scope));
+    }
+
+    private Task PutModeAsync(RestContext request)
+    {
+        var mode = request.ReadBody(body => body.FindString("mode"))?.ToUpperInvariant();
+        return ChangeModeAsync(request, () => SettingChanges.SetMode(_state, ScopeOf(request), mode, request.Flag("force")));
+    }
+
+    private async Task ChangeModeAsync(RestContext request, Func<Change<string>> decide)
+    {
+        if (!options.IsModeMutable)
+            throw RegistryException.NotPermitted("Mode changes are not allowed, because mode.mutability is false.");
+        request.Response.Body = Describe(await store.WriteAsync(decide));
+    }
+
+    private void WriteIdentity(Utf8JsonWriter json)
+    {
+        json.WriteStartObject("scope");
+        json.WriteRaw("path", "[]");
+        json.WriteStartObject("clusters");
+        json.WriteString("kafka-cluster", store.ClusterId);
+        json.WriteString("schema-registry-cluster", options.Store.GroupId);
+        json.WriteEndObject();
+        json.WriteEndObject();
+        json.WriteString("id", "");
+    }
+}

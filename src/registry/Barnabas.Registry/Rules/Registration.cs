@@ -1,0 +1,76 @@
+using Barnabas.Registry.State;
+
+namespace Barnabas.Registry.Rules;
+
+/// <summary>Decides the ID and the version of a schema. No I/O.</summary>
+internal static class Registration
+{
+    /// <summary>Finds the version that already satisfies a request.</summary>
+    public static SchemaVersion? FindExisting(RegistryState state, SchemaRequest request, SchemaCandidate candidate) =>
+        candidate.FindSame(
+            state
+                .Schemas.Versions(request.Subject, includeDeleted: false)
+                .FindAll(version => (request.Id ?? version.Id) == version.Id && (request.Version ?? version.Version) == version.Version)
+        );
+
+    public static Change<SchemaVersion> Decide(RegistryState state, SchemaRequest request)
+    {
+        var candidate = new SchemaCandidate(state, request);
+        if (FindExisting(state, request, candidate) is { } existing)
+            return new(existing, []);
+        SubjectNames.Validate(request.Subject);
+        if (SubjectNames.Split(request.Subject).Name.Length == 0)
+            throw RegistryException.InvalidSubject("it has a context but no name.");
+        state.RequireWritable(request.Subject);
+        var versions = state.Schemas.Versions(request.Subject, includeDeleted: true);
+        var added = state.ModeOf(request.Subject) == Modes.Import ? Import(state, request, candidate, versions) : Append(state, request, candidate, versions);
+        List<RegistryRecord> records = state.Contexts.Contains(added.Context) ? [] : [new ContextRecord(added.Context, Exists: true)];
+        records.Add(SchemaRecord.Put(added));
+
+        // Registering a soft-deleted schema again moves it to the new version.
+        records.AddRange(
+            from old in versions
+            where old.IsDeleted && old.Id == added.Id && old.Version < added.Version && state.Schemas.Referrers(old, includeDeleted: true).Count == 0
+            select SchemaRecord.Remove(old)
+        );
+        return new(added, records) { Reservation = state.Reserve(added.Context, added.Id) };
+    }
+
+    private static SchemaVersion Append(RegistryState state, SchemaRequest request, SchemaCandidate candidate, List<SchemaVersion> versions)
+    {
+        if (request.Id is not null)
+            throw RegistryException.NotPermitted($"Subject {request.Subject} is not in import mode");
+        var number = NextVersion(versions);
+        if ((request.Version ?? number) != number)
+            throw RegistryException.InvalidSchema($"The next version of '{request.Subject}' is {number}, not {request.Version}.");
+        candidate.Validate();
+        if (CompatibilityCheck.Run(state.Schemas, candidate, versions.Where(version => !version.IsDeleted)) is { Count: > 0 } reasons)
+            throw RegistryException.Incompatible(request.Subject, reasons);
+        var content = candidate.ToContent();
+
+        // In a topic that another registry damaged, the ID of an equal schema may resolve to a different one.
+        return state.Schemas.FindByContent(candidate.Context, content) is { } same && state.Schemas.FindById(same.Context, same.Id)?.Content == content
+            ? Reuse(same, request.Subject, number)
+            : new SchemaVersion(request.Subject, number, Increment(state.HighestId(candidate.Context), "schema ID"), content);
+    }
+
+    private static SchemaVersion Import(RegistryState state, SchemaRequest request, SchemaCandidate candidate, List<SchemaVersion> versions)
+    {
+        var id = request.Id ?? throw RegistryException.NotPermitted($"Subject {request.Subject} is in import mode, so the request must have an id");
+        var number = request.Version ?? NextVersion(versions);
+        if (versions.Find(version => version.Version == number && version.Id != id) is { } taken)
+            throw RegistryException.NotPermitted($"Version {number} of subject {request.Subject} already exists with id {taken.Id}");
+        if (state.Schemas.FindById(candidate.Context, id) is not { } owner)
+            return new SchemaVersion(request.Subject, number, id, candidate.ToContent());
+        return candidate.FindSame([owner]) is null
+            ? throw RegistryException.NotPermitted($"Overwrite new schema with id {id} is not permitted.")
+            : Reuse(owner, request.Subject, number);
+    }
+
+    private static SchemaVersion Reuse(SchemaVersion same, string subject, int number) => same with { Subject = subject, Version = number, IsDeleted = false };
+
+    private static int NextVersion(List<SchemaVersion> versions) => versions is [.., var last] ? Increment(last.Version, "version") : 1;
+
+    private static int Increment(int last, string kind) =>
+        last < int.MaxValue ? last + 1 : throw RegistryException.NotPermitted($"The highest possible {kind} is in use. Import the schema with an unused one.");
+}

@@ -1,0 +1,117 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
+using Barnabas.Registry.State;
+using Barnabas.SchemaRegistry;
+using Barnabas.Schemas;
+
+namespace Barnabas.Registry.Rules;
+
+/// <summary>A request to register, look up or test a schema. An ID and a version are given for imports.</summary>
+internal sealed record SchemaRequest(string Subject, SchemaContent Content, bool Normalize = false, int? Id = null, int? Version = null);
+
+/// <summary>A request's schema, interpreted against the current state. It is parsed only if necessary. Not thread-safe.</summary>
+internal sealed class SchemaCandidate
+{
+    // Another registry may have stored a schema in its own canonical form. Each stored schema is parsed once to compare it with ours.
+    private static readonly ConditionalWeakTable<SchemaContent, Fingerprints> StoredFingerprints = [];
+
+    private readonly SchemaTable _table;
+    private readonly SchemaContent _given;
+    private readonly bool _normalize;
+
+    public SchemaCandidate(RegistryState state, SchemaRequest request)
+    {
+        (_table, Context, Config) = (state.Schemas, SubjectNames.ContextOf(request.Subject), state.ConfigOf(request.Subject));
+        _normalize = request.Normalize || Config.Normalize == true;
+        var latest = _table.Latest(request.Subject, includeDeleted: false)?.Content;
+        var content = request.Content;
+
+        // A request with only metadata or rules applies them to the latest schema.
+        if (content.Utf8Text.Length == 0)
+            content =
+                latest is not null && content.Contract != default
+                    ? latest with
+                    {
+                        Contract = content.Contract,
+                    }
+                    : throw new InvalidSchemaException("Empty schema");
+        _given = _table.PinReferences(Context, content);
+        Contract =
+            state.ModeOf(request.Subject) == Modes.Import
+                ? content.Contract
+                : Config.Defaults.Merge(content.Contract.Or(latest?.Contract ?? default)).Merge(Config.Overrides);
+    }
+
+    public string Context { get; }
+
+    public SubjectConfig Config { get; }
+
+    public string Type => _given.Type;
+
+    /// <summary>The metadata and rules, including those from the previous version and the configuration.</summary>
+    public DataContract Contract { get; }
+
+    public ParsedSchema Parsed => field ??= _table.Parse(Context, _given, validate: false);
+
+    private Fingerprints Own => field ??= Fingerprints.Of(Parsed);
+
+    // A Base64 descriptor does not preserve the spelling of its source file.
+    private bool IsDescriptor => _given.Type == SchemaContent.Protobuf && !_given.Utf8Text.AsSpan().ContainsAny(";{"u8);
+
+    /// <summary>Applies the stricter checks for new schemas.</summary>
+    public void Validate()
+    {
+        foreach (var reference in _given.References)
+            _ = _table.Follow(Context, reference, includeDeleted: false);
+        _ = _table.Parse(Context, _given, validate: true);
+    }
+
+    /// <summary>Returns the content to store.</summary>
+    public SchemaContent ToContent() =>
+        _given.WithText(_normalize ? Parsed.NormalizedText : Parsed.CanonicalText) with
+        {
+            References = _normalize ? [.. Sorted(_given.References)] : _given.References,
+            Contract = Contract,
+        };
+
+    /// <summary>Finds the newest version that makes a registration unnecessary.</summary>
+    public SchemaVersion? FindSame(List<SchemaVersion> versions) =>
+        Find(versions.FindAll(version => version.Content.Contract == _given.Contract || version.Content.Contract == Contract), _normalize || IsDescriptor);
+
+    /// <summary>Like <see cref="FindSame"/>, but also accepts other spellings, and any metadata or rules that the request omits.</summary>
+    public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
+        FindSame(versions) ?? Find(versions.FindAll(version => _given.Contract.Or(version.Content.Contract) == version.Content.Contract), anySpelling: true);
+
+    private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
+        references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
+
+    private SchemaVersion? Find(List<SchemaVersion> versions, bool anySpelling)
+    {
+        var references = _given.References.ToHashSet();
+        versions.RemoveAll(version => version.Content.Type != Type || !references.SetEquals(version.Content.References));
+        return versions.FindLast(version => version.Content.Utf8Text.AsSpan().SequenceEqual(_given.Utf8Text))
+            ?? versions.FindLast(version => Own.Canonical == FingerprintsOf(version)?.Canonical)
+            ?? versions.FindLast(version => anySpelling && Own.Normalized == FingerprintsOf(version)?.Normalized);
+    }
+
+    private Fingerprints? FingerprintsOf(SchemaVersion version)
+    {
+        try
+        {
+            return StoredFingerprints.GetValue(version.Content, _ => Fingerprints.Of(_table.Parse(version)));
+        }
+        catch (Exception error) when (error is InvalidSchemaException or MissingReferenceException)
+        {
+            // An invalid stored schema equals no valid one.
+            return null;
+        }
+    }
+
+    private sealed record Fingerprints(UInt128 Canonical, UInt128 Normalized)
+    {
+        public static Fingerprints Of(ParsedSchema schema) => new(Hash(schema.CanonicalText), Hash(schema.NormalizedText));
+
+        private static UInt128 Hash(string text) => BitConverter.ToUInt128(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
+}

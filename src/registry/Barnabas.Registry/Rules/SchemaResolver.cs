@@ -1,0 +1,62 @@
+using Barnabas.Registry.State;
+using Barnabas.SchemaRegistry;
+using Barnabas.Schemas;
+
+namespace Barnabas.Registry.Rules;
+
+/// <summary>Parses schemas, taking their references only from the registry itself. Failures are <see cref="InvalidSchemaException"/>.</summary>
+internal static class SchemaResolver
+{
+    public static ParsedSchema Parse(this SchemaTable table, SchemaVersion stored) => table.Parse(stored.Context, stored.Content, validate: false);
+
+    public static ParsedSchema Parse(this SchemaTable table, string context, SchemaContent content, bool validate)
+    {
+        var type = content.Type switch
+        {
+            SchemaContent.Avro => SchemaType.Avro,
+            SchemaContent.Json => SchemaType.Json,
+            SchemaContent.Protobuf => SchemaType.Protobuf,
+            _ => throw new InvalidSchemaException($"The schemaType '{content.Type}' is not one of AVRO, JSON and PROTOBUF."),
+        };
+        return SchemaParser.Parse(type, content.Text, Resolve(table, context, content), validate);
+    }
+
+    /// <summary>Replaces the version -1 in references with the subject's latest version.</summary>
+    public static SchemaContent PinReferences(this SchemaTable table, string context, SchemaContent content)
+    {
+        return content with { References = [.. content.References.Select(Pin)] };
+
+        SchemaReference Pin(SchemaReference reference) =>
+            reference.Version == -1 ? reference with { Version = table.Follow(context, reference, includeDeleted: false).Version } : reference;
+    }
+
+    public static SchemaVersion Follow(this SchemaTable table, string context, SchemaReference reference, bool includeDeleted) =>
+        table.Find(SubjectNames.Qualify(context, reference.Subject), reference.Version, includeDeleted) ?? throw new MissingReferenceException(reference);
+
+    // Lists the transitive references, dependencies first. The first use of a name wins.
+    private static List<ResolvedReference> Resolve(SchemaTable table, string rootContext, SchemaContent root)
+    {
+        const int MaxTotalBytes = 16 * 1024 * 1024;
+        var (resolved, names, bytes) = (new List<ResolvedReference>(), new HashSet<string>(), 0);
+        Visit(rootContext, root, 1);
+        return resolved;
+
+        void Visit(string context, SchemaContent content, int depth)
+        {
+            foreach (var reference in content.References.Where(reference => names.Add(reference.Name)))
+            {
+                if (depth > SchemaLimits.MaxReferenceDepth)
+                    throw new InvalidSchemaException($"References are nested more than {SchemaLimits.MaxReferenceDepth} levels deep.");
+                var target = table.Follow(context, reference, includeDeleted: true);
+                if (names.Count > SchemaLimits.MaxReferences || (bytes += target.Content.Size) > MaxTotalBytes)
+                    throw new InvalidSchemaException($"The references exceed the limit of {SchemaLimits.MaxReferences} schemas or {MaxTotalBytes} bytes.");
+                Visit(target.Context, target.Content, depth + 1);
+                resolved.Add(new ResolvedReference(reference.Name, target.Content.Text));
+            }
+        }
+    }
+}
+
+/// <summary>A referenced version is not in the state. Unlike other schema errors, reading the topic to its end may fix this.</summary>
+internal sealed class MissingReferenceException(SchemaReference reference)
+    : Exception($"The reference '{reference.Name}' needs version {reference.Version} of subject '{reference.Subject}', which was not found.");

@@ -1,0 +1,95 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Barnabas.Registry.State;
+
+/// <summary>A schema's metadata and rules, as JSON with sorted keys. The registry stores and merges them; clients execute the rules.</summary>
+internal readonly record struct DataContract(string? Metadata, string? RuleSet)
+{
+    public int Size => (Metadata?.Length ?? 0) + (RuleSet?.Length ?? 0);
+
+    public static DataContract Read(JsonElement json, string metadataField, string ruleSetField)
+    {
+        var metadata = json.Find(metadataField, JsonValueKind.Object);
+        _ = metadata?.Find("properties", JsonValueKind.Object);
+        return new(Canonicalize(metadata), Canonicalize(json.Find(ruleSetField, JsonValueKind.Object)));
+    }
+
+    public void Write(Utf8JsonWriter json, string metadataField, string ruleSetField)
+    {
+        json.WriteRaw(metadataField, Metadata);
+        json.WriteRaw(ruleSetField, RuleSet);
+    }
+
+    public string? FindProperty(string name) => Metadata is null ? null : JsonElement.Parse(Metadata).Find("properties")?.Find(name)?.ToString();
+
+    /// <summary>Takes the metadata or the rules from another contract if this one omits them.</summary>
+    public DataContract Or(DataContract fallback) => new(Metadata ?? fallback.Metadata, RuleSet ?? fallback.RuleSet);
+
+    /// <summary>Adds another contract's properties, tags and rules, which replace those of the same name.</summary>
+    public DataContract Merge(DataContract other) => new(Merge(Metadata, other.Metadata), Merge(RuleSet, other.RuleSet));
+
+    private static string? Merge(string? first, string? second)
+    {
+        if (first is null || second is null)
+            return first ?? second;
+        var merged = JsonNode.Parse(first)!;
+        foreach (var (name, value) in JsonNode.Parse(second)!.AsObject())
+        {
+            merged[name] = (merged[name], value) switch
+            {
+                (JsonObject old, JsonObject added) => new JsonObject(
+                    added.UnionBy(old, pair => pair.Key).Select(pair => KeyValuePair.Create(pair.Key, pair.Value?.DeepClone()))
+                ),
+                (JsonArray old, JsonArray added) => new JsonArray([
+                    .. old.ExceptBy(added.Select(NameOf), NameOf).Concat(added).Select(item => item?.DeepClone()),
+                ]),
+                _ => value?.DeepClone(),
+            };
+        }
+        return Canonicalize(JsonElement.Parse(merged.ToJsonString()));
+
+        static string? NameOf(JsonNode? item) => (item is JsonObject rule ? rule["name"] : item)?.ToString();
+    }
+
+    private static string? Canonicalize(JsonElement? value) =>
+        value is { } given ? Encoding.UTF8.GetString(JsonText.Write(json => WriteSorted(json, given))) : null;
+
+    // Clients differ in whether they send null and empty fields. The JSON parser limits the depth.
+    private static void WriteSorted(Utf8JsonWriter json, JsonElement value)
+    {
+        switch (value.ValueKind)
+        {
+            case JsonValueKind.Object:
+                json.WriteStartObject();
+                foreach (
+                    var field in value.EnumerateObject().Where(HasValue).DistinctBy(field => field.Name).OrderBy(field => field.Name, StringComparer.Ordinal)
+                )
+                {
+                    json.WritePropertyName(field.Name);
+                    WriteSorted(json, field.Value);
+                }
+                json.WriteEndObject();
+                break;
+            case JsonValueKind.Array:
+                json.WriteStartArray();
+                foreach (var item in value.EnumerateArray())
+                    WriteSorted(json, item);
+                json.WriteEndArray();
+                break;
+            default:
+                value.WriteTo(json);
+                break;
+        }
+    }
+
+    private static bool HasValue(JsonProperty field) =>
+        field.Value.ValueKind switch
+        {
+            JsonValueKind.Null => false,
+            JsonValueKind.Array => field.Value.GetArrayLength() > 0,
+            JsonValueKind.Object => field.Value.EnumerateObject().Any(HasValue),
+            _ => true,
+        };
+}

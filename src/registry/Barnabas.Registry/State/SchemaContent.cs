@@ -1,0 +1,108 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using Barnabas.SchemaRegistry;
+
+namespace Barnabas.Registry.State;
+
+/// <summary>Everything that a schema ID identifies, unparsed. Equal contents share an ID.</summary>
+/// <param name="Type">AVRO, JSON, PROTOBUF, or a custom type that another registry stored.</param>
+/// <param name="Utf8Text">The schema. UTF-8 needs half the memory of a string.</param>
+/// <param name="References">The imported schemas.</param>
+/// <param name="Contract">The metadata and rules.</param>
+internal sealed record SchemaContent(string Type, byte[] Utf8Text, IReadOnlyList<SchemaReference> References, DataContract Contract)
+{
+    public const string Avro = "AVRO";
+    public const string Json = "JSON";
+    public const string Protobuf = "PROTOBUF";
+
+    public string Text => Encoding.UTF8.GetString(Utf8Text);
+
+    /// <summary>The approximate size in bytes.</summary>
+    public int Size => Utf8Text.Length + Contract.Size + References.Sum(reference => 40 + reference.Name.Length + reference.Subject.Length);
+
+    /// <summary>Reads the fields that requests and stored records have in common.</summary>
+    public static SchemaContent Read(JsonElement json) =>
+        new(
+            json.FindString("schemaType") switch
+            {
+                null or "" or Avro => Avro,
+                Json => Json,
+                Protobuf => Protobuf,
+                var other => other,
+            },
+            json.Find("schema", JsonValueKind.String) is { } text ? Unescape(text) : [],
+            json.Find("references", JsonValueKind.Array)?.EnumerateArray().Select(ReadReference).ToArray() ?? [],
+            DataContract.Read(json, "metadata", "ruleSet")
+        );
+
+    public void Write(Utf8JsonWriter json)
+    {
+        if (Type != Avro)
+            json.WriteString("schemaType", Type);
+        if (References.Count > 0)
+        {
+            json.WriteStartArray("references");
+            foreach (var reference in References)
+            {
+                json.WriteStartObject();
+                json.WriteString("name", reference.Name);
+                json.WriteString("subject", reference.Subject);
+                json.WriteNumber("version", reference.Version);
+                json.WriteEndObject();
+            }
+            json.WriteEndArray();
+        }
+        Contract.Write(json, "metadata", "ruleSet");
+        json.WriteString("schema", Utf8Text);
+    }
+
+    public SchemaContent WithText(string text) => this with { Utf8Text = Encoding.UTF8.GetBytes(text) };
+
+    /// <summary>Derives a GUID from the content, so that all instances agree on it without storing it.</summary>
+    public Guid ComputeGuid()
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+        hash.AppendData(Utf8Text);
+        Span<byte> version = stackalloc byte[sizeof(int)];
+        foreach (var reference in References)
+        {
+            hash.AppendData(Encoding.UTF8.GetBytes(reference.Name + reference.Subject));
+            BinaryPrimitives.WriteInt32BigEndian(version, reference.Version);
+            hash.AppendData(version);
+        }
+        hash.AppendData(Encoding.UTF8.GetBytes(Contract.Metadata + Contract.RuleSet));
+        return new Guid(hash.GetHashAndReset(), bigEndian: true);
+    }
+
+    public bool Equals(SchemaContent? other) =>
+        other is not null
+        && Type == other.Type
+        && Utf8Text.AsSpan().SequenceEqual(other.Utf8Text)
+        && References.SequenceEqual(other.References)
+        && Contract == other.Contract;
+
+    public override int GetHashCode()
+    {
+        var hash = new HashCode();
+        hash.AddBytes(Utf8Text);
+        hash.Add(Contract);
+        foreach (var reference in References)
+            hash.Add(reference);
+        return hash.ToHashCode();
+    }
+
+    private static SchemaReference ReadReference(JsonElement json) =>
+        new(json.RequireString("name"), json.RequireString("subject"), json.RequireInt("version"));
+
+    private static byte[] Unescape(JsonElement text)
+    {
+        var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(text));
+        reader.Read();
+        var length = reader.ValueSpan.Length;
+        var buffer = length <= 4096 ? stackalloc byte[length] : new byte[length];
+        return buffer[..reader.CopyString(buffer)].ToArray();
+    }
+}

@@ -1,0 +1,71 @@
+using System.Text.Json;
+
+namespace Barnabas.Registry.State;
+
+/// <summary>The configuration of a subject, a context or the whole registry. Null fields are inherited.</summary>
+internal sealed record SubjectConfig
+{
+    /// <summary>The name of <see cref="Level"/> in stored records and in GET responses.</summary>
+    public const string StoredLevelField = "compatibilityLevel";
+
+    public static IReadOnlyList<string> Levels { get; } =
+    ["NONE", "BACKWARD", "FORWARD", "FULL", "BACKWARD_TRANSITIVE", "FORWARD_TRANSITIVE", "FULL_TRANSITIVE"];
+
+    public string? Level { get; init; }
+
+    /// <summary>STRICT or LENIENT.</summary>
+    public string? Policy { get; init; }
+
+    /// <summary>A metadata property. Only versions that have the same value for it must be compatible.</summary>
+    public string? Group { get; init; }
+
+    /// <summary>The subject to which requests for this one are redirected.</summary>
+    public string? Alias { get; init; }
+
+    public bool? Normalize { get; init; }
+
+    public DataContract Defaults { get; init; }
+
+    public DataContract Overrides { get; init; }
+
+    /// <summary>The approximate size in bytes.</summary>
+    public int Size => Defaults.Size + Overrides.Size + (Alias?.Length ?? 0) + (Group?.Length ?? 0);
+
+    public static SubjectConfig Read(JsonElement json, string levelField) =>
+        new()
+        {
+            Level = json.FindString(levelField)?.ToUpperInvariant(),
+            Policy = json.FindString("compatibilityPolicy")?.ToUpperInvariant(),
+            Group = json.FindString("compatibilityGroup"),
+            Alias = json.FindString("alias"),
+            Normalize = json.FindBoolean("normalize"),
+            Defaults = DataContract.Read(json, "defaultMetadata", "defaultRuleSet"),
+            Overrides = DataContract.Read(json, "overrideMetadata", "overrideRuleSet"),
+        };
+
+    public void Write(Utf8JsonWriter json, string levelField)
+    {
+        json.WriteUnlessNull("alias", Alias);
+        if (Normalize is { } normalize)
+            json.WriteBoolean("normalize", normalize);
+        json.WriteUnlessNull(levelField, Level);
+        json.WriteUnlessNull("compatibilityPolicy", Policy);
+        json.WriteUnlessNull("compatibilityGroup", Group);
+        Defaults.Write(json, "defaultMetadata", "defaultRuleSet");
+        Overrides.Write(json, "overrideMetadata", "overrideRuleSet");
+    }
+
+    public SubjectConfig Or(SubjectConfig? fallback) =>
+        fallback is null
+            ? this
+            : new()
+            {
+                Level = Level ?? fallback.Level,
+                Policy = Policy ?? fallback.Policy,
+                Group = Group ?? fallback.Group,
+                Alias = Alias ?? fallback.Alias,
+                Normalize = Normalize ?? fallback.Normalize,
+                Defaults = Defaults.Or(fallback.Defaults),
+                Overrides = Overrides.Or(fallback.Overrides),
+            };
+}

@@ -1,0 +1,117 @@
+using static Barnabas.Registry.Tests.RegistryApi;
+
+namespace Barnabas.Registry.Tests;
+
+public sealed class SettingTests
+{
+    // The history is (a), (a?, b?). Each candidate is a list of fields.
+    [Theory]
+    [InlineData("NONE", "a|c|b|a,b|c?")]
+    [InlineData("BACKWARD", "a|b|a,b|c?")]
+    [InlineData("BACKWARD_TRANSITIVE", "a|c?")]
+    [InlineData("FORWARD", "a|c|b|a,b|c?")]
+    [InlineData("FORWARD_TRANSITIVE", "a|a,b")]
+    [InlineData("FULL", "a|b|a,b|c?")]
+    [InlineData("FULL_TRANSITIVE", "a")]
+    public async Task The_level_selects_the_direction_and_the_versions(string compatibility, string expected)
+    {
+        await using var api = await StartAsync();
+        await api.JsonAsync("PUT /config", new { compatibility });
+        await api.RegisterAsync("s", AvroRecord("a"));
+        await api.RegisterAsync("s", AvroRecord("a?", "b?"));
+
+        List<string> accepted = [];
+        foreach (var fields in "a|c|b|a,b|c?".Split('|'))
+            if ((bool)(await api.JsonAsync("POST /compatibility/subjects/s/versions", new { schema = AvroRecord(fields.Split(',')) }))["is_compatible"]!)
+                accepted.Add(fields);
+        Assert.Equal(expected, string.Join('|', accepted));
+    }
+
+    [Fact]
+    public async Task An_incompatibility_names_the_field_and_the_rule()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", AvroRecord("a"));
+        var (status, text) = await api.SendAsync("POST /subjects/s/versions", new { schema = AvroRecord("a", "price") });
+
+        Assert.Equal(409, status);
+        Assert.Matches("READER_FIELD_MISSING_DEFAULT_VALUE.*price.*oldSchemaVersion: 1.*BACKWARD", text);
+    }
+
+    [Fact]
+    public async Task A_subject_inherits_the_configuration_that_it_does_not_set()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", "\"int\"");
+        await api.ExpectAsync(
+            """
+            GET /config => {"compatibilityLevel":"BACKWARD"}
+            PUT /config {"compatibility":"full"} => {"compatibility":"FULL"}
+            PUT /config {"compatibility":"SIDEWAYS"} => 42203
+            GET /config/s => 40408
+            GET /config/s?defaultToGlobal=true => {"compatibilityLevel":"FULL"}
+            PUT /config/s {"compatibility":"NONE"} => {"compatibility":"NONE"}
+            PUT /config/s {"normalize":true} => {"normalize":true}
+            DELETE /config/s => {"normalize":true,"compatibilityLevel":"NONE"}
+            DELETE /config/s => 40401
+            DELETE /config => {"compatibilityLevel":"FULL"}
+            GET /config => {"compatibilityLevel":"BACKWARD"}
+            PUT /config/other {"alias":"s"} => {"alias":"s"}
+            GET /subjects/other/versions/1/schema => "int"
+            """
+        );
+    }
+
+    [Fact]
+    public async Task Read_only_mode_still_serves_producers_of_existing_schemas()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", "\"int\"");
+        await api.ExpectAsync(
+            """
+            PUT /mode {"mode":"OFF"} => 42204
+            PUT /mode {"mode":"READONLY"} => {"mode":"READONLY"}
+            GET /mode/s => 40409
+            POST /subjects/s/versions {"schema":"\"long\""} => 42205
+            PUT /config/s {"compatibility":"NONE"} => 42205
+            DELETE /subjects/s => 42205
+            PUT /mode/s {"mode":"READWRITE"} => {"mode":"READWRITE"}
+            PUT /mode {"mode":"READONLY_OVERRIDE"} => {"mode":"READONLY_OVERRIDE"}
+            DELETE /subjects/s => 42205
+            """
+        );
+        Assert.Equal(1, await api.RegisterAsync("s", "\"int\""));
+    }
+
+    [Fact]
+    public async Task An_import_keeps_ids_and_never_overwrites_one()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", "\"int\"");
+        await api.ExpectAsync(
+            """
+            POST /subjects/s/versions {"schema":"\"long\"","id":7} => 42205
+            PUT /mode {"mode":"IMPORT"} => 42205
+            PUT /mode?force=true {"mode":"IMPORT"} => {"mode":"IMPORT"}
+            POST /subjects/s/versions {"schema":"\"long\""} => 42205
+            POST /subjects/t/versions {"schema":"\"long\"","id":1} => 42205
+            POST /subjects/s/versions {"schema":"\"long\"","id":7,"version":1} => 42205
+            """
+        );
+        Assert.Equal(
+            100,
+            await api.RegisterAsync(
+                "s",
+                new
+                {
+                    schema = "\"string\"",
+                    id = 100,
+                    version = 5,
+                }
+            )
+        );
+        await api.JsonAsync("DELETE /mode");
+        Assert.Equal(101, await api.RegisterAsync("s", "\"bytes\""));
+        Assert.Equal("[1,5,6]", await api.CallAsync("GET /subjects/s/versions"));
+    }
+}

@@ -1,0 +1,150 @@
+using static Barnabas.Registry.Tests.RegistryApi;
+
+namespace Barnabas.Registry.Tests;
+
+public sealed class SubjectTests
+{
+    [Fact]
+    public async Task Equal_schemas_share_an_id_across_subjects_and_spellings()
+    {
+        await using var api = await StartAsync();
+        Assert.Equal(1, await api.RegisterAsync("a", """{ "type": "string" }"""));
+        Assert.Equal(1, await api.RegisterAsync("a", """{"type":"string"}"""));
+        Assert.Equal(1, await api.RegisterAsync("dir%2F주문.proto", "\"string\""));
+        Assert.Equal(2, await api.RegisterAsync("a", "\"bytes\""));
+        var guid = (await api.JsonAsync("POST /subjects/a", new { schema = """{"type":"string"}""" }))["guid"];
+
+        await api.ExpectAsync(
+            $$"""
+            GET /subjects => ["a","dir/주문.proto"]
+            GET /subjects?offset=1&limit=1 => ["dir/주문.proto"]
+            GET /subjects?subjectPrefix=a => ["a"]
+            GET /subjects/a/versions/ => [1,2]
+            GET /subjects/a/versions/latest/schema => "bytes"
+            GET /schemas/ids/1?fetchMaxId=true&subject= => {"schema":"\"string\"","maxId":2}
+            GET /schemas/ids/2/versions => [{"subject":"a","version":2}]
+            GET /schemas/ids/1/subjects => ["a","dir/주문.proto"]
+            GET /schemas/guids/{{guid}} => {"schema":"\"string\""}
+            GET /schemas/guids/{{guid}}/ids => [{"context":".","id":1}]
+            GET /subjects/b/versions/1 => 40401
+            GET /subjects/a/versions/3 => 40402
+            GET /subjects/a/versions/0 => 42202
+            GET /schemas/ids/3 => 40403
+            POST /subjects/a {"schema":"\"int\""} => 40403
+            """
+        );
+        Assert.Equal([2, 1], (await api.JsonAsync("GET /schemas?latestOnly=true")).AsArray().Select(schema => (int)schema!["id"]!));
+    }
+
+    [Fact]
+    public async Task Only_a_permanent_delete_after_a_soft_delete_removes_an_id()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", "\"int\"");
+        await api.RegisterAsync("s", "\"long\"");
+        await api.ExpectAsync(
+            """
+            DELETE /subjects/s/versions/2?permanent=true => 40407
+            DELETE /subjects/s/versions/latest => 2
+            DELETE /subjects/s/versions/2 => 40406
+            GET /subjects/s/versions => [1]
+            GET /subjects/s/versions?deletedOnly=true => [2]
+            GET /schemas/ids/2/schema => "long"
+            DELETE /subjects/s?permanent=true => 40405
+            DELETE /subjects/s => [1]
+            DELETE /subjects/s => 40404
+            GET /subjects => []
+            GET /subjects?deleted=true => ["s"]
+            """
+        );
+        Assert.Equal(1, await api.RegisterAsync("s", "\"int\""));
+        await api.ExpectAsync(
+            """
+            DELETE /subjects/s => [3]
+            DELETE /subjects/s?permanent=true => [2,3]
+            DELETE /subjects/s => 40401
+            GET /schemas/ids/2 => 40403
+            """
+        );
+        Assert.Equal(3, await api.RegisterAsync("s", "\"int\""));
+    }
+
+    [Fact]
+    public async Task A_referenced_version_outlives_every_schema_that_needs_it()
+    {
+        await using var api = await StartAsync();
+        var outer = new
+        {
+            schema = """["null","R"]""",
+            references = new[]
+            {
+                new
+                {
+                    name = "R",
+                    subject = "inner",
+                    version = -1,
+                },
+            },
+        };
+        Assert.Equal("42201", await api.CallAsync("POST /subjects/outer/versions", outer));
+        await api.RegisterAsync("inner", AvroRecord("a"));
+        await api.RegisterAsync("outer", outer);
+        await api.ExpectAsync(
+            """
+            GET /subjects/inner/versions/1/referencedby => [2]
+            DELETE /subjects/inner => 42206
+            DELETE /subjects/inner/versions/1 => 42206
+            DELETE /subjects/outer => [1]
+            DELETE /subjects/inner => [1]
+            DELETE /subjects/inner?permanent=true => 42206
+            DELETE /subjects/outer?permanent=true => [1]
+            DELETE /subjects/inner?permanent=true => [1]
+            """
+        );
+    }
+
+    [Fact]
+    public async Task Lookups_and_normalized_registrations_ignore_the_order_of_properties()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", """{"type":"int","y":1,"x":2}""");
+        var reordered = new { schema = """{"x":2,"type":"int","y":1}""" };
+
+        Assert.Equal(1, (int)(await api.JsonAsync("POST /subjects/s", reordered))["id"]!);
+        Assert.Equal(1, (int)(await api.JsonAsync("POST /subjects/s/versions?normalize=true", reordered))["id"]!);
+    }
+
+    [Fact]
+    public async Task Each_context_has_its_own_ids()
+    {
+        await using var api = await StartAsync();
+        Assert.Equal(1, await api.RegisterAsync("a", "\"int\""));
+        Assert.Equal(1, await api.RegisterAsync(":.eu:b", "\"long\""));
+        await api.ExpectAsync(
+            """
+            GET /contexts => [".",".eu"]
+            GET /schemas/ids/1/schema => "int"
+            GET /schemas/ids/1/schema?subject=b => "long"
+            GET /schemas/ids/1/schema?subject=:.eu: => "long"
+            GET /contexts/.eu/schemas/ids/1/schema => "long"
+            GET /contexts/.eu/subjects => [":.eu:b"]
+            GET /subjects/:.:a/versions => [1]
+            DELETE /contexts/.eu => 42211
+            """
+        );
+    }
+
+    [Fact]
+    public async Task Metadata_is_inherited_merged_and_selects_the_compatibility_group()
+    {
+        await using var api = await StartAsync();
+        await api.JsonAsync("PUT /config/s", new { compatibilityGroup = "major", defaultMetadata = new { properties = new { owner = "shop" } } });
+        await api.RegisterAsync("s", new { schema = "\"int\"", metadata = new { properties = new { major = "1" } } });
+        await api.RegisterAsync("s", "\"long\"");
+        Assert.Equal("40901", await api.CallAsync("POST /subjects/s/versions", new { schema = "\"string\"" }));
+        await api.RegisterAsync("s", new { schema = "\"string\"", metadata = new { properties = new { major = "2" } } });
+
+        var found = await api.JsonAsync("GET /subjects/s/metadata?key=major&value=1");
+        Assert.Equal((2, """{"properties":{"major":"1","owner":"shop"}}"""), ((int)found["version"]!, found["metadata"]!.ToJsonString()));
+    }
+}
