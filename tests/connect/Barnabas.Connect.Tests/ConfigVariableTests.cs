@@ -58,6 +58,35 @@ public sealed class ConfigVariableTests : IDisposable
             Assert.DoesNotContain("-secret-", await worker.DumpAsync("connect-configs"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Names_that_look_like_variables_reach_the_task_literally(bool isDistributed)
+    {
+        var own = _secrets.Set("key", Old);
+        var other = own.Replace(":key}", ":other}", StringComparison.Ordinal);
+        string[] names = [own, other, $"a,{own},{Old}", "${:}" + own[1..], "${x" + own, "$" + own, "${" + Old, "${topic}", "${:}"];
+        var started = new TaskCompletionSource<IReadOnlyDictionary<string, string>>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var script = new Script
+        {
+            TaskConfig = configs => configs.Concat(names.Select((name, i) => KeyValuePair.Create($"table{i}", name))).ToDictionary(),
+            OnTaskStart = configs => started.TrySetResult(configs),
+        };
+        await using var worker = await TestWorker.StartAsync(isDistributed, _secrets.Provider);
+
+        await worker.CreateAsync("c", ("connector.class", "ScriptedSource"), ("script", script.Name), ("account", own));
+
+        await worker.AwaitStateAsync("c", "RUNNING");
+        var task = await started.Task;
+        Assert.Equal(names, names.Select((_, i) => task[$"table{i}"]));
+        Assert.Equal(Old, task["account"]);
+        Assert.DoesNotContain(Old, $"{await TaskConfigAsync(worker, "c")}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_unescaped_task_variable_is_resolved_only_if_the_connector_has_it() =>
+        Assert.Equal("value,${env:B}", new TaskVariables(["x${env:A}"]).Resolve("${env:A},${env:B}", _ => "value"));
+
     [Fact]
     public async Task Upgrade_rewrites_clear_text_task_configs_and_removes_unused_ones()
     {

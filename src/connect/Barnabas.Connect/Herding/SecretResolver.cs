@@ -24,12 +24,12 @@ internal sealed class SecretResolver(PluginCatalog plugins, ConfigVariables vari
     public IReadOnlyDictionary<string, string>? LocalSettings { get; init; }
 
     /// <exception cref="ConfigException">A variable cannot be resolved.</exception>
-    public ConnectorSecrets Resolve(IReadOnlyDictionary<string, string> configs) =>
-        new(
-            configs.Where(pair => !IsIgnoredProviderSetting(pair.Key)).UnionBy(LocalSettings ?? NoSettings, pair => pair.Key).ToDictionary(),
-            variables,
-            DefinitionOf(configs)
-        );
+    public ConnectorSecrets Resolve(IReadOnlyDictionary<string, string> configs) => new(EffectiveSettings(configs), variables, DefinitionOf(configs));
+
+    /// <summary>Resolves a task configuration with the variables of the connector configuration that it was generated from.</summary>
+    /// <exception cref="ConfigException">A variable cannot be resolved.</exception>
+    public ConnectorSecrets ResolveTask(IReadOnlyDictionary<string, string> task, IReadOnlyDictionary<string, string> connector) =>
+        new(EffectiveSettings(task), variables, DefinitionOf(task), new TaskVariables(connector.Values.Concat((LocalSettings ?? NoSettings).Values)));
 
     /// <summary>Removes the local settings that a connector has copied into a task configuration.</summary>
     public IReadOnlyDictionary<string, string> WithoutLocalSettings(IReadOnlyDictionary<string, string> task) =>
@@ -135,6 +135,9 @@ internal sealed class SecretResolver(PluginCatalog plugins, ConfigVariables vari
             ConfigException => new ConfigException(masked.Message),
             _ => new ConnectException(masked.Message, masked),
         };
+
+    private Dictionary<string, string> EffectiveSettings(IReadOnlyDictionary<string, string> configs) =>
+        configs.Where(pair => !IsIgnoredProviderSetting(pair.Key)).UnionBy(LocalSettings ?? NoSettings, pair => pair.Key).ToDictionary();
 
     // Cached, so that reading a status runs no plugin code.
     private ConfigDef? DefinitionOf(IReadOnlyDictionary<string, string> configs) =>

@@ -26,8 +26,9 @@ internal sealed partial class ConnectorSecrets
     /// <param name="raw">The configuration with variables.</param>
     /// <param name="variables">The worker's providers.</param>
     /// <param name="definition">The connector's settings, if its class is known.</param>
+    /// <param name="task">For a task configuration, the variables that it may use.</param>
     /// <exception cref="ConfigException">A variable cannot be resolved.</exception>
-    public ConnectorSecrets(IReadOnlyDictionary<string, string> raw, ConfigVariables variables, ConfigDef? definition)
+    public ConnectorSecrets(IReadOnlyDictionary<string, string> raw, ConfigVariables variables, ConfigDef? definition, TaskVariables? task = null)
     {
         _raw = raw;
         _definition = definition;
@@ -35,7 +36,7 @@ internal sealed partial class ConnectorSecrets
         var resolved = new Dictionary<string, string>();
         foreach (var (name, text) in raw)
         {
-            var value = resolved[name] = variables.Resolve(text, values);
+            var value = resolved[name] = task is null ? variables.Resolve(text, values) : task.Resolve(text, trusted => variables.Resolve(trusted, values));
             _uses.AddRange(
                 from variable in ConfigVariables.Find(text)
                 where values.ContainsKey(variable)
@@ -96,7 +97,7 @@ internal sealed partial class ConnectorSecrets
     /// Whether a text contains the resolved value of a config provider variable. Only values that are distinctive enough to make an accidental match unlikely
     /// count.
     /// </summary>
-    public bool IsDerivedFromVariable(string text) => RestoreDerived(text, isPassword: false) != text;
+    public bool IsDerivedFromVariable(string text) => RestoreDerived(text, isPassword: false, escapes: false) != text;
 
     /// <summary>Creates the encoding of this configuration's secrets in source offsets.</summary>
     public OffsetSecrets CreateOffsetSecrets()
@@ -167,13 +168,16 @@ internal sealed partial class ConnectorSecrets
     private string Restore(string setting, string value) =>
         Resolved.TryGetValue(setting, out var resolved) && resolved.Trim() == value.Trim() ? (resolved == _raw[setting] ? value : _raw[setting])
         : setting == "task.class" ? value
-        : RestoreDerived(value, SecretPatterns.IsPassword(setting, _definition));
+        : RestoreDerived(value, SecretPatterns.IsPassword(setting, _definition), escapes: HasVariable(value));
 
     // A variable in the place of a coincidental match would change an unrelated value at the next rotation.
-    private string RestoreDerived(string value, bool isPassword) =>
-        _uses.Find(use => IsCopy(use, value.Trim(), isPassword)) is { } copied
-            ? _raw[copied.Setting]
-            : (isPassword ? _passwordRestorer : _restorer).Apply(value);
+    private string RestoreDerived(string value, bool isPassword, bool escapes)
+    {
+        if (_uses.Find(use => IsCopy(use, value.Trim(), isPassword)) is { } copied)
+            return _raw[copied.Setting];
+        var restorer = isPassword ? _passwordRestorer : _restorer;
+        return (escapes ? restorer.With(TaskVariables.Escape) : restorer).Apply(value);
+    }
 
     private bool IsCopy(Use use, string value, bool isPassword) =>
         Resolved[use.Setting].Trim() == value

@@ -49,7 +49,7 @@ internal sealed class TaskRunner(
                 run.Policy = RestartPolicy.Of(config.Configs);
                 var connector = secrets.Resolve(config.Configs);
                 run.Policy = RestartPolicy.Of(connector.Resolved);
-                var own = secrets.Resolve(config.Tasks[id.Task]);
+                var own = secrets.ResolveTask(config.Tasks[id.Task], config.Applied ?? config.Configs);
                 mask = secrets.MaskOf(connector).With(own.Mask);
                 return worker.CreateTask(id, connector, own.Resolved, mask, run, fencing.PreflightOf(id, config, action.Generation));
             });

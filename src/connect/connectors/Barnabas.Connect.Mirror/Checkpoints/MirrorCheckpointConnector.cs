@@ -11,8 +11,7 @@ internal sealed class MirrorCheckpointConnector : MirrorConnector
 {
     private const string AssignmentKey = "task.assigned.groups";
 
-    // Apache Kafka's list cannot hold a group ID that is empty, or has a comma or surrounding spaces. Any source client chooses these IDs, and the worker
-    // would resolve one that looks like a config provider's variable.
+    // Apache Kafka's list cannot hold a group ID that is empty, or has a comma or surrounding spaces.
     private const string EscapedAssignmentKey = "barnabas.task.assigned.groups";
 
     private const string EscapedPrefix = "=";
@@ -82,7 +81,7 @@ internal sealed class MirrorCheckpointConnector : MirrorConnector
 
     private Dictionary<string, string> ForTask(int index, List<string> groups)
     {
-        var isPlain = groups.ToLookup(group => !group.Contains('$', StringComparison.Ordinal) && ConfigValue.SplitList(group).SequenceEqual([group]));
+        var isPlain = groups.ToLookup(group => ConfigValue.SplitList(group).SequenceEqual([group]));
         var task = Session!.Config.ForTask(index, AssignmentKey, isPlain[true]);
         if (isPlain[false].Any())
             task[EscapedAssignmentKey] = string.Join(',', isPlain[false].Select(group => EscapedPrefix + Uri.EscapeDataString(group)));
