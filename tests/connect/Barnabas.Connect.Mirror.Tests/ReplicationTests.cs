@@ -233,6 +233,22 @@ public sealed class ReplicationTests
         await flow.Worker.WaitUntilAsync("the status reports it", () => flow.TaskTrace.Contains("Offsets 5 to 11 of orders-0 were deleted"));
         Assert.Equal(RunState.Running, flow.Worker.Status!.Tasks[0].State);
         Assert.Equal([3, 5, 6], await flow.TranslateExactlyAsync(Orders, 3, 8, 13));
+
+        await flow.Worker.RestartAsync();
+        await flow.Worker.WaitUntilAsync("the next task reports it", () => flow.TaskTrace.Contains("offsets deleted before they were replicated: 7"));
+        await flow.ProduceAsync("orders", ["15"]);
+        await flow.Worker.ReadAsync("a.orders", 9);
+        await flow.Worker.StopAsync();
+        await flow.Worker.WaitUntilAsync("a later offset keeps the counter", async () =>
+            (await flow.Worker.GetOffsetsAsync()).Single().Value is { } offset && offset["offset"] is 15L && offset["missed_offsets"] is 7L
+        );
+
+        var partition = new ReplicatedPartition(flow.CreateSession().Config, Orders).SourcePartition;
+        await flow.Worker.AlterOffsetAsync(partition, new Dictionary<string, object?> { ["offset"] = 15L });
+        await flow.Worker.ResumeAsync();
+        await flow.ProduceAsync("orders", ["16"]);
+        await flow.Worker.ReadAsync("a.orders", 10);
+        Assert.Empty(flow.TaskTrace);
     }
 
     [Theory]

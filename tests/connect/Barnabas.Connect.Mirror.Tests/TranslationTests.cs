@@ -1,6 +1,7 @@
 using System.Text;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Producer;
 using Barnabas.Connect.Mirror.Checkpoints;
 using Barnabas.Connect.Mirror.Formats;
 using Barnabas.Connect.Mirror.Settings;
@@ -137,6 +138,10 @@ public sealed class TranslationTests
             groups[..3].Select(group => new Checkpoint(group, Remote, 1000, 900, "m")),
             written.Where(entry => entry.Partition == Remote).OrderBy(entry => entry.Group)
         );
+        var target = flow.CreateSession().Target;
+        await checkpoints.WaitUntilAsync("the group is synced", async () =>
+            (await GroupOffsets.ListAsync(target, groups, default))[groups[2]].Value.Count == 2
+        );
         var committed = await flow.Target.ListGroupOffsetsAsync(
             groups.ToDictionary(group => group, IReadOnlyCollection<TopicPartition>? (_) => [Remote, new("a.orders", 1)])
         );
@@ -177,14 +182,63 @@ public sealed class TranslationTests
             sync = new GroupOffsetSync(target);
             var restore = await sync.BeginRestoreAsync(["g"], default);
             foreach (var offset in checkpoints)
-                restore(new Checkpoint("g", Remote, offset, offset, ""));
+                restore(new Checkpoint("g", Remote, offset, offset, ""), null);
         }
 
         async Task<long?> SyncAsync(long upstream, long downstream)
         {
-            Assert.Empty(await sync.RunAsync([new Checkpoint("g", Remote, upstream, downstream, "")], default));
+            Assert.Empty(await sync.RunAsync([(new Checkpoint("g", Remote, upstream, downstream, ""), false)], default));
             return (await GroupOffsets.ListAsync(target, ["g"], default))["g"].Value[Remote]?.Offset;
         }
+    }
+
+    [Fact]
+    public async Task A_rewind_is_synced_after_the_last_synced_checkpoint_was_removed()
+    {
+        await using var flow = await CreateAsync();
+        await flow.CreateTopicAsync("orders");
+        await flow.ProduceAsync("orders", Numbers(0, 10));
+        await flow.StartAsync();
+        await flow.TranslateExactlyAsync(Orders, 10);
+        var (topic, target) = ("a.checkpoints.internal", flow.CreateSession().Target);
+        await flow.Worker.CreateTopicAsync(topic, 1);
+        await CommitAsync(7);
+        await using var checkpoints = await ConnectorHarness.StartAsync(() => new MirrorCheckpointConnector());
+        flow.Config["sync.group.offsets.enabled"] = "true";
+        flow.Config["sync.group.offsets.interval.seconds"] = "3600";
+        flow.Config["emit.checkpoints.interval.seconds"] = "0";
+        await checkpoints.ConfigureAsync(flow.Config);
+        await AwaitSyncAsync(7);
+        await CommitAsync(3);
+
+        // This worker writes to its own broker. The target receives only the record that compaction would keep.
+        var latest = (await checkpoints.ReadAsync(topic, 2))[^1];
+        await flow.Worker.ProduceAsync(new ProducerRecord<byte[]?, byte[]?>(topic, latest.Key, latest.Value) { Headers = [.. latest.Headers] });
+        await checkpoints.RestartAsync();
+
+        await AwaitSyncAsync(3);
+        Assert.Equal(7, Assert.Single(SyncedHeaders.Parse(latest.Key, latest.Headers)!).Downstream);
+
+        Task CommitAsync(long offset) => flow.Source.AlterGroupOffsetsAsync("g", new Dictionary<TopicPartition, OffsetAndMetadata> { [Orders] = new(offset) });
+
+        Task AwaitSyncAsync(long offset) =>
+            checkpoints.WaitUntilAsync($"the target has offset {offset}", async () =>
+                (await GroupOffsets.ListAsync(target, ["g"], default))["g"].Value.GetValueOrDefault(Remote)?.Offset == offset
+            );
+    }
+
+    [Fact]
+    public async Task An_offset_past_the_source_log_end_is_not_translated()
+    {
+        await using var flow = await CreateAsync();
+        await flow.CreateTopicAsync("orders");
+        await flow.ProduceAsync("orders", Numbers(0, 10));
+        await flow.StartAsync();
+        await flow.TranslateExactlyAsync(Orders, 10);
+
+        var translated = await new OffsetTranslator(flow.CreateSession()).TranslateAsync([new(Orders, 10), new(Orders, 11)], default);
+
+        Assert.Equal(10, Assert.Single(translated).Key.Offset);
     }
 
     [Fact]

@@ -102,6 +102,9 @@ public sealed record SourceTaskContext
     /// <summary>Shows a problem that does not stop the task as the <c>trace</c> of its status; null clears it. It is not logged. Thread-safe.</summary>
     internal Action<string?> Warns { get; init; } = _ => { };
 
+    /// <summary>Whether the worker writes the task's records in transactions.</summary>
+    internal bool IsExactlyOnce { get; init; }
+
     /// <summary>Waits for the ID of the cluster that the worker writes the task's records to; null if the task has no worker.</summary>
     internal Func<CancellationToken, Task<string?>> FindClusterId { get; init; } = _ => Task.FromResult<string?>(null);
 }

@@ -250,6 +250,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             Time = Time,
             Logger = Logger,
             Transactions = Transactions,
+            IsExactlyOnce = Setup.Producer.Options.TransactionalId is not null,
             WaitsFor = Waits.SetPluginReason,
             Warns = Waits.Warn,
             FindClusterId = FindClusterIdAsync,

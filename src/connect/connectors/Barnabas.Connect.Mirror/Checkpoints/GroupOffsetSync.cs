@@ -6,34 +6,36 @@ using Barnabas.Protocol;
 namespace Barnabas.Connect.Mirror.Checkpoints;
 
 /// <summary>
-/// Commits checkpoints as group offsets on the target cluster. It never changes a group that has members there. It moves an offset back only if the source
-/// group was rewound and the target still has the synced offset, which would then skip records. Not thread-safe.
+/// Commits checkpoints as group offsets on the target cluster. It never changes a group that has members there. <see cref="SyncedOffset"/> decides for
+/// each partition. Not thread-safe.
 /// </summary>
 /// <param name="target">The target cluster.</param>
 internal sealed class GroupOffsetSync(ClusterAdmin target)
 {
-    private readonly Dictionary<(string Group, TopicPartition Partition), Checkpoint> _synced = [];
+    private readonly Dictionary<(string Group, TopicPartition Partition), SyncedOffset> _offsets = [];
 
-    /// <summary>
-    /// Returns a handler for the checkpoints of earlier tasks, oldest first. It keeps those that the target has as committed offsets. The latest checkpoint is
-    /// not enough, because a task can stop before it has synced that one.
-    /// </summary>
-    public async Task<Action<Checkpoint>> BeginRestoreAsync(IReadOnlyCollection<string> groups, CancellationToken cancellationToken)
+    /// <summary>Returns a handler for the checkpoints of earlier tasks, oldest first, each with the contents of its <see cref="SyncedHeaders"/>.</summary>
+    public async Task<Action<Checkpoint, IReadOnlyList<Checkpoint>?>> BeginRestoreAsync(IReadOnlyCollection<string> groups, CancellationToken cancellationToken)
     {
         var committed = await GroupOffsets.ListAsync(target, groups, cancellationToken);
-        return checkpoint =>
+        return (checkpoint, earlier) =>
         {
-            // If the group's offsets are unavailable, its latest checkpoint is the best estimate.
             var offsets = committed[checkpoint.Group];
-            if (!offsets.IsSuccess || offsets.Value.GetValueOrDefault(checkpoint.Partition)?.Offset == checkpoint.Downstream)
-                _synced[(checkpoint.Group, checkpoint.Partition)] = checkpoint;
+            StateOf(checkpoint).Restore(checkpoint, earlier, offsets.IsSuccess ? offsets.Value.GetValueOrDefault(checkpoint.Partition) : null);
         };
     }
 
-    /// <summary>Returns the problems.</summary>
-    public async Task<IReadOnlyList<string>> RunAsync(IEnumerable<Checkpoint> checkpoints, CancellationToken cancellationToken)
+    /// <summary>The state of a checkpoint's group and partition.</summary>
+    public SyncedOffset StateOf(Checkpoint checkpoint)
     {
-        var byGroup = checkpoints.ToLookup(checkpoint => checkpoint.Group);
+        var key = (checkpoint.Group, checkpoint.Partition);
+        return _offsets.TryGetValue(key, out var state) ? state : _offsets[key] = new SyncedOffset();
+    }
+
+    /// <summary>Commits checkpoints, and returns the problems.</summary>
+    public async Task<IReadOnlyList<string>> RunAsync(IEnumerable<(Checkpoint Checkpoint, bool IsExact)> checkpoints, CancellationToken cancellationToken)
+    {
+        var byGroup = checkpoints.ToLookup(entry => entry.Checkpoint.Group);
         List<string> problems = [];
         foreach (var (group, committed) in await GroupOffsets.ListAsync(target, [.. byGroup.Select(ofGroup => ofGroup.Key)], cancellationToken))
         {
@@ -46,30 +48,18 @@ internal sealed class GroupOffsetSync(ClusterAdmin target)
         return problems;
     }
 
-    private bool IsDue(Checkpoint checkpoint, long committed) =>
-        checkpoint.Downstream > committed
-        || (
-            checkpoint.Downstream < committed
-            && _synced.GetValueOrDefault((checkpoint.Group, checkpoint.Partition)) is { } synced
-            && synced.Downstream == committed
-            && checkpoint.Upstream < synced.Upstream
-        );
-
     private async Task<KafkaException?> CommitAsync(
         string group,
-        IEnumerable<Checkpoint> checkpoints,
+        IEnumerable<(Checkpoint Checkpoint, bool IsExact)> checkpoints,
         IReadOnlyDictionary<TopicPartition, OffsetAndMetadata?> committed,
         CancellationToken cancellationToken
     )
     {
         List<Checkpoint> due = [];
-        foreach (var checkpoint in checkpoints)
+        foreach (var (checkpoint, isExact) in checkpoints)
         {
-            var offset = committed.GetValueOrDefault(checkpoint.Partition)?.Offset ?? -1;
-            if (IsDue(checkpoint, offset))
+            if (StateOf(checkpoint).TryBeginCommit(checkpoint, isExact, committed.GetValueOrDefault(checkpoint.Partition)))
                 due.Add(checkpoint);
-            else if (checkpoint.Downstream == offset)
-                _synced[(group, checkpoint.Partition)] = checkpoint;
         }
 
         var offsets = due.ToDictionary(
@@ -82,7 +72,7 @@ internal sealed class GroupOffsetSync(ClusterAdmin target)
         // The coordinator rejects a commit from outside a group that has members.
         var outcomes = await target.Client.AlterGroupOffsetsAsync(group, offsets, cancellationToken: cancellationToken);
         foreach (var checkpoint in due.Where(checkpoint => outcomes[checkpoint.Partition].IsSuccess))
-            _synced[(group, checkpoint.Partition)] = checkpoint;
+            StateOf(checkpoint).OnCommitted(checkpoint);
         return outcomes
             .Values.Select(outcome => outcome.Error)
             .FirstOrDefault(error =>

@@ -6,12 +6,15 @@ using Barnabas.Connect.Mirror.Translation;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 
 namespace Barnabas.Connect.Mirror.Checkpoints;
 
 /// <summary>Translates the offsets of its groups, writes those that have changed as checkpoints, and optionally commits them on the target cluster.</summary>
 internal sealed class MirrorCheckpointTask : SourceTask
 {
+    private static readonly TimeSpan AcknowledgementBackoff = TimeSpan.FromMilliseconds(100);
+
     private readonly Dictionary<(string Group, TopicPartition Remote), Checkpoint> _written = [];
     private readonly List<SourceRecord> _records = [];
     private FlowSession _session = null!;
@@ -20,9 +23,12 @@ internal sealed class MirrorCheckpointTask : SourceTask
     private List<string> _groups = [];
     private Schedule _emitting = null!;
     private Schedule _syncing = null!;
+    private int _unacknowledged;
     private volatile List<(Checkpoint Checkpoint, bool IsExact)> _current = [];
 
     internal override bool ProducesBytes => true;
+
+    private bool SyncsGroups => _session.Config.IntervalOf("sync.group.offsets") is not null;
 
     public override async Task StartAsync(SourceTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
@@ -44,12 +50,27 @@ internal sealed class MirrorCheckpointTask : SourceTask
     public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellationToken)
     {
         _records.Clear();
+
+        // A checkpoint is stored before it is committed, so that the next task recognizes every offset that this one has committed.
+        if (_unacknowledged > 0)
+        {
+            await Task.Delay(AcknowledgementBackoff, _session.Time, cancellationToken);
+            return _records;
+        }
+
+        if (_current.Count > 0 && _syncing.TryBegin())
+            await _session.Jobs.RunOnceAsync("sync the group offsets", token => _sync.RunAsync(_current, token), cancellationToken);
         await _emitting.WaitAsync(_session.Config.PollTimeout, cancellationToken);
         if (_emitting.TryBegin())
             await _session.Jobs.RunOnceAsync("translate the group offsets", TranslateAsync, cancellationToken);
-        if (_current.Count > 0 && _syncing.TryBegin())
-            await _session.Jobs.RunOnceAsync("sync the group offsets", SyncAsync, cancellationToken);
+        _unacknowledged = _records.Count;
         return _records;
+    }
+
+    public override ValueTask CommitRecordAsync(SourceRecord record, RecordPlace? place)
+    {
+        _unacknowledged--;
+        return ValueTask.CompletedTask;
     }
 
     public override Task StopAsync() => _session?.DisposeAsync().AsTask() ?? Task.CompletedTask;
@@ -62,26 +83,26 @@ internal sealed class MirrorCheckpointTask : SourceTask
             return [];
         await using var reader = _session.CreateReader(config.CheckpointsTopic, config.Target);
         HashSet<string> groups = [.. _groups];
-        var restore = config.IntervalOf("sync.group.offsets") is null ? null : await _sync.BeginRestoreAsync(groups, cancellationToken);
+        var restore = SyncsGroups ? await _sync.BeginRestoreAsync(groups, cancellationToken) : null;
         try
         {
             await reader.ReadNewAsync(Add, _written.Clear, cancellationToken);
         }
         catch (KafkaException error) when (error.ErrorCode == ErrorCode.TopicAuthorizationFailed)
         {
-            var problem = $"Without the Read operation on topic {config.CheckpointsTopic}, an inexact checkpoint can go backwards after a restart.";
+            var problem = $"Without the Read operation on topic {config.CheckpointsTopic}, a restart can lower an inexact checkpoint or miss a group's rewind.";
             MirrorLogMessages.Problem(_session.Logger, config.Name, problem);
         }
 
         return [];
 
-        void Add(long offset, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+        void Add(in RecordView record)
         {
-            var checkpoint = Checkpoint.Parse(key, value);
+            var checkpoint = Checkpoint.Parse(record.KeyBytes, record.ValueBytes);
             if (!groups.Contains(checkpoint.Group))
                 return;
             _written[(checkpoint.Group, checkpoint.Partition)] = checkpoint;
-            restore?.Invoke(checkpoint);
+            restore?.Invoke(checkpoint, SyncedHeaders.Parse(record.KeyBytes, record.Headers.ToArray()));
         }
     }
 
@@ -112,15 +133,13 @@ internal sealed class MirrorCheckpointTask : SourceTask
                 ["topic"] = remote.Topic,
                 ["group"] = group,
             };
-            _records.Add(InternalRecords.Create(_session.Config.CheckpointsTopic, checkpoint.Key(), checkpoint.Value(), now, key));
+            var record = InternalRecords.Create(_session.Config.CheckpointsTopic, checkpoint.Key(), checkpoint.Value(), now, key);
+            _records.Add(SyncsGroups ? record with { Headers = SyncedHeaders.Create(_sync.StateOf(checkpoint).Candidates) } : record);
         }
 
         _current = current;
         return [.. offsets.Errors.Values];
     }
-
-    private Task<IReadOnlyList<string>> SyncAsync(CancellationToken cancellationToken) =>
-        _sync.RunAsync(_current.Select(entry => entry.Checkpoint), cancellationToken);
 
     private IEnumerable<Measurement<int>> MeasureInexactOffsets() =>
         from entry in _current

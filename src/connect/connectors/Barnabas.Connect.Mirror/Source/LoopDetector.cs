@@ -2,6 +2,7 @@ using Barnabas.Connect.Mirror.Formats;
 using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 
 namespace Barnabas.Connect.Mirror.Source;
 
@@ -50,9 +51,9 @@ internal sealed class LoopDetector(FlowSession session, IReadOnlyList<Replicated
                 );
             }
 
-            void Find(long offset, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+            void Find(in RecordView record)
             {
-                if (reversed.TryGetValue(IndexBlock.Parse(key, value).Log, out var partition))
+                if (reversed.TryGetValue(IndexBlock.Parse(record.KeyBytes, record.ValueBytes).Log, out var partition))
                     found.Add(partition);
             }
         }

@@ -1,4 +1,5 @@
 using Barnabas.Client.Producer;
+using Barnabas.Connect.Errors;
 using Barnabas.Connect.Mirror.Formats;
 using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Support;
@@ -11,13 +12,16 @@ namespace Barnabas.Connect.Mirror.Source;
 /// Turns a source task's acknowledgements into index blocks, offset syncs and statistics. The worker writes the blocks. The syncs are released afterwards, so
 /// that none refers to an aborted transaction. Thread-safe: the producer's thread, the task's loop and the worker's journal writer call it.
 /// </summary>
-internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWriter, StatusWarnings warnings, TimeProvider time) : IDeliveryJournal
+internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWriter, StatusWarnings warnings, TimeProvider time, bool isExactlyOnce)
+    : IDeliveryJournal
 {
     private readonly Lock _gate = new();
     private readonly long _maxLag = config.Values.GetLong("offset.lag.max");
     private readonly Dictionary<string, Uuid> _targetIds = [];
     private readonly List<LogPass> _changed = [];
     private readonly List<LogPass> _unannounced = [];
+    private readonly TargetContinuity _continuity = new(isExactlyOnce);
+    private readonly bool _isExclusive = ExclusiveTarget.IsRequiredBy(config);
     private List<OffsetSync> _unreleased = [];
     private bool _hasTakenBlocks;
 
@@ -45,6 +49,13 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
                 MarkChanged(pass);
             HasRegressed = false;
         }
+    }
+
+    /// <inheritdoc cref="TargetContinuity.StartAt"/>
+    public void StartAt(TopicPartition source, Uuid targetId, long offset)
+    {
+        lock (_gate)
+            _continuity.StartAt(source, targetId, offset);
     }
 
     /// <summary>Writes an empty block, which shows the checkpoint task and the opposite flow that the partition is replicated.</summary>
@@ -95,6 +106,7 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
 
         if (isRegression)
         {
+            partition.TargetResets++;
             warnings.Set(
                 $"regression {partition.Target}",
                 $"The remote partition {partition.Target} was re-created or truncated, and lacks records from before offset {position.Offset} of "
@@ -129,6 +141,7 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
     public IReadOnlyList<ProducerRecord<byte[]?, byte[]?>> TakeEntries()
     {
         List<IndexBlock> blocks = [];
+        List<ReplicatedPartition> shared = [];
         lock (_gate)
         {
             _unannounced.RemoveAll(pass =>
@@ -143,15 +156,19 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
                 pass.IsChanged = false;
                 _unreleased.AddRange(pass.Syncs.Take());
                 if (LogOf(pass) is { } log)
-                    blocks.AddRange(pass.Runs.Take(log));
+                    blocks.AddRange(TakeBlocks(pass, log, shared));
+                else if (_isExclusive)
+                    throw new ConnectException($"The target partition {pass.Partition.Target} was deleted or truncated, or its offset index is not writable.");
                 else if (!HasRegressed)
                     pass.Runs.Discard();
             }
 
             _changed.Clear();
+            _continuity.EndWrite();
             _hasTakenBlocks = blocks.Count > 0;
         }
 
+        shared.ForEach(ReportOtherProducer);
         var topic = config.OffsetIndexTopic;
         return [.. blocks.Select(block => new ProducerRecord<byte[]?, byte[]?>(topic, block.Key(), block.Value()) { Partition = 0 })];
     }
@@ -168,6 +185,27 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
                 "index write",
                 error is null ? null : $"Failed to write to {config.OffsetIndexTopic}, so offset translation may be inexact: {error.Message}"
             );
+    }
+
+    private List<IndexBlock> TakeBlocks(LogPass pass, ReplicatedLog log, List<ReplicatedPartition> shared)
+    {
+        var blocks = pass.Runs.Take(log);
+        if (blocks.Sum(_continuity.Add) is > 0 and var foreign)
+        {
+            pass.Partition.ForeignOffsets += foreign;
+            shared.Add(pass.Partition);
+        }
+
+        return blocks;
+    }
+
+    // The exception aborts the transaction. If the gap was only a repeated transaction marker, the next task finds no record in it and continues.
+    private void ReportOtherProducer(ReplicatedPartition partition)
+    {
+        var problem = $"Another producer appears to have written to {partition.Target} on the target.";
+        if (_isExclusive)
+            throw new ConnectException(problem);
+        warnings.Set($"shared {partition.Target}", $"{problem} A group that resumes at a translated offset skips that producer's earlier records.");
     }
 
     private void MarkChanged(LogPass pass)

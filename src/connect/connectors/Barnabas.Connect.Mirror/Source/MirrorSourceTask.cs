@@ -42,13 +42,14 @@ internal sealed class MirrorSourceTask : SourceTask
                 .Select(text => new ReplicatedPartition(config, Parse(text))),
         ];
         var syncs = config.UsesOffsetSyncs ? session.Own(new OffsetSyncWriter(session)) : null;
-        _journal = new MirrorJournal(config, syncs, session.Warnings, session.Time);
+        _journal = new MirrorJournal(config, syncs, session.Warnings, session.Time, context.IsExactlyOnce);
         _reader = session.Own(new SourceReader(session, partitions, _journal));
         _index = new OffsetIndexSetup(session, partitions, _journal);
         (_loops, _waitsFor) = (new LoopDetector(session, partitions), context.WaitsFor);
 
         await VerifyTargetAsync(context, cancellationToken);
         var stored = await context.Offsets.ReadAsync([.. partitions.Select(partition => partition.SourcePartition)], cancellationToken);
+        LossHistory.Restore(partitions, stored, session.Warnings);
         _startOffsets = await session.Jobs.RetryAsync("find the start offsets", token => _reader.SeekAsync(stored, token), context.WaitsFor, cancellationToken);
 
         // Checked before this flow announces itself, so that it does not stop the opposite flow at that flow's next restart.

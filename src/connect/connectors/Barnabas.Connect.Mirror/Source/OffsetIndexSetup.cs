@@ -1,4 +1,5 @@
 using Barnabas.Client.Admin;
+using Barnabas.Connect.Errors;
 using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Protocol;
@@ -8,7 +9,7 @@ namespace Barnabas.Connect.Mirror.Source;
 
 /// <summary>
 /// Prepares the offset index of a source task: creates the topic, and supplies the journal with the remote topics' IDs. If the topic is unusable, the task
-/// replicates without it.
+/// replicates without it, unless its flow needs an <see cref="ExclusiveTarget"/>.
 /// </summary>
 internal sealed class OffsetIndexSetup(FlowSession session, IReadOnlyList<ReplicatedPartition> partitions, MirrorJournal journal)
 {
@@ -34,6 +35,8 @@ internal sealed class OffsetIndexSetup(FlowSession session, IReadOnlyList<Replic
         foreach (var partition in announced)
             journal.Announce(partition.Pass);
         await session.Jobs.StartAsync(Action, interval, RefreshAsync, waitsFor, cancellationToken);
+        if (ExclusiveTarget.IsRequiredBy(_config))
+            await session.Jobs.StartAsync("check the target for other producers", interval: null, RequireExclusiveAsync, waitsFor, cancellationToken);
     }
 
     /// <summary>Looks up the topic IDs without waiting for the interval, if a remote topic may have been re-created.</summary>
@@ -41,6 +44,24 @@ internal sealed class OffsetIndexSetup(FlowSession session, IReadOnlyList<Replic
     {
         if (journal.HasRegressed)
             await session.Jobs.RunOnceAsync(Action, RefreshAsync, cancellationToken);
+    }
+
+    private async Task<IReadOnlyList<string>> RequireExclusiveAsync(CancellationToken cancellationToken)
+    {
+        var topics = await DescribeRemoteTopicsAsync(cancellationToken);
+        var ids = partitions.ToDictionary(
+            partition => partition.Target,
+            partition =>
+                topics.GetValueOrDefault(partition.Target.Topic)?.TopicId
+                ?? throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic {partition.Target.Topic} does not exist on the target.")
+        );
+        await using var target = new ExclusiveTarget(session);
+        await target.RequireNoTransactionAsync(ids.Keys, cancellationToken);
+        if (await target.FindSharedAsync(ids, cancellationToken) is [var shared, ..])
+            throw new ConnectException($"Another producer has written to {shared} on the target.");
+        foreach (var partition in partitions)
+            journal.StartAt(partition.Source, ids[partition.Target], target.CheckedEnd(partition.Target, ids[partition.Target]));
+        return [];
     }
 
     private async Task<IReadOnlyList<string>> RefreshAsync(CancellationToken cancellationToken)
@@ -83,7 +104,8 @@ internal sealed class OffsetIndexSetup(FlowSession session, IReadOnlyList<Replic
                 Name = name,
                 PartitionCount = 1,
                 ReplicationFactor = replicas,
-                Configs = TopicConfigs,
+                // Records whose blocks have expired would look like those of another producer.
+                Configs = ExclusiveTarget.IsRequiredBy(_config) ? new Dictionary<string, string?>(TopicConfigs) { ["retention.ms"] = "-1" } : TopicConfigs,
             };
             if ((await target.CreateAsync([topic], cancellationToken)).TryGetValue(name, out var failure))
                 return failure.ErrorCode == ErrorCode.RequestTimedOut ? throw failure : target.DescribeFailure(name, failure, MirrorKeys.TopicReplicas);

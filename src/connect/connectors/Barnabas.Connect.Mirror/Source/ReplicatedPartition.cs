@@ -42,6 +42,12 @@ internal sealed class ReplicatedPartition(FlowConfig config, TopicPartition sour
     /// <summary>How often the source log was re-created or truncated.</summary>
     public long Resets { get; set; }
 
+    /// <summary>How often the remote log was re-created or truncated.</summary>
+    public long TargetResets { get; set; }
+
+    /// <summary>The offsets that other producers took between the task's records in the remote log.</summary>
+    public long ForeignOffsets { get; set; }
+
     public long RecordAgeMs { get; set; }
 
     public long LatencyMs { get; set; }

@@ -6,7 +6,8 @@ namespace Barnabas.Connect.Mirror.Source;
 
 /// <summary>
 /// The source offset of one record: Apache Kafka's <c>offset</c>, and the <c>topic_id</c> and <c>leader_epoch</c> that reveal a log that was re-created or
-/// truncated while the task was stopped. Apache Kafka ignores those two. It is a view instead of a dictionary, because every record has one.
+/// truncated while the task was stopped. It also carries the <see cref="LossHistory"/>. Apache Kafka ignores the additional fields.
+/// It is a view instead of a dictionary, because every record has one.
 /// </summary>
 internal sealed class SourcePosition(LogPass pass, long offset, int leaderEpoch) : IReadOnlyDictionary<string, object?>
 {
@@ -21,7 +22,7 @@ internal sealed class SourcePosition(LogPass pass, long offset, int leaderEpoch)
     /// <summary>The record's timestamp if its latency is measured, and otherwise -1.</summary>
     public long SampledTimestamp { get; set; } = -1;
 
-    public int Count => 1 + (pass.TopicIdText is null ? 0 : 1) + (leaderEpoch < 0 ? 0 : 1);
+    public int Count => 1 + (pass.TopicIdText is null ? 0 : 1) + (leaderEpoch < 0 ? 0 : 1) + LossHistory.FieldsOf(pass.Partition).Count();
 
     public IEnumerable<string> Keys => this.Select(pair => pair.Key);
 
@@ -48,7 +49,7 @@ internal sealed class SourcePosition(LogPass pass, long offset, int leaderEpoch)
             OffsetField => offset,
             TopicIdField => pass.TopicIdText,
             LeaderEpochField when leaderEpoch >= 0 => leaderEpoch,
-            _ => null,
+            _ => LossHistory.FieldsOf(pass.Partition).FirstOrDefault(counter => counter.Key == key).Value,
         };
         return value is not null;
     }
@@ -60,6 +61,8 @@ internal sealed class SourcePosition(LogPass pass, long offset, int leaderEpoch)
             yield return new(TopicIdField, id);
         if (leaderEpoch >= 0)
             yield return new(LeaderEpochField, leaderEpoch);
+        foreach (var counter in LossHistory.FieldsOf(pass.Partition))
+            yield return counter;
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();

@@ -47,19 +47,20 @@ internal sealed class ClusterAdmin(FlowConfig flow, ClusterSettings cluster, Cli
     public async Task<short> ReplicationFactorAsync(string key, CancellationToken cancellationToken) =>
         flow.Values.IsGiven(key) ? flow.Values.GetShort(key) : await LimitToBrokersAsync(flow.Values.GetShort(key), cancellationToken);
 
-    public async Task<short> LimitToBrokersAsync(short replicas, CancellationToken cancellationToken)
+    public async Task<short> LimitToBrokersAsync(short replicas, CancellationToken cancellationToken) =>
+        (short)Math.Min(replicas, await CountBrokersAsync(Client, cancellationToken));
+
+    /// <summary>The limit for default replication factors. It includes fenced brokers if the cluster lists them, so that an outage does not lower it.</summary>
+    public static async Task<int> CountBrokersAsync(AdminClient admin, CancellationToken cancellationToken)
     {
-        ClusterDescription description;
         try
         {
-            description = await Client.DescribeClusterAsync(includeFencedBrokers: true, cancellationToken: cancellationToken);
+            return (await admin.DescribeClusterAsync(includeFencedBrokers: true, cancellationToken: cancellationToken)).Nodes.Count;
         }
         catch (KafkaException error) when (error.ErrorCode == ErrorCode.UnsupportedVersion)
         {
-            description = await Client.DescribeClusterAsync(cancellationToken: cancellationToken);
+            return (await admin.DescribeClusterAsync(cancellationToken: cancellationToken)).Nodes.Count;
         }
-
-        return (short)Math.Min(replicas, description.Nodes.Count);
     }
 
     /// <summary>Creates a compacted topic with one partition unless it exists. Returns the problem, if there is one.</summary>

@@ -3,13 +3,14 @@ using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Mirror.Support;
 
 /// <summary>Receives a record that has a value. The memory is valid only during the call.</summary>
 /// <exception cref="MalformedMessageException">The record is skipped with a warning.</exception>
-internal delegate void RecordHandler(long offset, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value);
+internal delegate void RecordHandler(in RecordView record);
 
 /// <summary>Reads the committed records of an internal topic's only partition on demand. Not thread-safe.</summary>
 internal sealed class InternalTopicReader : IAsyncDisposable
@@ -26,15 +27,7 @@ internal sealed class InternalTopicReader : IAsyncDisposable
 
     public InternalTopicReader(string topic, ClusterSettings cluster, TimeSpan timeout, ClientEnvironment environment, ILogger logger)
     {
-        // A long poll at the end of the log would delay the fetch after the next seek.
-        var options = cluster.Consumer() with
-        {
-            IsolationLevel = IsolationLevel.ReadCommitted,
-            AutoOffsetReset = OffsetReset.Earliest,
-            FetchMinBytes = 1,
-            FetchMaxWait = TimeSpan.FromMilliseconds(20),
-        };
-        _consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, environment);
+        _consumer = new Consumer<byte[]?, byte[]?>(OptionsFor(cluster), Deserializers.ByteArray, Deserializers.ByteArray, environment);
         (_partition, _timeout, _time, _logger) = (new TopicPartition(topic, 0), timeout, environment.Time, logger);
         _consumer.Assign([_partition]);
     }
@@ -43,6 +36,17 @@ internal sealed class InternalTopicReader : IAsyncDisposable
 
     /// <summary>The offset at which <see cref="ReadNewAsync"/> continues.</summary>
     public long Position { get; private set; }
+
+    /// <summary>The options of a consumer that reads ranges of committed records.</summary>
+    public static ConsumerOptions OptionsFor(ClusterSettings cluster) =>
+        cluster.Consumer() with
+        {
+            IsolationLevel = IsolationLevel.ReadCommitted,
+            AutoOffsetReset = OffsetReset.Earliest,
+            FetchMinBytes = 1,
+            // A long poll at the end of the log would delay the fetch after the next seek.
+            FetchMaxWait = TimeSpan.FromMilliseconds(20),
+        };
 
     /// <summary>Reads from <see cref="Position"/> to the last stable offset.</summary>
     /// <param name="handle">Receives the records.</param>
@@ -66,12 +70,12 @@ internal sealed class InternalTopicReader : IAsyncDisposable
         await ReadAsync(0, end, Handle, cancellationToken);
         Position = end;
 
-        void Handle(long offset, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+        void Handle(in RecordView record)
         {
-            if (offset < Position)
+            if (record.Offset < Position)
                 return;
-            Position = offset + 1;
-            handle(offset, key, value);
+            Position = record.Offset + 1;
+            handle(record);
         }
     }
 
@@ -88,7 +92,7 @@ internal sealed class InternalTopicReader : IAsyncDisposable
             using (var records = await _consumer.PollInPlaceAsync(PollTimeout, cancellationToken))
                 while (records is not null && records.MoveNext() && records.Current.Offset < to)
                     if (records.Current.HasValue)
-                        Deliver(records.Current.Offset, records.Current.KeyBytes, records.Current.ValueBytes, handle);
+                        Deliver(records.Current, handle);
             if (_consumer.OffsetsOf(_partition)!.Value.Position is var next && next > position)
                 (position, progressedAt) = (next, _time.GetTimestamp());
             else if (_time.GetElapsedTime(progressedAt) > _timeout)
@@ -98,16 +102,16 @@ internal sealed class InternalTopicReader : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _consumer.DisposeAsync();
 
-    private void Deliver(long offset, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, RecordHandler handle)
+    private void Deliver(in RecordView record, RecordHandler handle)
     {
         try
         {
-            handle(offset, key, value);
+            handle(record);
         }
         catch (MalformedMessageException error)
         {
             if (!_hasLoggedMalformed)
-                MirrorLogMessages.MalformedRecord(_logger, offset, Topic, error.Message);
+                MirrorLogMessages.MalformedRecord(_logger, record.Offset, Topic, error.Message);
             _hasLoggedMalformed = true;
         }
     }

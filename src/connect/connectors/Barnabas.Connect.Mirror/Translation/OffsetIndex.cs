@@ -1,6 +1,7 @@
 using Barnabas.Connect.Mirror.Formats;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 
 namespace Barnabas.Connect.Mirror.Translation;
 
@@ -53,9 +54,9 @@ internal sealed class OffsetIndex(InternalTopicReader reader)
         _nextRecords = lookups.Where(pair => pair.Value.NextRecord is not null).ToDictionary(pair => pair.Key, pair => pair.Value.NextRecord!.Value);
         return lookups;
 
-        void Show(long offset, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+        void Show(in RecordView record)
         {
-            if (IndexBlock.Parse(key, value) is { Runs.Length: > 0 } block)
+            if (IndexBlock.Parse(record.KeyBytes, record.ValueBytes) is { Runs.Length: > 0 } block)
                 foreach (var lookup in byLog[block.Log])
                     lookup.Add(block);
         }
@@ -79,12 +80,12 @@ internal sealed class OffsetIndex(InternalTopicReader reader)
 
     private Dictionary<ReplicatedLog, LogIndex> IndexesOf(TopicPartition partition) => _logs.GetValueOrDefault(partition) ?? [];
 
-    private void Add(long offset, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+    private void Add(in RecordView record)
     {
-        var block = IndexBlock.Parse(key, value);
+        var block = IndexBlock.Parse(record.KeyBytes, record.ValueBytes);
         var indexes = _logs[block.Log.Partition] = IndexesOf(block.Log.Partition);
         if (!indexes.TryGetValue(block.Log, out var index))
             indexes[block.Log] = index = new LogIndex();
-        index.Add(block, offset);
+        index.Add(block, record.Offset);
     }
 }

@@ -32,6 +32,9 @@ internal sealed class OffsetLookup(long upstream)
     /// <summary>The nearest end of a block at or before the source offset, or null.</summary>
     public RunEnd? Before { get; private set; }
 
+    /// <summary>Whether the result is exact and does not depend on the source's log end offset.</summary>
+    public bool IsDecided => NextRecord is not null || (Before is { } end && upstream <= end.To && end.FirstDownstream == end.LastDownstream);
+
     /// <summary>Considers a block that has runs.</summary>
     public void Add(IndexBlock block)
     {

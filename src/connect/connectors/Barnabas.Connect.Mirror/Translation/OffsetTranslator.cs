@@ -4,6 +4,7 @@ using Barnabas.Connect.Mirror.Formats;
 using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 
 namespace Barnabas.Connect.Mirror.Translation;
 
@@ -26,7 +27,9 @@ internal sealed class OffsetTranslator(FlowSession session)
     private OffsetIndex? _index;
     private InternalTopicReader? _syncsReader;
 
-    /// <summary>Translates positions. The result omits a partition that is not replicated, or whose remote partition is offline.</summary>
+    /// <summary>
+    /// Translates positions. The result omits a position past the source's log end, and a partition that is not replicated or is offline on the target.
+    /// </summary>
     /// <exception cref="KafkaException">A cluster is unavailable.</exception>
     public async Task<Dictionary<SourceOffset, TranslatedOffset>> TranslateAsync(IReadOnlyCollection<SourceOffset> offsets, CancellationToken cancellationToken)
     {
@@ -42,17 +45,24 @@ internal sealed class OffsetTranslator(FlowSession session)
         List<SourceOffset> known = [.. offsets.Distinct().Where(offset => logs.ContainsKey(offset.Partition))];
         var lookups = _index is null ? [] : await _index.LookUpAsync(known.Select(offset => (logs[offset.Partition], offset.Offset)), cancellationToken);
 
-        // The source's end offsets matter only where the last record has several copies. They must be listed after the index is read.
-        var duplicated = lookups
-            .Where(pair => pair.Value is { NextRecord: null, Before: { } end } && end.FirstDownstream != end.LastDownstream)
-            .Select(pair => pair.Key.Log.Partition)
+        // The source's end offsets matter if the index does not cover a position, or the last record has several copies. They must be listed after the
+        // index is read.
+        var undecided = known
+            .Where(offset => lookups.GetValueOrDefault((logs[offset.Partition], offset.Offset)) is not { IsDecided: true })
+            .Select(offset => offset.Partition)
             .Where(partition => HasLeader(sources[partition.Topic], partition.Partition));
-        var sourceEnds = await session.Source.ListOffsetsAsync(duplicated, OffsetSpec.Latest, IsolationLevel.ReadUncommitted, cancellationToken);
+        var sourceEnds = await session.Source.ListOffsetsAsync(undecided, OffsetSpec.Latest, IsolationLevel.ReadUncommitted, cancellationToken);
         var starts = await session.Target.ListOffsetsAsync(logs.Keys.Select(RemoteOf), OffsetSpec.Earliest, IsolationLevel.ReadUncommitted, cancellationToken);
         var ends = await session.Target.ListOffsetsAsync(logs.Keys.Select(RemoteOf), OffsetSpec.Latest, IsolationLevel.ReadUncommitted, cancellationToken);
 
+        // A consumer would reset such a position, so it does not show that any record has been read.
+        var pastEnd = known.FindAll(offset => offset.Offset > sourceEnds.GetValueOrDefault(offset.Partition, long.MaxValue));
+        session.Warnings.SetAll(
+            "past the log end",
+            [.. pastEnd.Select(offset => $"A group's offset {offset.Offset} is past the end of {offset.Partition}, and is not translated. Reset it.")]
+        );
         var translated = new Dictionary<SourceOffset, TranslatedOffset>();
-        foreach (var offset in known)
+        foreach (var offset in known.Except(pastEnd))
         {
             var (log, remote) = (logs[offset.Partition], RemoteOf(offset.Partition));
             if (!starts.TryGetValue(remote, out var start) || !ends.TryGetValue(remote, out var end))
@@ -130,9 +140,9 @@ internal sealed class OffsetTranslator(FlowSession session)
         }
     }
 
-    private void AddSync(long offset, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value)
+    private void AddSync(in RecordView record)
     {
-        var sync = OffsetSync.Parse(key, value);
+        var sync = OffsetSync.Parse(record.KeyBytes, record.ValueBytes);
         if (!_syncs.TryGetValue(sync.Partition, out var history))
             _syncs[sync.Partition] = history = new OffsetSyncHistory();
         history.Add(sync);

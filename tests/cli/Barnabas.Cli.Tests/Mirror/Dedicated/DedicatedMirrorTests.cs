@@ -54,6 +54,9 @@ public sealed class DedicatedMirrorTests : IAsyncLifetime
         await _a.WriteAsync("orders", Numbers(0, 10));
         await _b.WriteAsync("orders", Numbers(100, 5));
         await _a.CommitAsync("shop", "orders", 4);
+
+        // Otherwise the source connector can list the topics before the opposite flow has created this one.
+        await _a.CreateAsync("heartbeats");
         await using var mirror = Start(
             "B->A.enabled=true",
             "emit.heartbeats.enabled=true",
