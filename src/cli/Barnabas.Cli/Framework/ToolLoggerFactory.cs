@@ -51,7 +51,10 @@ internal sealed class ToolLoggerFactory(Func<string, LogLevel> lowest, TextWrite
         {
             if (!IsEnabled(logLevel))
                 return;
-            var text = (formatter(state, exception) + (exception is null ? "" : ": " + exception.Message)).ReplaceLineEndings(" ");
+            var text = formatter(state, exception);
+            if (exception is not null && !text.Contains(exception.Message.TrimEnd('.'), StringComparison.Ordinal))
+                text += ": " + exception.Message;
+            text = text.ReplaceLineEndings(" ");
             if (logLevel != LogLevel.Warning || owner.IsDue(text))
                 owner.Write($"[{owner.Now()}] {Name(logLevel)} {text} ({category})");
         }

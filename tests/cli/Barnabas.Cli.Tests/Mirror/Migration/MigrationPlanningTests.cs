@@ -104,6 +104,32 @@ public sealed class MigrationPlanningTests
     }
 
     [Fact]
+    public void Deletions_during_the_verification_are_findings()
+    {
+        var idle = Cluster(new(0, 5, 5), committed: 3);
+        var withoutGroups = idle with { Groups = new Dictionary<string, GroupSnapshot>() };
+        Assert.Equal("source-consumers", Assert.Single(CutoverChecks.OfSourceActivity(idle, withoutGroups)).Code);
+        Assert.Equal(["target-consumers"], Codes(withoutGroups));
+        Assert.Equal(["target-topics"], Codes(idle with { Topics = new Dictionary<string, TopicSnapshot>() }));
+        Assert.Equal(["target-topics"], Codes(Cluster(new(4, 5, 5), committed: 3)));
+        Assert.Empty(Codes(Cluster(new(3, 5, 5), committed: 3)));
+
+        IEnumerable<string> Codes(ClusterSnapshot after) => CutoverChecks.OfTargetActivity(idle, after, idle).Select(finding => finding.Code);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Records_lost_to_the_size_limit_are_safe_only_if_allowed(bool isAllowed)
+    {
+        var results = new Dictionary<TopicPartition, ComparisonResult>
+        {
+            [Partition] = new(ContentState.Equal, 1) { OnlyOnSource = 1, IsOversized = true },
+        };
+        Assert.Equal(isAllowed, new CutoverReport([.. CutoverChecks.OfContents(results, isAllowed)]).IsSafe);
+    }
+
+    [Fact]
     public void An_open_transaction_or_a_consumer_on_the_target_is_a_finding()
     {
         var target = Cluster(new(0, 5, 6), committed: 3, isActive: true);

@@ -100,6 +100,47 @@ public sealed class MirrorVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_topic_that_applications_wrote_to_on_the_target_stops_a_running_mirror_and_the_next_one()
+    {
+        const string Refusal = "Other producers have written to 1 topic on the target: orders.";
+        await WriteAsync(_source, "orders", "a");
+        await WriteAsync(_source, "other", "x");
+        await CommitAsync(_source, "billing", new("orders", 0), 2);
+        var running = AssertFailsAsync(Forward, Refusal);
+        await AwaitFindingsAsync();
+        await WriteAsync(_target, "orders", "new");
+        await running;
+
+        await WriteAsync(_source, "orders", "late");
+        await CommitAsync(_source, "billing", new("orders", 0), 4);
+        await RunAsync(_target, "configs", "--alter", "--topic", "orders", "--add-config", "retention.ms=123456789");
+        await AssertFailsAsync(Forward, Refusal);
+        Assert.Contains("retention.ms=123456789", await RunAsync(_target, "topics", "--describe", "--topic", "orders"), StringComparison.Ordinal);
+
+        await WriteAsync(_source, "other", "y");
+        await MirrorAsync([.. Forward, "--exclude-topics", "orders"], () => AwaitFindingsAsync("config", "records-differ"));
+        Assert.Equal("new\n", await RunAsync(_target, "console-consumer", "--topic", "orders", "--group", "billing", "--max-messages", "1"));
+    }
+
+    [Fact]
+    public async Task Verify_rejects_a_group_with_other_metadata_or_past_the_log_end_or_deleted_on_the_source()
+    {
+        await WriteAsync(_source, "orders", "a");
+        await CommitAsync(_source, "billing", new("orders", 0), 2);
+        await MirrorAsync(Forward, () => AwaitFindingsAsync());
+        await CommitAsync(_source, "billing", new("orders", 0), 2, "state");
+        Assert.Equal(["group-metadata"], await VerifyAsync());
+        await MirrorAsync(Forward, () => AwaitFindingsAsync());
+
+        await CommitAsync(_source, "billing", new("orders", 0), 100, "state");
+        Assert.Equal(["group-offsets"], await VerifyAsync());
+        await RunAsync(_source, "consumer-groups", "--delete", "--group", "billing");
+        Assert.Equal(["group-offsets"], await VerifyAsync());
+        await RunAsync(_target, "consumer-groups", "--delete", "--group", "billing");
+        Assert.Empty(await VerifyAsync());
+    }
+
+    [Fact]
     public async Task The_same_cluster_and_a_running_reverse_flow_are_rejected_and_a_second_mirror_takes_over()
     {
         await AssertFailsAsync(["mirror", "--from", _source.BootstrapServers, "--to", _source.BootstrapServers], "the same cluster");
@@ -120,7 +161,9 @@ public sealed class MirrorVerbTests : IAsyncLifetime
     public async Task A_record_that_the_target_rejects_stops_the_mirror()
     {
         await WriteAsync(_source, "large", Convert.ToBase64String(RandomBytes(2_000_000)));
-        await AssertFailsAsync([.. Forward, "--exclude-configs", "max.message.bytes"], "The mirror failed");
+        var run = await AssertFailsAsync([.. Forward, "--exclude-configs", "max.message.bytes"], "The mirror failed");
+        var logged = run.Error.Split('\n').First(line => line.Contains("Task MirrorSourceConnector-0 failed: ", StringComparison.Ordinal));
+        Assert.Equal(1, logged.AsSpan().Count(logged.Split("failed: ", 2)[1].AsSpan(0, 40)));
         Assert.Contains("behind", await VerifyAsync());
     }
 
@@ -184,10 +227,10 @@ public sealed class MirrorVerbTests : IAsyncLifetime
         }
     }
 
-    private async Task CommitAsync(TestBroker broker, string group, TopicPartition partition, long offset)
+    private async Task CommitAsync(TestBroker broker, string group, TopicPartition partition, long offset, string metadata = "")
     {
         await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [broker.BootstrapServers] }, ClientEnvironment.ForProgram());
-        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [partition] = new(offset) };
+        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [partition] = new(offset, Metadata: metadata) };
         (await admin.AlterGroupOffsetsAsync(group, offsets, cancellationToken: _limit.Token)).ThrowIfAnyFailed();
     }
 
@@ -205,11 +248,12 @@ public sealed class MirrorVerbTests : IAsyncLifetime
         return run;
     }
 
-    private async Task AssertFailsAsync(string[] command, string message)
+    private async Task<VerbRun> AssertFailsAsync(string[] command, string message)
     {
         var run = await VerbRun.RunUntilAsync(command, _limit.Token);
         Assert.Contains(message, run.Error, StringComparison.Ordinal);
         Assert.Equal(1, run.Status);
+        return run;
     }
 
     /// <summary>Returns the codes of the critical findings.</summary>

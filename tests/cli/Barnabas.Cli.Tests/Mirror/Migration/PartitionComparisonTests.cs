@@ -62,8 +62,14 @@ public sealed class PartitionComparisonTests
     [InlineData("a=1 b=2", true, false, true)]
     [InlineData("a=1 b=2", false, true, false)]
     [InlineData("a=1 b=2", true, true, false)]
-    [InlineData("~ a=1 b=2", false, false, false)]
-    public async Task A_size_limit_that_only_the_target_has_reached_is_noticed(string source, bool isCompacted, bool isExpired, bool isOversized)
+    [InlineData("~ a=1 b=2", false, false, true)]
+    [InlineData("~ a=1 b=2", true, false, true)]
+    public async Task Unexpired_records_that_a_size_limit_deleted_only_from_the_target_are_noticed(
+        string source,
+        bool isCompacted,
+        bool isExpired,
+        bool isOversized
+    )
     {
         var rules = (isExpired ? Expire : Keep) with { IsCompacted = isCompacted, RetentionBytes = 100 };
         var result = await CompareAsync(source, "~ b=2", rules);
@@ -107,7 +113,11 @@ public sealed class PartitionComparisonTests
     [InlineData("~ b=2", "a=1 b=2", 1L, 0L, "would repeat 1 record")]
     [InlineData("~ b=2", "a=1 b=2", 0L, 0L, null)]
     [InlineData("~ b=2", "b=2", 0L, null, null)]
-    [InlineData("a=1", "a=1", null, 1L, "would skip 1 record")]
+    [InlineData("a=1", "a=1", null, 1L, "has no offset on the source, and would skip 1 record")]
+    [InlineData("a=1", "a=1", 5L, 1L, "has offset 5 on the source, past its log end (1)")]
+    [InlineData("a=1", "a=1", 5L, null, "has offset 5 on the source, past its log end (1)")]
+    [InlineData("a=1", "a=1", null, 5L, "has offset 5 on the target, outside its log (0 to 1)")]
+    [InlineData("~ b=2 c=3", "~ c=3", 0L, null, "would skip 1 record")]
     public async Task A_group_must_have_the_same_records_left_on_both_clusters(string source, string target, long? from, long? to, string? problem)
     {
         var result = await CompareAsync(source, target, Expire, new GroupPosition("g", from, to));
@@ -121,6 +131,9 @@ public sealed class PartitionComparisonTests
     [InlineData("a=1 _ _ _ b=2 _", true)]
     public async Task Aborted_records_on_the_target_are_noticed(string target, bool hasGaps) =>
         Assert.Equal(hasGaps, (await CompareAsync("a=1 b=2", target, Keep)).HasGaps);
+
+    [Fact]
+    public void A_record_without_a_timestamp_is_not_assumed_to_have_expired() => Assert.False(Expire.IsExpired(-1));
 
     [Fact]
     public void Every_part_of_a_record_affects_its_digest()

@@ -19,7 +19,11 @@ internal readonly record struct OffsetRange(long Start, long Stable, long End);
 /// <param name="IsShareGroup">Whether it is a share group, which has no committed offsets.</param>
 /// <param name="IsActive">Whether it has members that may use a topic of the migration.</param>
 /// <param name="Offsets">The committed offsets.</param>
-internal sealed record GroupSnapshot(string Id, bool IsShareGroup, bool IsActive, IReadOnlyDictionary<TopicPartition, long> Offsets);
+internal sealed record GroupSnapshot(string Id, bool IsShareGroup, bool IsActive, IReadOnlyDictionary<TopicPartition, long> Offsets)
+{
+    /// <summary>The metadata of the commits.</summary>
+    public IReadOnlyDictionary<TopicPartition, string> Metadata { get; init; } = new Dictionary<TopicPartition, string>();
+}
 
 /// <summary>The part of a cluster's state that a migration covers.</summary>
 internal sealed record ClusterSnapshot(

@@ -3,6 +3,7 @@ using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
+using Barnabas.Connect.Mirror.Support;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 
@@ -66,6 +67,9 @@ internal sealed class MigrationCluster : IAsyncDisposable
         var topics = await Admin.ListTopicsAsync(includeInternal: true, cancellationToken: stop);
         return topics.Intersect(await other.Admin.ListTopicsAsync(includeInternal: true, cancellationToken: stop)).Any();
     }
+
+    /// <summary>The limit for default replication factors. An old cluster omits fenced brokers, so the count at the time of connecting is a minimum.</summary>
+    public async Task<int> CountBrokersAsync(CancellationToken stop) => Math.Max(Description.Nodes.Count, await ClusterAdmin.CountBrokersAsync(Admin, stop));
 
     /// <summary>Whether the user lacks Describe on the cluster. DescribeAcls requires that operation in every version of Kafka.</summary>
     public async Task<bool> IsDescribeDeniedAsync(CancellationToken stop)
@@ -170,9 +174,13 @@ internal sealed class MigrationCluster : IAsyncDisposable
                 var offsets = committed.TryGetValue(group.GroupId, out var outcome)
                     ? Require(outcome, $"list the offsets of group {group.GroupId}")
                         .Where(offset => offset.Value is not null && scope.HasTopic(offset.Key.Topic))
-                        .ToDictionary(offset => offset.Key, offset => offset.Value!.Offset)
+                        .ToDictionary(offset => offset.Key, offset => offset.Value!)
                     : [];
-                groups[group.GroupId] = new(group.GroupId, IsShareGroup(group), await IsActiveAsync(group, offsets.Count > 0, scope, stop), offsets);
+                var isActive = await IsActiveAsync(group, offsets.Count > 0, scope, stop);
+                groups[group.GroupId] = new(group.GroupId, IsShareGroup(group), isActive, offsets.ToDictionary(pair => pair.Key, pair => pair.Value.Offset))
+                {
+                    Metadata = offsets.ToDictionary(pair => pair.Key, pair => pair.Value.Metadata),
+                };
             }
         }
 

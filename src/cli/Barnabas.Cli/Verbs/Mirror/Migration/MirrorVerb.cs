@@ -38,6 +38,7 @@ internal sealed class MirrorVerb : Verb
     private readonly Argument _tasks;
     private readonly Argument _verify;
     private readonly Argument _idleSeconds;
+    private readonly Argument _allowSizeRetention;
     private readonly Argument _json;
 
     public MirrorVerb()
@@ -55,6 +56,7 @@ internal sealed class MirrorVerb : Verb
         _tasks = Number("--tasks", "The number of parallel tasks that copy records.", "1");
         _verify = _parser.Flag("--verify", "Copy nothing, compare the clusters, and exit with code 0 only if cutover is safe.");
         _idleSeconds = Number("--idle-seconds", "With --verify, the minimum time for which the source is watched for clients.", "10");
+        _allowSizeRetention = _parser.Flag("--allow-size-retention", "With --verify, accept that retention.bytes keeps fewer records on the target.");
         _json = _parser.Flag("--json", "With --verify, print the result as one JSON object.");
 
         Argument Filter(string name, string help) => _parser.Repeated(name, help, metavar: "REGEX");
@@ -67,7 +69,7 @@ internal sealed class MirrorVerb : Verb
     {
         var call = _parser.Parse(arguments);
         var isVerifying = call.Has(_verify);
-        if ((isVerifying ? (Argument[])[_replicationFactor, _tasks] : [_idleSeconds, _json]).FirstOrDefault(call.Has) is { } misplaced)
+        if ((isVerifying ? (Argument[])[_replicationFactor, _tasks] : [_idleSeconds, _allowSizeRetention, _json]).FirstOrDefault(call.Has) is { } misplaced)
             throw _parser.Error($"argument {misplaced}: {(isVerifying ? "not allowed with" : "requires")} --verify");
         var scope = new MigrationScope(FilterOf(_topics), FilterOf(_excludeTopics), FilterOf(_groups), FilterOf(_excludeGroups), FilterOf(_excludeConfigs));
         var options = new CopyOptions(
@@ -106,7 +108,11 @@ internal sealed class MirrorVerb : Verb
                     from,
                     to,
                     environment,
-                    (source, target) => new CutoverVerifier(source, target, scope, context.Time, status).RunAsync(idleTime, context.Stop),
+                    (source, target) =>
+                        new CutoverVerifier(source, target, scope, context.Time, status) { AllowsSizeRetention = call.Has(_allowSizeRetention) }.RunAsync(
+                            idleTime,
+                            context.Stop
+                        ),
                     context.Stop
                 );
             }

@@ -20,7 +20,7 @@ internal sealed record ComparisonResult(ContentState State, long Matched, string
     /// <summary>The number of records that retention has deleted only from the target.</summary>
     public long OnlyOnSource { get; init; }
 
-    /// <summary>Whether <c>retention.bytes</c> has deleted unexpired records from the target, although the source has never deleted a record.</summary>
+    /// <summary>Whether <c>retention.bytes</c> has deleted unexpired records from the target that the source still has.</summary>
     public bool IsOversized { get; init; }
 
     /// <summary>The number of records that have been deleted only from the source.</summary>

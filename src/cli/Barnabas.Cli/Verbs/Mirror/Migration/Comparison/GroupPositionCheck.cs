@@ -14,7 +14,7 @@ internal sealed class GroupPositionCheck(PartitionPair pair)
         {
             var group = _groups[i];
             var isUnreadOnSource = source >= (group.Source ?? pair.Source.Start);
-            var isUnreadOnTarget = target >= group.Target;
+            var isUnreadOnTarget = target >= (group.Target ?? pair.Target.Start);
             if (isUnreadOnSource && !isUnreadOnTarget)
                 _skipped[i]++;
             // A group below the source's log start offset has not read the deleted records.
@@ -37,14 +37,20 @@ internal sealed class GroupPositionCheck(PartitionPair pair)
 
     private string? ProblemOf(GroupPosition group, long skipped, long repeated)
     {
+        // Such an offset is reset now, but skips records once the log has grown past it.
+        if (group.Source > pair.Source.End)
+            return $"has offset {group.Source} on the source, past its log end ({pair.Source.End})";
+
         // Without a valid offset, auto.offset.reset decides. That is equivalent only if it decides on both clusters.
-        if (!IsValid(group.Target, pair.Target))
+        if (group.Target > pair.Target.End || (IsValid(group.Source, pair.Source) && !IsValid(group.Target, pair.Target)))
         {
-            return !IsValid(group.Source, pair.Source) ? null
-                : group.Target is null ? "has no offset on the target"
+            return group.Target is null
+                ? "has no offset on the target"
                 : $"has offset {group.Target} on the target, outside its log ({pair.Target.Start} to {pair.Target.End})";
         }
 
+        if (group.Source is null && skipped > 0)
+            return $"has no offset on the source, and would skip {Records(skipped)}";
         return skipped > 0 ? $"would skip {Records(skipped)}"
             : repeated > 0 ? $"would repeat {Records(repeated)}"
             : null;

@@ -143,7 +143,7 @@ internal sealed class LatestValueComparison(PartitionPair pair, int maxKeys)
         {
             OnlyOnSource = _onlyOnSource,
             OnlyOnTarget = _onlyOnTarget,
-            IsOversized = pair.Source.Start == 0 && _lacksUnexpired,
+            IsOversized = _lacksUnexpired,
             GroupProblems = _groups.Problems(),
         };
     }

@@ -15,7 +15,8 @@ internal sealed record CleanupRules(bool IsCompacted, long? ExpiredBefore, long?
     /// <summary>Whether retention explains that a log of at most <paramref name="logBytes"/> no longer has a record with this timestamp.</summary>
     public bool AllowsDeletion(long timestamp, long logBytes) => IsExpired(timestamp) || logBytes >= RetentionBytes;
 
-    public bool IsExpired(long timestamp) => timestamp < ExpiredBefore;
+    /// <summary>The age of a record without a timestamp is unknown.</summary>
+    public bool IsExpired(long timestamp) => timestamp >= 0 && timestamp < ExpiredBefore;
 }
 
 /// <summary>A group's committed offsets for one partition. Null if it has none on that cluster.</summary>

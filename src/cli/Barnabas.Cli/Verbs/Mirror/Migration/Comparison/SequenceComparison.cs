@@ -25,12 +25,12 @@ internal static class SequenceComparison
         var targetLog = new TargetStatistics();
         await using var source = pair.Source.Records.GetAsyncEnumerator();
         await using var target = pair.Target.Records.GetAsyncEnumerator();
-        RecordDigest? newestDeleted = null;
+        RecordDigest? unexpired = null;
         for (var i = 0L; i < alignment.OnlyOnSource && await source.MoveNextAsync(); i++)
         {
             groups.Add(source.Current.Offset, null);
-            if (newestDeleted is not { } newest || source.Current.Timestamp > newest.Timestamp)
-                newestDeleted = source.Current;
+            if (!pair.Cleanup.IsExpired(source.Current.Timestamp))
+                unexpired = source.Current;
         }
 
         for (var i = 0L; i < alignment.OnlyOnTarget && await target.MoveNextAsync(); i++)
@@ -64,13 +64,13 @@ internal static class SequenceComparison
             return (new(ContentState.Different, matched, detail), 0, await CountRestAsync(target, pair.Source.Start));
         }
 
-        if (newestDeleted is { } deleted && !pair.Cleanup.AllowsDeletion(deleted.Timestamp, targetLog.Bytes))
+        if (unexpired is { } deleted && !pair.Cleanup.AllowsDeletion(deleted.Timestamp, targetLog.Bytes))
             return (new(ContentState.Different, matched, $"the target does not have source offset {deleted.Offset}, which has not expired"), 0, 0);
         var equal = new ComparisonResult(ContentState.Equal, matched)
         {
             OnlyOnSource = alignment.OnlyOnSource,
             OnlyOnTarget = alignment.OnlyOnTarget,
-            IsOversized = pair.Source.Start == 0 && newestDeleted is { } record && !pair.Cleanup.IsExpired(record.Timestamp),
+            IsOversized = unexpired is not null,
             HasGaps = !pair.Cleanup.IsCompacted && targetLog.HasGaps(pair.Target),
             GroupProblems = groups.Problems(),
         };

@@ -1,5 +1,6 @@
 using Barnabas.Configuration;
 using Barnabas.Connect.Mirror.Settings;
+using Barnabas.Connect.Mirror.Source;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 
@@ -64,6 +65,7 @@ internal sealed class FlowSettings(
         var settings = new Dictionary<string, string>(Connector(SourceConnector, topics))
         {
             ["exactly.once.support"] = "required",
+            [ExclusiveTarget.Key] = "true",
             ["refresh.topics.interval.seconds"] = "2",
             ["sync.topic.configs.enabled"] = "false",
             ["sync.topic.acls.enabled"] = "false",

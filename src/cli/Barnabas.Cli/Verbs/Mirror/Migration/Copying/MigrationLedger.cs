@@ -70,7 +70,7 @@ internal sealed class MigrationLedger(MigrationCluster origin, MigrationCluster 
         {
             Name = Topic,
             PartitionCount = 1,
-            ReplicationFactor = (short)Math.Min(3, destination.Description.Nodes.Count),
+            ReplicationFactor = (short)Math.Min(3, await destination.CountBrokersAsync(stop)),
             Configs = new Dictionary<string, string?> { ["cleanup.policy"] = "compact" },
         };
         var outcome = (await destination.Admin.CreateTopicsAsync([topic], cancellationToken: stop))[Topic];

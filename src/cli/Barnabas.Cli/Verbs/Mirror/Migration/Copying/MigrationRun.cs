@@ -34,13 +34,19 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         var plan = await topics.PlanAsync(stop);
         if (plan.Sources.Count == 0 && options.Scope.Topics is not null)
             throw new VerbException($"No topic on {source.Address} matches --topics.");
-        var settings = new FlowSettings(ledger.Alias, source.Properties, target.Properties, target.Description.Nodes.Count, options.Tasks);
+        var settings = new FlowSettings(ledger.Alias, source.Properties, target.Properties, await target.CountBrokersAsync(stop), options.Tasks);
+        await using var moved = new MovedTopics(target, settings);
         await TakeOverAsync(ledger, settings, stop);
+        var isAdmitted = false;
         var isFinished = false;
         try
         {
             // The opposite direction may have started at the same moment.
             await RequireNoReverseRunAsync(reverse, stop);
+
+            // The check waits for open transactions, so it follows the fencing of the previous run.
+            await moved.RequireNoneAsync(plan, stop);
+            isAdmitted = true;
             await using var flow = await MigrationFlow.StartAsync(settings, options.Scope, target.Environment, stop);
             _progress.Print($"Mirroring {Summaries.Count(plan.Sources.Count, "topic")} from {source.Address} to {target.Address}. Stop with Ctrl+C.");
             plan = await topics.ApplyAsync(plan, flow, stop);
@@ -72,7 +78,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         }
         finally
         {
-            isFinished = await FinishAsync(ledger, topics, plan);
+            isFinished = await FinishAsync(ledger, topics, isAdmitted ? plan : plan with { Sources = [] });
         }
 
         _progress.Print("Stopped. Run the same command to resume, or add --verify to check whether cutover is safe.");
@@ -81,7 +87,9 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         async Task RefreshAsync(MigrationFlow flow)
         {
             await SuperviseAsync(ledger, flow, stop);
-            plan = await topics.ApplyAsync(await topics.PlanAsync(stop), flow, stop);
+            var next = await topics.PlanAsync(stop);
+            await moved.RequireNoneAsync(next, stop);
+            plan = await topics.ApplyAsync(next, flow, stop);
             if (plan.New.Count > 0)
                 _progress.Print($"Added {Summaries.Count(plan.New.Count, "topic")}: {Summaries.Of(plan.New.Select(topic => topic.Name))}.");
             await ShowProgressAsync(plan, flow, stop);

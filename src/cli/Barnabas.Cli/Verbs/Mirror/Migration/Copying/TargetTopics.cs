@@ -18,8 +18,7 @@ internal sealed class TargetTopics(MigrationCluster target, CopyOptions options)
     {
         if (topics.Count == 0)
             return [];
-        // A broker that is down for a moment must not reduce the replication factor.
-        var brokers = Math.Max(target.Description.Nodes.Count, (await target.Admin.DescribeClusterAsync(cancellationToken: stop)).Nodes.Count);
+        var brokers = await target.CountBrokersAsync(stop);
         foreach (var chunk in topics.Chunk(50))
         {
             List<NewTopic> copies =

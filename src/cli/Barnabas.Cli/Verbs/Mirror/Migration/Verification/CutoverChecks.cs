@@ -11,6 +11,9 @@ internal static class CutoverChecks
     public const string AbortedRecords = "aborted-records";
 
     private const string RunMirror = "Run the mirror until it has caught up.";
+    private const string SyncGroups =
+        "Run the mirror until it has synced them. If a group has already moved, leave it out with --exclude-groups. If another group still differs, "
+        + "delete it on the target, and reset it on the source if it is past the log end.";
 
     /// <summary>Checks the topics, their partition counts and configurations, and the groups that cannot be migrated.</summary>
     public static IEnumerable<Finding> OfMetadata(ClusterSnapshot source, ClusterSnapshot target, MigrationScope scope)
@@ -46,6 +49,12 @@ internal static class CutoverChecks
                 pairs.Where(pair => pair.Target.ReplicationFactor < pair.Source.ReplicationFactor).Select(pair => pair.Source.Name),
                 "They survive fewer broker failures. See barnabas topics set-replication."
             ),
+            Critical(
+                "group-metadata",
+                "The metadata of committed offsets differs for groups",
+                source.Groups.Values.Where(group => HasOtherMetadata(group, target.Groups.GetValueOrDefault(group.Id))).Select(group => group.Id),
+                SyncGroups
+            ),
             OmittedConfigs(pairs),
             ShareGroups(source.Groups.Values.Where(group => group.IsShareGroup).Select(group => group.Id), Severity.Critical),
         ];
@@ -67,15 +76,10 @@ internal static class CutoverChecks
             Critical(
                 "source-consumers",
                 "Groups are active on the source",
-                after.Groups.Values.Where(group => group.IsActive || HasCommitted(before.Groups.GetValueOrDefault(group.Id), group)).Select(group => group.Id),
+                ActiveGroups(before, after),
                 "Stop their consumers, or leave them out with --exclude-groups."
             ),
-            Critical(
-                "source-topics",
-                "Source topics changed during the verification",
-                after.Topics.Values.Where(topic => !IsUnchanged(before.Topics.GetValueOrDefault(topic.Name), topic)).Select(topic => topic.Name),
-                "Verify again."
-            ),
+            Critical("source-topics", "Source topics changed during the verification", ChangedTopics(before, after), "Verify again."),
         ];
         return findings.OfType<Finding>();
     }
@@ -94,11 +98,17 @@ internal static class CutoverChecks
             Critical(
                 "target-consumers",
                 "Groups are active on the target",
-                after
-                    .Groups.Values.Where(group => source.Groups.GetValueOrDefault(group.Id)?.Offsets.Count > 0)
-                    .Where(group => group.IsActive || HasCommitted(compared.Groups.GetValueOrDefault(group.Id), group))
-                    .Select(group => group.Id),
+                ActiveGroups(compared, after)
+                    .Where(id =>
+                        new[] { source, after }.Any(cluster => cluster.Groups.GetValueOrDefault(id)?.Offsets.Keys.Any(source.Offsets.ContainsKey) == true)
+                    ),
                 "Wait until the mirror has caught up. If a group has already moved, leave it out with --exclude-groups."
+            ),
+            Critical(
+                "target-topics",
+                "Target topics changed, or lost unread records, during the verification",
+                ChangedTopics(compared, after).Union(TopicsDeletedPastGroups(compared, after)).Where(source.Topics.ContainsKey),
+                "Verify again."
             ),
         ];
         return findings.OfType<Finding>();
@@ -126,7 +136,7 @@ internal static class CutoverChecks
         );
     }
 
-    public static IEnumerable<Finding> OfContents(IReadOnlyDictionary<TopicPartition, ComparisonResult> results)
+    public static IEnumerable<Finding> OfContents(IReadOnlyDictionary<TopicPartition, ComparisonResult> results, bool allowsSizeRetention)
     {
         var all = results.OrderBy(result => result.Key.Topic, StringComparer.Ordinal).ThenBy(result => result.Key.Partition).ToList();
         Finding?[] findings =
@@ -144,14 +154,15 @@ internal static class CutoverChecks
                 "group-offsets",
                 "Group offsets differ",
                 result => result.GroupProblems.Select(problem => $"{problem.Group} {problem.Problem}"),
-                "Run the mirror until it has synced them. If a group stays ahead on the target but has not moved there, delete it there first."
+                SyncGroups
             ),
             Of(
-                Severity.Critical,
+                allowsSizeRetention ? Severity.Info : Severity.Critical,
                 "oversized-on-target",
-                "The copy is larger than the original, and retention.bytes has deleted records from it",
+                "The target's retention.bytes has deleted unexpired records that the source still has",
                 result => result.IsOversized ? [$"{result.OnlyOnSource:N0}"] : [],
-                "Delete these topics on the target. Copy them with the source's compression.type in --to-config, or with --exclude-configs retention.bytes."
+                "If you do not need them, pass --allow-size-retention. Otherwise delete these topics on the target, and copy them with the source's "
+                    + "compression.type in --to-config, or with --exclude-configs retention.bytes."
             ),
             Of(
                 Severity.Info,
@@ -210,10 +221,30 @@ internal static class CutoverChecks
         cluster.Offsets.Where(range => range.Value.Stable < range.Value.End).Select(range => range.Key);
 
     // A consumer with manually assigned partitions is not a member, but its commits show.
-    private static bool HasCommitted(GroupSnapshot? before, GroupSnapshot after) => after.Offsets.Any(offset => before?.Offsets.Contains(offset) != true);
+    private static IEnumerable<string> ActiveGroups(ClusterSnapshot before, ClusterSnapshot after) =>
+        from id in after.Groups.Keys.Union(before.Groups.Keys)
+        let earlier = before.Groups.GetValueOrDefault(id)
+        let later = after.Groups.GetValueOrDefault(id)
+        where later?.IsActive == true || HasOtherOffsets(earlier, later) || HasOtherOffsets(later, earlier) || HasOtherMetadata(earlier, later)
+        select id;
 
-    private static bool IsUnchanged(TopicSnapshot? before, TopicSnapshot after) =>
+    private static bool HasOtherOffsets(GroupSnapshot? group, GroupSnapshot? other) =>
+        group?.Offsets.Any(offset => other?.Offsets.Contains(offset) != true) == true;
+
+    private static bool HasOtherMetadata(GroupSnapshot? group, GroupSnapshot? other) =>
+        group?.Metadata.Any(entry => other?.Metadata.GetValueOrDefault(entry.Key) is { } metadata && metadata != entry.Value) == true;
+
+    private static IEnumerable<string> TopicsDeletedPastGroups(ClusterSnapshot before, ClusterSnapshot after) =>
+        from offset in after.Groups.Values.SelectMany(snapshot => snapshot.Offsets)
+        where after.Offsets.GetValueOrDefault(offset.Key).Start > Math.Max(offset.Value, before.Offsets.GetValueOrDefault(offset.Key).Start)
+        select offset.Key.Topic;
+
+    private static IEnumerable<string> ChangedTopics(ClusterSnapshot before, ClusterSnapshot after) =>
+        after.Topics.Keys.Union(before.Topics.Keys).Where(name => !IsUnchanged(before.Topics.GetValueOrDefault(name), after.Topics.GetValueOrDefault(name)));
+
+    private static bool IsUnchanged(TopicSnapshot? before, TopicSnapshot? after) =>
         before is not null
+        && after is not null
         && (before.Id, before.PartitionCount) == (after.Id, after.PartitionCount)
         && after.Configs.Values.All(entry => before.Configs.GetValueOrDefault(entry.Name)?.Value == entry.Value);
 

@@ -14,6 +14,9 @@ internal sealed class CutoverVerifier(MigrationCluster source, MigrationCluster 
 
     private long _recordsRead;
 
+    /// <summary>Whether the target may lack records that its <c>retention.bytes</c> has deleted, if no group would skip them.</summary>
+    public bool AllowsSizeRetention { get; init; }
+
     /// <param name="idleTime">The minimum time for which the source is watched for clients.</param>
     /// <param name="stop">Cancels the verification.</param>
     /// <exception cref="KafkaException">A cluster cannot be read completely.</exception>
@@ -37,7 +40,7 @@ internal sealed class CutoverVerifier(MigrationCluster source, MigrationCluster 
                 .. CutoverChecks.OfTargetActivity(copy, lastCopy, original),
                 .. CutoverChecks.OfSourceActivity(first, last),
                 .. CutoverChecks.OfMetadata(original, copy, scope),
-                .. CutoverChecks.OfContents(CutoverChecks.DiscountLiveDifferences(results, first, last)),
+                .. CutoverChecks.OfContents(CutoverChecks.DiscountLiveDifferences(results, first, last), AllowsSizeRetention),
                 .. await ScopeChecks.FindAsync(source, scope, stop),
                 .. unmigrated,
             ],
@@ -95,12 +98,15 @@ internal sealed class CutoverVerifier(MigrationCluster source, MigrationCluster 
 
     private static ILookup<TopicPartition, GroupPosition> PositionsOf(ClusterSnapshot original, ClusterSnapshot copy) =>
         (
-            from sourceGroup in original.Groups.Values
-            let onSource = sourceGroup.Offsets
-            let onTarget = copy.Groups.GetValueOrDefault(sourceGroup.Id)?.Offsets ?? new Dictionary<TopicPartition, long>()
+            from id in original.Groups.Keys.Union(copy.Groups.Keys)
+            let onSource = OffsetsOf(original, id)
+            let onTarget = OffsetsOf(copy, id)
             from partition in onSource.Keys.Union(onTarget.Keys)
-            select (Partition: partition, Position: new GroupPosition(sourceGroup.Id, OffsetOf(onSource, partition), OffsetOf(onTarget, partition)))
+            select (Partition: partition, Position: new GroupPosition(id, OffsetOf(onSource, partition), OffsetOf(onTarget, partition)))
         ).ToLookup(item => item.Partition, item => item.Position);
+
+    private static IReadOnlyDictionary<TopicPartition, long> OffsetsOf(ClusterSnapshot cluster, string group) =>
+        cluster.Groups.GetValueOrDefault(group)?.Offsets ?? new Dictionary<TopicPartition, long>();
 
     private static long? OffsetOf(IReadOnlyDictionary<TopicPartition, long> offsets, TopicPartition partition) =>
         offsets.TryGetValue(partition, out var offset) ? offset : null;
