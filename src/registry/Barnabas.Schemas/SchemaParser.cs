@@ -1,6 +1,7 @@
 using Barnabas.SchemaRegistry;
 using Barnabas.Schemas.Avro;
 using Barnabas.Schemas.Json;
+using Barnabas.Schemas.Protobuf;
 
 namespace Barnabas.Schemas;
 
@@ -21,6 +22,7 @@ internal static class SchemaParser
         {
             SchemaType.Avro => AvroSchema.Parse(text, references, validate),
             SchemaType.Json => JsonSchema.Parse(text, references, validate),
+            SchemaType.Protobuf => ProtobufSchema.Parse(text, references, validate),
             _ => throw new InvalidSchemaException($"Unsupported schema type {type}."),
         };
     }

@@ -1,0 +1,63 @@
+using static Barnabas.Schemas.Tests.Protobuf.Protos;
+
+namespace Barnabas.Schemas.Tests.Protobuf;
+
+public sealed class ProtobufCompatibilityTests
+{
+    [Theory]
+    [InlineData("int32 a = 1;", "string b = 2;", "")]
+    [InlineData("int32 a = 1;", "optional uint64 renamed = 1;", "")]
+    [InlineData("E a = 1; enum E { Z = 0; }", "bool a = 1;", "")]
+    [InlineData("string a = 1;", "repeated bytes a = 1;", "")]
+    [InlineData("fixed32 a = 1; sint32 b = 2;", "sfixed32 a = 1; sint64 b = 2;", "")]
+    [InlineData("map<int32, M> a = 1; map<int32, M> b = 2;", "map<int64, .M> renamed = 1;", "")]
+    [InlineData("int32 a = 1;", "oneof k { int32 a = 1; int32 b = 2; }", "")]
+    [InlineData("oneof k { int32 a = 1; int32 b = 2; }", "oneof renamed { int32 a = 1; int32 b = 2; }", "")]
+    [InlineData("int32 a = 1;", "sint32 a = 1;", "FIELD_SCALAR_KIND_CHANGED #/M/1")]
+    [InlineData("float a = 1;", "double a = 1;", "FIELD_SCALAR_KIND_CHANGED #/M/1")]
+    [InlineData("map<int32, int32> a = 1;", "map<int32, string> a = 1;", "FIELD_SCALAR_KIND_CHANGED #/M/1")]
+    [InlineData("bytes a = 1;", "M a = 1;", "FIELD_KIND_CHANGED #/M/1")]
+    [InlineData("M a = 1;", "N a = 1; message N {}", "FIELD_NAMED_TYPE_CHANGED #/M/1")]
+    [InlineData("repeated int32 a = 1;", "int32 a = 1;", "FIELD_NUMERIC_LABEL_CHANGED #/M/1")]
+    [InlineData("message N {}", "", "MESSAGE_REMOVED #/M/N")]
+    [InlineData("", "required int32 a = 1;", "REQUIRED_FIELD_ADDED #/M/1")]
+    [InlineData("required int32 a = 1;", "", "REQUIRED_FIELD_REMOVED #/M/1")]
+    [InlineData("oneof k { int32 a = 1; int32 b = 2; }", "oneof k { int32 a = 1; }", "ONEOF_FIELD_REMOVED #/M/2")]
+    [InlineData("oneof k { int32 a = 1; } int32 b = 2;", "oneof k { int32 a = 1; int32 b = 2; }", "FIELD_MOVED_TO_EXISTING_ONEOF #/M/2")]
+    [InlineData("int32 a = 1; int32 b = 2;", "oneof k { int32 a = 1; int32 b = 2; }", "MULTIPLE_FIELDS_MOVED_TO_ONEOF #/M/k")]
+    public void Change_violates_the_expected_rule(string writer, string reader, string expected)
+    {
+        var written = Parse($"message M {{ {writer} }}");
+        foreach (var form in new[] { written, Parse(written.Format("serialized")) })
+        {
+            var problems = Parse($"message M {{ {reader} }}").CheckCanRead(form, lenient: false);
+            Assert.Equal(expected, string.Join(", ", problems.Select(problem => $"{problem.Rule} {problem.Path}")));
+        }
+    }
+
+    [Fact]
+    public void Changed_package_is_reported_once()
+    {
+        var problems = Proto3("package a; message M { M m = 1; }").CheckCanRead(Proto3("package b; message M { M m = 1; }"), lenient: false);
+        Assert.Equal("PACKAGE_CHANGED", Assert.Single(problems).Rule);
+    }
+
+    [Fact]
+    public void Change_in_a_reference_names_the_field_and_both_types()
+    {
+        Assert.StartsWith(
+            "The field 'Money.cents' (number 1) has the type 'string' in the reader's schema and 'int64' in the writer's",
+            Assert.Single(Order("string").CheckCanRead(Order("int64"), lenient: false)).Description
+        );
+
+        static ParsedSchema Order(string type) =>
+            Proto3("import 'm'; message Order { Money total = 1; }", new ResolvedReference("m", $"message Money {{ {type} cents = 1; }}"));
+    }
+
+    [Fact]
+    public void Long_chain_of_messages_is_compared_without_recursion()
+    {
+        var chain = string.Concat(Enumerable.Range(0, 20_000).Select(i => $"message M{i} {{ M{(i + 1) % 20_000} next = 1; }}"));
+        Assert.Empty(Proto3(chain).CheckCanRead(Proto3(chain), lenient: false));
+    }
+}
