@@ -18,6 +18,7 @@ Installs and starts a single node. Run it again to upgrade, or to apply changes 
   --logs DIRECTORY        The directory of server.log (/var/log/barnabas).
   --user NAME             The service user (barnabas).
   --command-config FILE   Client properties for a secured listener.
+  --adopt-data            Starts the node on the data of an earlier installation. First check the settings in $config.
   --no-python             Does not install Python's confluent_kafka.
 TEXT
 }
@@ -33,6 +34,7 @@ parse_arguments() {
       --logs) SERVER_LOGS=$(realpath -ms "$2"); shift ;;
       --user) SERVICE_USER=$2; shift ;;
       --command-config) COMMAND_CONFIG=$(realpath -es "$2"); shift ;;
+      --adopt-data) ADOPT_DATA=yes ;;
       --no-python) python=false ;;
       -h | --help) usage; exit 0 ;;
       -*) echo "Unknown option $1" >&2; usage >&2; exit 2 ;;
@@ -66,7 +68,7 @@ unpack() {
 }
 
 check_existing_config() {
-  ! grep -q '^#.*kafka_install\.yml' "$config" || fail "Ansible manages this host. Run kafka_install.yml instead."
+  ! is_playbook_config || fail "Ansible manages this host. Run kafka_install.yml instead."
   if [[ -n $host && $(config_list listeners) != *"://$host:"* ]] || { [ -n "$port" ] && ! grep -q ":$port$" <(config_list listeners); } ||
     [[ -n $data && $(config_list log.dirs) != "$data" ]]; then
     fail "--host, --port and --data apply only to the first installation. Edit $config instead."
@@ -92,6 +94,14 @@ share.coordinator.state.topic.min.isr=1
 TEXT
 }
 
+# The installer formats explicitly, so that an unmounted disk is never mistaken for a new one.
+copy_package_config() {
+  install -m 640 /dev/null "$config"
+  { echo "# Copied from $package_config. Edit this file, then run install_kafka.sh again."
+    sed -E 's/^\s*(barnabas\.format\.empty\.directories).*/\1=false/' "$package_config"; } > "$config"
+  echo "Copied the settings of the Debian package from $package_config to $config."
+}
+
 format_new_node() {
   local id
   id=$("$scripts/barnabas-service" cluster-id)
@@ -103,7 +113,7 @@ format_new_node() {
 }
 
 export INSTALLER=script INSTALL_DIR=/opt/barnabas SERVER_LOGS=/var/log/barnabas SERVICE_USER=barnabas OPEN_FILES=1048576 START_TIMEOUT=900
-export ADDRESS='' COMMAND_CONFIG=''
+export ADDRESS='' COMMAND_CONFIG='' ADOPT_DATA=''
 archive='' host='' port='' data='' python=true
 # shellcheck source=/dev/null
 [ ! -e "$settings" ] || . "$settings"
@@ -111,20 +121,20 @@ parse_arguments "$@"
 [ $EUID = 0 ] || fail "Run this script as root."
 [ ! -e "$config" ] || check_existing_config
 unpack
-is_new_config=false
 if [ ! -e "$config" ]; then
-  create_config
-  is_new_config=true
-  # If the setup rejects the options, the next run must be able to change them.
-  trap 'rm "$config"' EXIT
+  # If the checks reject the options, the next run must be able to change them.
+  trap 'rm -f "$config"' EXIT
+  if [ -e "$package_config" ] && [ -n "$(config=$package_config cluster_id)" ]; then copy_package_config; else create_config; fi
+  if [ -n "$(cluster_id)" ] && [ ! -e /usr/lib/barnabas/bin/barnabas ]; then
+    # The user has not seen the new file yet, so neither --adopt-data nor an earlier installation on this host approves it.
+    ADOPT_DATA=''
+    echo unconfirmed > "$started_cluster"
+    trap - EXIT
+    check_existing_config
+  fi
 fi
 install -D -t "$scripts" "$here"/host/*
-storage=$("$scripts/check.sh" "$release" "$config")
-if $is_new_config && [[ $storage == formatted* ]]; then
-  trap - EXIT
-  fail "$(config_list log.dirs) has the data of an earlier installation, and the default settings would delete records after seven days." \
-    "Add its settings, such as the retention, to $config. Then run the same command again."
-fi
+"$scripts/check.sh" "$release" "$config" > /dev/null
 "$scripts/setup.sh" "$release"
 trap - EXIT
 format_new_node

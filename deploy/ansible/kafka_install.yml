@@ -39,6 +39,8 @@
       START_TIMEOUT: "{{ start_timeout }}"
       ADDRESS: "{{ node_address }}:{{ client_port }}"
       COMMAND_CONFIG: "{{ command_config }}"
+      ADOPT_DATA: "{{ 'yes' if adopt_data | default(false) | bool else '' }}"
+      DROP_PROPERTIES: "{{ [drop_properties | default([])] | flatten | join(',') | replace(' ', '') }}"
       HAS_PROPERTIES: "{{ 'yes' if 'properties' in hostvars[inventory_hostname] else '' }}"
   tasks:
     - name: Check the inventory

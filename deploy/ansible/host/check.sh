@@ -4,13 +4,17 @@
 set -euo pipefail
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/common.sh"
+# shellcheck source-path=SCRIPTDIR
+. "$(dirname "$0")/check-storage.sh"
 release=${1:?} installed=$config config=${2:?}
 mapfile -t data < <(data_directories)
 
-# Runs a function on the installed configuration instead of the new one.
+# Runs a function on the previous configuration instead of the new one.
 previous() { config=$installed "$@"; }
 
-config_keys() { config_lines | sed -nE 's/^\s*([^=:[:space:]]+).*/\1/p' | sort; }
+config_keys() { config_lines | sed -nE 's/^\s*([^=:[:space:]]+).*/\1/p' | sort -u; }
+
+omitted_keys() { comm -23 <(previous config_keys) <(config_keys); }
 
 check_host() {
   local path
@@ -33,17 +37,6 @@ check_host() {
   done
 }
 
-# The node treats a subdirectory such as disk-2 as an unknown partition, and renames it.
-check_nested_directories() {
-  local parent path
-  for parent in "${data[@]}"; do
-    for path in "${data[@]}" "$SERVER_LOGS"; do
-      [[ ! $(realpath -m "$path")/ =~ ^"$(realpath -m "$parent")"/[^/]+-[0-9]+/ ]] ||
-        fail "$path is inside the data directory $parent, where it would be mistaken for a partition. Choose a directory outside it."
-    done
-  done
-}
-
 check_settings() {
   local output path
   # The exit code is also 1 for a valid configuration whose directories are not formatted.
@@ -61,48 +54,50 @@ check_address() {
   [[ ! $(getent hosts "$host") =~ ^(127\.|::1\ ) ]] || fail "$host is a loopback address on this host. Correct /etc/hosts, or set ansible_host."
 }
 
-# The node rejects an unformatted directory only at its next start, after it has been stopped.
-check_added_directories() {
-  local path
-  for path in "${data[@]}"; do
-    if [ -e "$path/meta.properties" ] || { exists "$path" && ! ls "$path" &> /dev/null; }; then continue; fi
-    fail "$path is not formatted. If its disk is not mounted, mount it. If it is new, run:" \
-      "kafka-storage.sh format --ignore-formatted --cluster-id=$id --config $config"
-  done
-}
-
-check_removed_directories() {
-  local old path
-  while read -r old; do
-    [ -e "$old/meta.properties" ] || continue
-    for path in "${data[@]}"; do [ ! "$old" -ef "$path" ] || continue 2; done
-    fail "The node has data in $old, which the new configuration does not list. Correct the variable data." \
-      "To abandon that directory, stop the node and rename its meta.properties."
-  done < <(previous data_directories)
-}
-
-# The node rejects this change only at its next start, when all hosts already have the new configuration.
-check_metadata_directory() {
-  local old
-  old=$(previous data_directories | sed -n 1p)
-  [ -d "$old/__cluster_metadata-0" ] && [ ! "$old" -ef "${data[0]}" ] || return 0
-  fail "The node's metadata log is in $old, but the new configuration expects it in ${data[0]}." \
-    "List $old first in the variable data, or stop the node and move __cluster_metadata-0."
-}
-
 # Running the playbook without the usual --extra-vars must not turn off ACLs or shorten the retention.
 check_omitted_properties() {
   local keys
-  keys=$(comm -23 <(previous config_keys) <(config_keys) | paste -sd ' ')
+  keys=$(omitted_keys | paste -sd ' ')
   [ -n "${HAS_PROPERTIES-}" ] || [ -z "$keys" ] || fail "The variable properties is not set, but $installed has these additional settings: $keys." \
     "Set the variable as in earlier runs. To remove the settings, set it to {}."
 }
 
-# The data can outlive its settings, as after the removal of the Debian package. The default retention would delete old records.
-check_adopted_data() {
-  [ "$config" != "$installed" ] && [ ! -e "$installed" ] && [ -z "${HAS_PROPERTIES-}" ] || return 0
-  fail "${data[0]} has the data of an earlier installation, and the default settings would delete records after seven days." \
-    "Put its settings, such as the retention, in the variable properties. To use the defaults, set it to {}."
+is_dropped() { [[ ,${DROP_PROPERTIES-}, == *,"$1",* ]]; }
+
+has_plaintext_listener() {
+  local name
+  for name in $(config_list listeners | sed 's|://.*||' | grep -vixFf <(config_list controller.listener.names)); do
+    [ "$(describe_listener "$name" | tail -n 1)" != PLAINTEXT ] || return 0
+  done
+  [ -z "$(config_list listeners)" ]
+}
+
+# The defaults of these settings delete data or grant access. Ansible replaces the whole variable properties, so it is easy to omit one.
+check_protected_properties() {
+  local key keys=()
+  for key in $(omitted_keys); do
+    case $key in
+      log.retention.ms | log.retention.minutes | log.retention.hours | log.cleanup.policy | log.cleaner.enable | log.cleaner.delete.retention.ms | \
+        log.cleaner.min.compaction.lag.ms | log.message.timestamp.type | offsets.retention.minutes | delete.topic.enable | authorizer.class.name | \
+        *ssl.client.auth)
+        is_dropped "$key" || keys+=("$key=$(previous config_list "$key" | paste -sd ,)") ;;
+    esac
+  done
+  if ! is_dropped listeners && has_plaintext_listener && ! previous has_plaintext_listener; then
+    keys+=("listeners=$(previous config_list listeners | paste -sd ,)")
+  fi
+  [ ${#keys[@]} = 0 ] || fail "The new configuration omits settings of $installed that protect the data: ${keys[*]}." \
+    "Add them to the variable properties. To remove them, list their names in -e drop_properties=NAME,NAME."
+}
+
+# No file proves which settings foreign data last ran with: a purge and a reinstallation leave old data next to the package's defaults.
+check_adoption() {
+  local remedy="Put them in the variable properties, then run the playbook with -e adopt_data=true."
+  check_directories_unused
+  [ -z "${ADOPT_DATA-}" ] || return 0
+  $is_staged || remedy="Check them in $config, then run the script again with --adopt-data."
+  fail "${data[0]} has the data of an earlier installation, which needs its retention and security settings." \
+    "The defaults delete records after seven days and turn off the ACLs. $remedy"
 }
 
 voter_ids() { config_list controller.quorum.voters | sed 's/@.*//' | sort; }
@@ -150,21 +145,42 @@ check_listeners_in_use() {
   done
 }
 
-cd /
-check_host
-check_nested_directories
-check_settings
-check_address
-if [ "$config" != "$installed" ] && [ -e "$installed" ]; then
+# check_changes FILE: compares the new configuration with a previous one.
+check_changes() {
+  local installed=$1
   check_removed_directories
   check_metadata_directory
-  check_omitted_properties
   check_listeners_in_use
-  if [ -n "$(previous cluster_id)" ]; then check_voters; fi
+  [ -n "$(previous cluster_id)" ] || return 0
+  check_voters
+  # The user of install_kafka.sh edits the file itself, so an omission is deliberate.
+  if $is_staged; then check_protected_properties; fi
+}
+
+cd /
+is_staged=true own_id=''
+[ "$config" != "$installed" ] || is_staged=false
+check_host
+check_nested_directories
+check_mounts "${data[@]}"
+check_settings
+check_address
+if $is_staged && [ -e "$installed" ]; then
+  check_changes "$installed"
+  check_omitted_properties
 fi
+if previous is_managed; then
+  own_id=$(previous cluster_id)
+elif [ -e "$package_config" ]; then
+  mapfile -t package_data < <(config=$package_config data_directories)
+  check_mounts "${package_data[@]}"
+  check_changes "$package_config"
+fi
+[ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
 id=$(cluster_id)
+[ -n "$id" ] || check_empty_directories
 if [ -n "$id" ]; then
-  check_adopted_data
+  if [ "$id" != "$own_id" ] || [ ! -e "$installed" ]; then check_adoption; fi
   check_added_directories
   echo "formatted $id"
 elif [ -e "$started" ]; then

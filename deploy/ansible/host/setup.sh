@@ -137,3 +137,4 @@ check_access
 activate_release
 link_tools
 install_service
+cluster_id > "$started_cluster"

@@ -125,17 +125,19 @@ public sealed class DebianPackageTests
         var output = await IsolatedShell.RunAsync(
             """
             mount -t tmpfs none /run
-            run() { bash ../deploy/ansible/install_kafka.sh --no-python --data /var/lib/barnabas/disk-1 $packages/barnabas-*-linux-x64.tar.gz 2>&1; }
+            run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz "$@" 2>&1; }
             mkdir -p /var/lib/barnabas/disk-1; touch /var/lib/barnabas/disk-1/meta.properties
             dpkg -i $packages/barnabas_*_amd64.deb 2>&1 | grep -o 'NOT started'
             rm /var/lib/barnabas/disk-1/meta.properties
-            echo log.dirs=/var/lib/barnabas/disk-1 >> /etc/barnabas/server.properties
+            printf '%s\n' log.dirs=/var/lib/barnabas/disk-1 log.retention.hours=-1 >> /etc/barnabas/server.properties
             kafka-storage.sh format --standalone -t $(kafka-storage.sh random-uuid) -c /etc/barnabas/server.properties > formatted
             dpkg --remove barnabas > removed
 
-            run | grep -o 'data of an earlier installation'
+            { run --adopt-data || run; } | grep -c 'data of an earlier installation'
             test ! -e /etc/systemd/system/barnabas.service
-            run > installed || { cat installed; exit 1; }
+            run --adopt-data > installed || { cat installed; exit 1; }
+            test ! -e /var/lib/barnabas/meta.properties
+            /opt/barnabas/bin/kafka-configs.sh --bootstrap-server localhost:9092 --describe --broker 1 --all | grep -o '^  log.retention.hours=\S*'
             dpkg --purge barnabas > purged
             test -e /etc/systemd/system/multi-user.target.wants/barnabas.service
             test -s /var/log/barnabas/server.log
@@ -143,11 +145,16 @@ public sealed class DebianPackageTests
             set -a; . /etc/default/barnabas-service; set +a
             barnabas-service stop; mv /etc/barnabas.properties new
             check() { /usr/local/lib/barnabas-service/check.sh /opt/barnabas $PWD/new 2>&1; }
-            check | grep -o 'in the variable properties'
-            HAS_PROPERTIES=yes check | grep -o '^formatted'
+            HAS_PROPERTIES=yes check | grep -o 'in the variable properties'
+            ADOPT_DATA=yes check | grep -o '^formatted'
+
+            # A lost configuration is replaced by defaults, which must not reach the data.
+            run | grep -o 'contains the data directory'
+            { run --data /var/lib/barnabas/disk-1 || run; } | grep -c 'data of an earlier installation'
+            barnabas-service start 2>&1 | grep -o 'not been confirmed'
             """
         );
-        Assert.Equal("NOT started\ndata of an earlier installation\nstopped\nin the variable properties\nformatted\n", output);
+        Assert.Equal("NOT started\n2\n  log.retention.hours=-1\nstopped\nin the variable properties\nformatted\ncontains the data directory\n2\nnot been confirmed\n", output);
     }
 
     [Fact]

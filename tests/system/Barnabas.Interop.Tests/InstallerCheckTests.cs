@@ -52,6 +52,66 @@ public sealed class InstallerCheckTests
     }
 
     [Fact]
+    public async Task The_playbook_adopts_the_data_of_the_package_only_with_its_retention()
+    {
+        Assert.SkipUnless(Command.IsInstalled("ansible-playbook"), "ansible-core is not installed");
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            export HOME=$PWD ANSIBLE_REMOTE_TMP=$PWD/tmp ANSIBLE_PIPELINING=True ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3
+            printf '[kafka]\nlocalhost node_id=1 ansible_connection=local python_client=false\n' > hosts
+            archive=$(ls $packages/barnabas-*-linux-x64.tar.gz)
+            play() { ansible-playbook -i hosts ../deploy/ansible/kafka_install.yml -e archive=$archive "$@" > played 2>&1; }
+            dpkg -i $packages/barnabas_*_amd64.deb > installed
+            echo log.retention.hours=-1 >> /etc/barnabas/server.properties
+            kafka-storage.sh format --standalone -t $(kafka-storage.sh random-uuid) -c /etc/barnabas/server.properties > formatted
+            dpkg --remove barnabas > removed
+
+            play -e adopt_data=true -e '{"properties": {"num.partitions": 3}}' || grep -o 'protect the data: log.retention.hours=-1' played | uniq
+            bash ../deploy/ansible/install_kafka.sh --no-python $archive 2>&1 | grep -o 'with --adopt-data'
+            retention='{"properties": {"log.retention.hours": -1}}'
+            play -e "$retention" || grep -o 'with -e adopt_data=true' played | uniq
+            play -e "$retention" -e adopt_data=true || { cat played; exit 1; }
+
+            set -a; . /etc/default/barnabas-service; set +a
+            grep -v retention /etc/barnabas.properties > new
+            check() { HAS_PROPERTIES=yes /usr/local/lib/barnabas-service/check.sh /opt/barnabas $PWD/new 2>&1; }
+            check | grep -o drop_properties
+            export DROP_PROPERTIES=log.retention.hours
+            check | grep -o '^formatted'
+            barnabas-service stop
+            sed -i 's/=PLAINTEXT:/=SASL_SSL:/' /etc/barnabas.properties
+            check | grep -o 'data: listeners=SASL_SSL'
+            """
+        );
+        Assert.Equal(
+            ["protect the data: log.retention.hours=-1", "with --adopt-data", "with -e adopt_data=true", "drop_properties", "formatted", "stopped", "data: listeners=SASL_SSL"],
+            output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        );
+    }
+
+    [Fact]
+    public async Task The_install_script_formats_only_an_empty_directory_on_a_mounted_disk()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz "$@" 2>&1; }
+            mkdir '/opt/my disk'; ln -s 'my disk' /opt/link
+            echo 'none /opt/my\040disk/ tmpfs nofail 0 0' >> /etc/fstab
+            run --data /opt/link/kafka | grep -o 'not mounted'
+            ls -A '/opt/my disk'
+            mount -t tmpfs none '/opt/my disk'
+            mkdir /opt/link/{lost+found,backup-2024}; touch /opt/link/backup-2024/dump
+            run --data /opt/link | grep -o 'contains other files'
+            rm -r /opt/link/backup-2024
+            run --data /opt/link | grep -o 'Barnabas is running'
+            """
+        );
+        Assert.Equal("not mounted\ncontains other files\nBarnabas is running\n", output);
+    }
+
+    [Fact]
     public async Task The_checks_reject_each_change_that_would_lose_data_or_stop_a_node()
     {
         var output = await IsolatedShell.RunAsync(
