@@ -154,7 +154,10 @@ public sealed class DebianPackageTests
             barnabas-service start 2>&1 | grep -o 'not been confirmed'
             """
         );
-        Assert.Equal("NOT started\n2\n  log.retention.hours=-1\nstopped\nin the variable properties\nformatted\ncontains the data directory\n2\nnot been confirmed\n", output);
+        Assert.Equal(
+            "NOT started\n2\n  log.retention.hours=-1\nstopped\nin the variable properties\nformatted\ncontains the data directory\n2\nnot been confirmed\n",
+            output
+        );
     }
 
     [Fact]

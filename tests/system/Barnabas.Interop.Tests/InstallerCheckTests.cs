@@ -85,7 +85,15 @@ public sealed class InstallerCheckTests
             """
         );
         Assert.Equal(
-            ["protect the data: log.retention.hours=-1", "with --adopt-data", "with -e adopt_data=true", "drop_properties", "formatted", "stopped", "data: listeners=SASL_SSL"],
+            [
+                "protect the data: log.retention.hours=-1",
+                "with --adopt-data",
+                "with -e adopt_data=true",
+                "drop_properties",
+                "formatted",
+                "stopped",
+                "data: listeners=SASL_SSL",
+            ],
             output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );
     }

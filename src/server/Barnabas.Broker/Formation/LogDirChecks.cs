@@ -44,6 +44,33 @@ internal static class LogDirChecks
         return clusterId;
     }
 
+    /// <summary>
+    /// Rejects a log directory that another one would treat as a partition, and rename or delete. Other nesting, such as a metadata subdirectory, is harmless.
+    /// </summary>
+    /// <exception cref="ConfigException">A directory contains a configured log directory, or is unformatted and contains a formatted one.</exception>
+    public static void VerifyNotNested(List<LogDirStatus> directories, IDisk disk)
+    {
+        foreach (var parent in directories)
+        {
+            var names = directories.Select(other => Path.GetRelativePath(parent.Path, other.Path).Split(Path.DirectorySeparatorChar)[0]);
+            if (parent.IsEmpty && disk.DirectoryExists(parent.Path))
+            {
+                var children = disk.List(parent.Path).Select(entry => entry.Name);
+                names = names.Concat(children.Where(name => disk.FileExists(Path.Combine(parent.Path, name, LogFileNames.MetaProperties))));
+            }
+            if (names.FirstOrDefault(LooksLikePartition) is { } nested)
+            {
+                throw new ConfigException(
+                    $"The log directory {parent.Path} contains another log directory in {nested}, which would be mistaken for a partition. "
+                        + "Set log.dirs to directories that do not contain other log directories."
+                );
+            }
+        }
+    }
+
+    private static bool LooksLikePartition(string name) =>
+        name.EndsWith(LogFileNames.DeleteDirSuffix, StringComparison.Ordinal) || LogFileNames.TryParsePartitionDirectory(name, out _);
+
     private static ConfigException NothingFormatted(List<LogDirStatus> directories)
     {
         const string NotFound = "No readable meta.properties files found.";

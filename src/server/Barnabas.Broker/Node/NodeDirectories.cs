@@ -17,6 +17,7 @@ internal static class NodeDirectories
     {
         var disk = environment.Disk;
         var directories = Read(config, disk);
+        LogDirChecks.VerifyNotNested(directories, disk);
         if (directories.Exists(directory => directory.Properties is null))
         {
             LogDirNames.Check(config, name => directories.Exists(directory => directory.Path == FullPath(name) && !directory.IsEmpty));

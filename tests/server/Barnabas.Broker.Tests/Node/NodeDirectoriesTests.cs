@@ -51,6 +51,23 @@ public sealed class NodeDirectoriesTests
         Assert.Contains($"holds data ({log})", await ErrorAsync("/a"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("/a/disk-1", "/a")]
+    [InlineData("/a/disk-1", "/a/disk-1,/a")]
+    [InlineData("/a/disk-1/kafka", "/a,/a/disk-1/kafka/")]
+    [InlineData("/a/do-not-delete", "/a")]
+    public async Task Startup_rejects_a_nested_log_directory_that_is_named_like_a_partition(string nested, string directories)
+    {
+        var clusterId = await RunAsync(nested);
+
+        Assert.Contains("mistaken for a partition", await ErrorAsync(directories), StringComparison.Ordinal);
+
+        Assert.Equal(clusterId, await RunAsync(nested));
+    }
+
+    [Fact]
+    public async Task Other_nested_log_directories_are_accepted() => Assert.Equal(await RunAsync("/a/meta,/a,/a-1"), await RunAsync("/a/meta,/a,/a-1"));
+
     [Fact]
     public async Task Unrelated_content_does_not_prevent_formatting()
     {
