@@ -25,13 +25,14 @@ internal sealed class Api(HttpClient http)
         string path,
         TBody body,
         JsonTypeInfo<TBody> bodyType,
-        JsonTypeInfo<TResponse> responseType
+        JsonTypeInfo<TResponse> responseType,
+        CancellationToken stop = default
     )
         where TResponse : class =>
         SendAsync(
             new HttpRequestMessage(new HttpMethod(method), new Uri(path, UriKind.Relative)) { Content = JsonContent.Create(body, bodyType) },
             responseType,
-            default
+            stop
         );
 
     /// <summary>Sends a request with a JSON body and discards the response.</summary>
@@ -45,37 +46,50 @@ internal sealed class Api(HttpClient http)
         (await SendAsync(new HttpRequestMessage(new HttpMethod(method), new Uri(path, UriKind.Relative)), ConsoleJson.Default.Success, default)).Failure;
 
     /// <summary>Streams search results until the search completes or is cancelled. An error is returned as the last item.</summary>
-    public async IAsyncEnumerable<(FoundRecords? Found, string? Failure)> FollowAsync(string path, [EnumeratorCancellation] CancellationToken stop)
+    public async IAsyncEnumerable<(FoundRecords? Found, string? Failure)> SearchAsync(
+        string path,
+        SearchBounds bounds,
+        [EnumeratorCancellation] CancellationToken stop
+    )
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(path, UriKind.Relative));
-        request.Headers.Accept.Add(new("text/event-stream"));
-        HttpResponseMessage? response = null;
-        string? failure = null;
-        try
+        await using var events = ReadEventsAsync(path, bounds, stop).GetAsyncEnumerator(stop);
+        (FoundRecords? Found, string? Failure) result;
+        (FoundRecords?, string?) disconnected = (null, Localizer.Of("Cannot reach the console server."));
+        do
         {
-            response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
-            if (!response.IsSuccessStatusCode)
-                failure = (await response.Content.ReadFromJsonAsync(ConsoleJson.Default.Failure, stop))?.Message;
-        }
-        catch (Exception error) when (error is HttpRequestException or JsonException)
-        {
-            failure = Localizer.Of("Cannot reach the console server.");
-        }
-        using (response)
-        {
-            if (failure is not null || response is null)
+            try
             {
-                yield return (null, failure);
-                yield break;
+                result = await events.MoveNextAsync() ? events.Current : disconnected;
             }
-            var events = SseParser.Create(await response.Content.ReadAsStreamAsync(stop), static (type, data) =>
-                type == "failure"
-                    ? (Found: (FoundRecords?)null, Failure: JsonSerializer.Deserialize(data, ConsoleJson.Default.Failure)?.Message)
-                    : (JsonSerializer.Deserialize(data, ConsoleJson.Default.FoundRecords), null)
-            );
-            await foreach (var one in events.EnumerateAsync(stop))
-                yield return one.Data;
+            catch (Exception error) when (error is HttpRequestException or IOException or JsonException)
+            {
+                result = disconnected;
+            }
+            stop.ThrowIfCancellationRequested();
+            yield return result;
+        } while (result.Found is { Ends: null });
+    }
+
+    private async IAsyncEnumerable<(FoundRecords?, string?)> ReadEventsAsync(string path, SearchBounds bounds, [EnumeratorCancellation] CancellationToken stop)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(path, UriKind.Relative));
+        request.Content = JsonContent.Create(bounds, RecordsJson.Default.SearchBounds);
+        request.Headers.Accept.Add(new("text/event-stream"));
+        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
+        if (response.StatusCode == HttpStatusCode.Unauthorized)
+            LoginWanted?.Invoke();
+        if (!response.IsSuccessStatusCode)
+        {
+            yield return (null, (await response.Content.ReadFromJsonAsync(ConsoleJson.Default.Failure, stop))?.Message);
+            yield break;
         }
+        var events = SseParser.Create(await response.Content.ReadAsStreamAsync(stop), static (type, data) =>
+            type == "failure"
+                ? ((FoundRecords?)null, JsonSerializer.Deserialize(data, ConsoleJson.Default.Failure)?.Message)
+                : (JsonSerializer.Deserialize(data, ConsoleJson.Default.FoundRecords), null)
+        );
+        await foreach (var one in events.EnumerateAsync(stop))
+            yield return one.Data;
     }
 
     private async Task<(T? Data, string? Failure)> SendAsync<T>(HttpRequestMessage request, JsonTypeInfo<T> type, CancellationToken stop)

@@ -6,7 +6,13 @@ namespace Barnabas.WebConsole.Pages;
 /// <summary>Localizes labels and formats numbers for the pages.</summary>
 internal static class Localizer
 {
+    /// <summary>The last timestamp that is a valid date in every time zone.</summary>
+    public static readonly long MaxTimestamp = DateTimeOffset.MaxValue.AddDays(-1).ToUnixTimeMilliseconds();
+
     public static bool IsKorean { get; set; }
+
+    /// <summary>The name of the browser's time zone, in which all times are shown.</summary>
+    public static string Zone => TimeZoneInfo.Local.Id;
 
     public static string Of(string english) => Wording.Of(english, IsKorean);
 
@@ -47,7 +53,7 @@ internal static class Localizer
     public static string Bytes(long? bytes) => Wording.Bytes(bytes);
 
     public static string Time(long milliseconds) =>
-        milliseconds < 0
-            ? ""
-            : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
+        milliseconds < 0 ? ""
+        : milliseconds > MaxTimestamp ? milliseconds.ToString(CultureInfo.InvariantCulture)
+        : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds).ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
 }

@@ -45,9 +45,15 @@ public sealed class ConnectorSecretTests
             .Routes.Where(route => route.Method == "GET" || route.Segments is ["api", "connect", ..])
             .Select(route => (route.Method, Path: SecuredConsole.PathOf(route), Body: BodyOf(route)))
             .Concat(
-                ((string[])["connect/connectors?expand=info&expand=status", "connect/connectors?expand=status", "topics/orders/records/0/1"]).Select(path =>
-                    ("GET", "/api/" + path, (object?)null)
-                )
+                (
+                    (string[])
+                        [
+                            "connect/connectors?expand=info&expand=status",
+                            "connect/connectors?expand=status",
+                            "topics/orders/records/0/1",
+                            "topics/orders/records/0/1/value",
+                        ]
+                ).Select(path => ("GET", "/api/" + path, (object?)null))
             );
         foreach (var (method, path, body) in requests)
         {

@@ -17,6 +17,9 @@ public sealed class RoutePermissionTests
         partition = 0,
         offset = 0,
         topic = "orders",
+        schema = "\"string\"",
+        schemaType = "AVRO",
+        compatibility = "FULL",
         to = "Earliest",
         principal = "User:alice",
         host = "*",
@@ -38,7 +41,13 @@ public sealed class RoutePermissionTests
         Assert.All(console.Routes, route => Assert.True(Enum.IsDefined(route.Permission) && Enum.IsDefined(route.Effect), route.Pattern));
         Assert.Equal(["/api/session"], console.Routes.Where(route => route.Permission == RoutePermission.Public).Select(route => route.Pattern).Distinct());
         Assert.Equal(
-            ["POST /api/session", "DELETE /api/session", "PUT /api/connect/connector-plugins/{plugin}/config/validate"],
+            [
+                "POST /api/session",
+                "DELETE /api/session",
+                "POST /api/topics/{topic}/search",
+                "POST /api/schemas/{subject}/compatibility",
+                "PUT /api/connect/connector-plugins/{plugin}/config/validate",
+            ],
             console.Routes.Where(route => route.Method != "GET" && route.Effect == RouteEffect.Read).Select(route => $"{route.Method} {route.Pattern}")
         );
         Assert.All(console.Routes, route => Assert.Same(route, new RouteTable(console.Routes).Find(route.Method, SecuredConsole.PathOf(route))?.Route));
@@ -87,6 +96,7 @@ public sealed class RoutePermissionTests
                 Assert.False(Confidential.Append("/connect").Any(word => text.Contains(word, StringComparison.Ordinal)), context);
         }
         Assert.Empty(console.Connect.Requests);
+        Assert.Empty(console.Registry.Requests);
         Assert.Empty(await console.Admin.DescribeAclsAsync(AclBindingFilter.Any));
         Assert.Contains(SecuredConsole.RecordValue, (await console.SendAsync(admin, "GET", "/api/topics/orders/records")).Text, StringComparison.Ordinal);
         Assert.Equal(200, (await console.SendAsync(bob, "GET", "/api/topics")).Status);

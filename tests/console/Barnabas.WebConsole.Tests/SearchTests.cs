@@ -1,4 +1,3 @@
-using System.Text;
 using Barnabas.Client.Consumer;
 using Barnabas.Protocol;
 using Barnabas.WebConsole.Contracts;
@@ -28,13 +27,13 @@ public sealed class SearchTests
                     Topic = "t",
                     From = from,
                     Most = 30,
-                    Positions = next is null ? null : Positions(next),
+                    Positions = next is null ? null : OffsetToken.Parse(next),
                 },
-                out next,
                 out _
             );
-            Assert.InRange(page.Count, 1, 30);
-            found.AddRange(page);
+            Assert.InRange(page.Records.Count, 1, 30);
+            found.AddRange(page.Records);
+            next = page.Next;
         } while (next is not null);
         var expected = topic
             .SelectMany(partition => partition)
@@ -45,12 +44,57 @@ public sealed class SearchTests
         Assert.Equal(from == SearchFrom.Newest ? expected.Reverse() : expected, found.Select(record => (record.Partition, record.Offset)));
     }
 
+    [Theory]
+    [InlineData(1, true, "")]
+    [InlineData(2, true, "a")]
+    [InlineData(3, false, "")]
+    [InlineData(4, false, "a")]
+    public void Paging_after_live_polls_has_no_gaps_when_timestamps_are_unordered(int seed, bool isNewestFirst, string text)
+    {
+        var random = new Random(seed);
+        var topic = Topic(random, partitions: 4, records: 0);
+        var query = new RecordQuery
+        {
+            Topic = "t",
+            From = isNewestFirst ? SearchFrom.Newest : SearchFrom.Oldest,
+            Filter = new(text, "", ""),
+        };
+        var list = new RecordList(isNewestFirst);
+        Produce(2_000);
+        var found = Run(topic, query, out _);
+        list.Append(found);
+        foreach (var burst in isNewestFirst ? (int[])[20, 400, 0, 1, 30, 30] : [])
+        {
+            Produce(burst);
+            list.Prepend(found = Run(topic, query with { After = OffsetToken.Parse(found.Ends!) }, out _));
+        }
+        var seen = list.Records.ToList();
+        while (list.Next is { } next)
+        {
+            list.Append(Run(topic, query with { Positions = OffsetToken.Parse(next) }, out _));
+            seen.AddRange(list.Records.Skip(seen.Count - list.Hidden));
+        }
+        Assert.Equal(RecordList.MaxRows, list.Count);
+        if (isNewestFirst)
+            seen.Reverse();
+        Assert.Equal(
+            topic.SelectMany(log => log).Where(record => query.Filter.Matches(Decode(record))).Select(record => (record.Partition, record.Offset)),
+            seen.OrderBy(row => row.Partition).Select(row => (row.Partition, row.Offset))
+        );
+
+        void Produce(int count)
+        {
+            foreach (var partition in random.GetItems<int>([0, 0, 1, 2, 3], count))
+                topic[partition].Add(new(new("t", partition), topic[partition].Count, null, random.GetItems("abc"u8, 1), random.Next(1_000)));
+        }
+    }
+
     [Fact]
     public void Search_for_the_newest_records_reads_only_the_end_of_each_partition()
     {
         var topic = Topic(new Random(1), partitions: 100, records: 100_000);
-        var newest = Run(topic, new RecordQuery { Topic = "t", Most = 50 }, out _, out var read);
-        Assert.Equal(50, newest.Count);
+        var newest = Run(topic, new RecordQuery { Topic = "t", Most = 50 }, out var read);
+        Assert.Equal(50, newest.Records.Count);
         // At most 50 records per partition, not the whole topic.
         Assert.InRange(read, 50, 5_000);
     }
@@ -68,7 +112,7 @@ public sealed class SearchTests
     public void RecordFilter_accepts_shorthand_JSONPath_expressions(string path, bool matches)
     {
         const string value = """{"price": 7, "customer": {"name": "seoyeon = \"$\""}, "items": [{"id": 1}, {"id": 2}]}""";
-        Assert.Equal(matches, new RecordFilter("", "", path).Matches(new(new TopicPartition("t", 0), 0, null, Encoding.UTF8.GetBytes(value))));
+        Assert.Equal(matches, new RecordFilter("", "", path).Matches(PayloadTests.Create(value)));
     }
 
     [Fact]
@@ -84,12 +128,12 @@ public sealed class SearchTests
     [InlineData("FFFFFFFFFFFFFFFF00", ContentKind.Binary, "FFFFFFFFFFFFFFFF00")]
     public void Binary_payloads_are_detected_as_numbers_when_plausible(string hex, ContentKind kind, string text)
     {
-        var content = PayloadFormatter.Of(Convert.FromHexString(hex), 100);
+        var content = PayloadFormatter.Detect(Convert.FromHexString(hex)).ToContent(100);
         Assert.Equal((kind, text), (content.Kind, content.Text));
     }
 
-    private static Dictionary<int, long> Positions(string text) =>
-        text.Split(',').Select(part => part.Split(':')).ToDictionary(part => int.Parse(part[0]), part => long.Parse(part[1]));
+    private static DecodedRecord Decode(ConsumeResult<byte[]?, byte[]?> record) =>
+        new(record, PayloadFormatter.Detect(null), PayloadFormatter.Detect(record.Value));
 
     private static List<ConsumeResult<byte[]?, byte[]?>>[] Topic(Random random, int partitions, int records)
     {
@@ -104,7 +148,7 @@ public sealed class SearchTests
     }
 
     // Mirrors the loop that RecordSearch runs with a consumer.
-    private static List<RecordRow> Run(List<ConsumeResult<byte[]?, byte[]?>>[] topic, RecordQuery query, out string? next, out int read)
+    private static FoundRecords Run(List<ConsumeResult<byte[]?, byte[]?>>[] topic, RecordQuery query, out int read)
     {
         var stretches = Enumerable
             .Range(0, topic.Length)
@@ -112,28 +156,20 @@ public sealed class SearchTests
                 partition => new TopicPartition("t", partition),
                 partition =>
                     query.From == SearchFrom.Newest
-                        ? (0L, query.Positions?[partition] ?? topic[partition].Count)
+                        ? (query.After?[partition] ?? 0L, query.Positions?.GetValueOrDefault(partition) ?? topic[partition].Count)
                         : (query.Positions?[partition] ?? 0L, (long)topic[partition].Count)
             );
-        var search = new Search(query, stretches);
+        var search = new Search(query, new(stretches, [], 0));
         read = 0;
         while (search.NextStep(10_000) is { Count: > 0 } step)
         {
             foreach (var (partition, (from, to)) in step)
             {
                 for (var offset = from; offset < to; offset++, read++)
-                    search.Take(topic[partition.Partition][(int)offset]);
-                search.Passed(partition, to);
+                    search.Take(Decode(topic[partition.Partition][(int)offset]));
+                search.Complete(partition);
             }
-            search.EndStep();
         }
-        var last = search.TakeProgress(isLast: true);
-        next = last.Next;
-        return
-        [
-            .. query.From == SearchFrom.Newest
-                ? last.Records.OrderDescending(Comparer<RecordRow>.Create(RecordRow.Compare))
-                : last.Records.Order(Comparer<RecordRow>.Create(RecordRow.Compare)),
-        ];
+        return search.TakeProgress(isLast: true);
     }
 }

@@ -32,6 +32,8 @@ internal sealed class SecuredConsole : IAsyncDisposable
 
     public FakeConnect Connect { get; private set; } = null!;
 
+    public FakeRegistry Registry { get; } = new();
+
     public AdminClient Admin { get; private set; } = null!;
 
     public IReadOnlyList<Route> Routes => _server.Routes.Routes;
@@ -85,6 +87,7 @@ internal sealed class SecuredConsole : IAsyncDisposable
                 ["config.providers.file.class"] = "org.apache.kafka.common.config.provider.FileConfigProvider",
             },
             Connect = console.Connect.Url,
+            SchemaRegistry = console.Registry.Client,
             IsReadOnly = isReadOnly,
         };
         var listener = await new SocketTransport().ListenAsync("localhost", 0);
@@ -101,6 +104,8 @@ internal sealed class SecuredConsole : IAsyncDisposable
                 segment switch
                 {
                     "{broker}" => "1",
+                    "{subject}" => "orders-value",
+                    "{version}" => "1",
                     "{topic}" => "orders",
                     "{group}" => "billing",
                     "{user}" => "bob",
@@ -185,6 +190,7 @@ internal sealed class SecuredConsole : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _http.Dispose();
+        Registry.Dispose();
         await _server.DisposeAsync();
         await Connect.DisposeAsync();
         await Admin.DisposeAsync();

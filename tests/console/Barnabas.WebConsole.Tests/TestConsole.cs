@@ -4,6 +4,7 @@ using System.Net.ServerSentEvents;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Barnabas.Client;
+using Barnabas.SchemaRegistry;
 using Barnabas.Testing;
 using Barnabas.Transport.Sockets;
 using Barnabas.WebConsole.Contracts;
@@ -24,7 +25,13 @@ internal sealed class TestConsole : IAsyncDisposable
     /// <param name="isReadOnly">Whether the console is read-only.</param>
     /// <param name="connect">The Kafka Connect URL.</param>
     /// <param name="broker">The broker options.</param>
-    public static async Task<TestConsole> StartAsync(bool isReadOnly = false, Uri? connect = null, TestBrokerOptions? broker = null)
+    /// <param name="registry">The schema registry.</param>
+    public static async Task<TestConsole> StartAsync(
+        bool isReadOnly = false,
+        Uri? connect = null,
+        TestBrokerOptions? broker = null,
+        SchemaRegistryClient? registry = null
+    )
     {
         var console = new TestConsole { Broker = await TestBroker.StartAsync(broker ?? TestBrokerOptions.Default) };
         await File.WriteAllTextAsync(Path.Combine(console._pages, "index.html"), FirstPage);
@@ -40,6 +47,7 @@ internal sealed class TestConsole : IAsyncDisposable
                 Properties = new Dictionary<string, string> { ["bootstrap.servers"] = console.Broker.BootstrapServers },
                 IsReadOnly = isReadOnly,
                 Connect = connect,
+                SchemaRegistry = registry,
             },
             ClientEnvironment.ForProgram()
         );

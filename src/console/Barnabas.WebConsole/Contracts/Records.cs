@@ -5,7 +5,25 @@ namespace Barnabas.WebConsole.Contracts;
 /// <param name="Looked">The number of offsets scanned so far.</param>
 /// <param name="Total">The total number of offsets in the search range.</param>
 /// <param name="Next">The continuation token if the search ended before the end of its range; otherwise null.</param>
-public sealed record FoundRecords(IReadOnlyList<RecordRow> Records, long Looked, long Total, string? Next);
+public sealed record FoundRecords(IReadOnlyList<RecordRow> Records, long Looked, long Total, string? Next)
+{
+    /// <summary>The token of the end of the search range, from which a live tail continues. Only the last result has one.</summary>
+    public string? Ends { get; init; }
+
+    /// <summary>The partitions that could not be read.</summary>
+    public IReadOnlyList<int> Unavailable { get; init; } = [];
+
+    /// <summary>The number of offsets that are hidden until open transactions complete.</summary>
+    public long Unstable { get; init; }
+
+    /// <summary>The number of scanned records that could not be deserialized.</summary>
+    public long Undecoded { get; init; }
+}
+
+/// <summary>The tokens of a search request. With many partitions they are too long for a URL.</summary>
+/// <param name="On">The <see cref="FoundRecords.Next"/> of the search to continue.</param>
+/// <param name="After">The <see cref="FoundRecords.Ends"/> of an earlier search. Only later records are searched.</param>
+public sealed record SearchBounds(string? On, string? After);
 
 /// <summary>A record.</summary>
 /// <param name="Partition">Its partition.</param>
@@ -16,11 +34,19 @@ public sealed record FoundRecords(IReadOnlyList<RecordRow> Records, long Looked,
 /// <param name="Headers">Its headers, in order.</param>
 public sealed record RecordRow(int Partition, long Offset, long Timestamp, Content Key, Content Value, IReadOnlyList<HeaderRow> Headers)
 {
-    /// <summary>Orders records by timestamp, partition and offset.</summary>
+    /// <summary>The timestamp by which a search merges partitions, adjusted so that each partition stays in offset order.</summary>
+    public long? SortTime { get; init; }
+
+    /// <summary>Orders the records of one search by time, partition and offset.</summary>
     public static int Compare(RecordRow one, RecordRow other) =>
-        one.Timestamp != other.Timestamp ? one.Timestamp.CompareTo(other.Timestamp)
+        (one.SortTime ?? one.Timestamp).CompareTo(other.SortTime ?? other.Timestamp) is not 0 and var order ? order
         : one.Partition != other.Partition ? one.Partition.CompareTo(other.Partition)
         : one.Offset.CompareTo(other.Offset);
+
+    internal static Comparer<RecordRow> Order(bool isNewestFirst) =>
+        Comparer<RecordRow>.Create((one, other) => isNewestFirst ? Compare(other, one) : Compare(one, other));
+
+    internal static List<RecordRow> TakeFirst(IEnumerable<RecordRow> rows, int count, bool isNewestFirst) => [.. rows.Order(Order(isNewestFirst)).Take(count)];
 }
 
 /// <summary>A header.</summary>
@@ -33,7 +59,35 @@ public sealed record HeaderRow(string Key, Content Value);
 /// <param name="Text">The text, which may be truncated. Empty for null.</param>
 /// <param name="Bytes">The serialized size in bytes, or 0 for null.</param>
 /// <param name="IsWhole">False if the text is truncated.</param>
-public sealed record Content(ContentKind Kind, string Text, int Bytes, bool IsWhole);
+public sealed record Content(ContentKind Kind, string Text, int Bytes, bool IsWhole)
+{
+    /// <summary>The encoding, such as <c>Int64</c> or <c>Avro #7</c>. Null for text and hexadecimal.</summary>
+    public string? Format { get; init; }
+
+    /// <summary>The bytes in hexadecimal if the format is only a guess; otherwise null.</summary>
+    public string? GuessedFrom { get; init; }
+
+    /// <summary>The reason why deserialization failed, if it did.</summary>
+    public string? Error { get; init; }
+
+    /// <summary>The start of the payload of a Kafka Connect JSON envelope; otherwise null.</summary>
+    public string? Preview { get; init; }
+}
+
+/// <summary>The deserializers that a user can select. The numbers are big-endian, as Kafka's serializers write them.</summary>
+internal enum PayloadFormat
+{
+    Auto,
+    String,
+    Hex,
+    Schema,
+    Int16,
+    Int32,
+    Int64,
+    Float,
+    Double,
+    Uuid,
+}
 
 /// <summary>The detected format of a payload.</summary>
 public enum ContentKind
@@ -73,7 +127,14 @@ public sealed record RecordReader(string Group, long Offset, string? Member);
 /// <param name="Value">The value; null for none, which deletes the key in a compacted topic.</param>
 /// <param name="Form">The input format of the key and value.</param>
 /// <param name="Headers">Headers, in order.</param>
-public sealed record NewRecordForm(int? Partition, string? Key, string? Value, RecordForm Form, IReadOnlyList<NewHeader>? Headers);
+public sealed record NewRecordForm(int? Partition, string? Key, string? Value, RecordForm Form, IReadOnlyList<NewHeader>? Headers)
+{
+    /// <summary>The schema of the key, which is then JSON regardless of <see cref="Form"/>.</summary>
+    public SchemaChoice? KeySchema { get; init; }
+
+    /// <summary>The schema of the value, which is then JSON regardless of <see cref="Form"/>.</summary>
+    public SchemaChoice? ValueSchema { get; init; }
+}
 
 /// <summary>A header to be written.</summary>
 /// <param name="Key">Its name.</param>

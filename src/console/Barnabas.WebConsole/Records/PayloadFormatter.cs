@@ -8,15 +8,9 @@ using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Records;
 
-/// <summary>Formats untrusted payloads for display. The result is always plain text.</summary>
+/// <summary>Deserializes untrusted payloads that need no schema. The result is always plain text.</summary>
 internal static class PayloadFormatter
 {
-    /// <summary>The maximum length shown in a list. The record details show more.</summary>
-    public const int MaxListLength = 2_000;
-
-    /// <summary>The maximum length in the record details: 1 MiB, about the default record size limit.</summary>
-    public const int MaxDetailLength = 1024 * 1024;
-
     // Kafka's serializers write numbers in 4 or 8 bytes. These bounds distinguish integers from floating-point numbers, and both from other data.
     private const long LargestCount = 1_000_000_000_000_000;
     private const int LargestShortCount = 500_000_000;
@@ -26,46 +20,51 @@ internal static class PayloadFormatter
     // Control characters other than tab, CR and LF.
     private static readonly SearchValues<byte> Control = SearchValues.Create([.. Enumerable.Range(0, 32).Except([9, 10, 13]).Select(code => (byte)code), 127]);
 
-    /// <param name="bytes">A key, a value or a header's value.</param>
-    /// <param name="most">The maximum number of characters.</param>
-    public static Content Of(byte[]? bytes, int most)
+    public static Payload Detect(byte[]? bytes)
     {
         if (bytes is null)
-            return new Content(ContentKind.Null, "", 0, true);
-        if (TextOf(bytes) is { } text)
-            return new Content(IsJson(bytes) ? ContentKind.Json : ContentKind.Text, Truncate(text, most), bytes.Length, text.Length <= most);
-        if (Number(bytes) is { } number)
-            return new Content(ContentKind.Number, number, bytes.Length, true);
-        return new Content(ContentKind.Binary, Convert.ToHexString(bytes.AsSpan(0, Math.Min(bytes.Length, most / 2))), bytes.Length, bytes.Length <= most / 2);
+            return new(null, ContentKind.Null, "");
+        if (Utf8.IsValid(bytes) && !bytes.AsSpan().ContainsAny(Control))
+            return new(bytes, IsJson(bytes) ? ContentKind.Json : ContentKind.Text, Encoding.UTF8.GetString(bytes));
+        return GuessNumber(bytes) is { } format ? Read(bytes, format) with { IsGuess = true } : Read(bytes, PayloadFormat.Hex);
     }
 
-    /// <summary>Decodes the bytes as printable UTF-8, or returns null if they are not text.</summary>
-    public static string? TextOf(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) && !bytes.ContainsAny(Control) ? Encoding.UTF8.GetString(bytes) : null;
-
-    private static string Truncate(string text, int most) => text.Length <= most ? text : text[..(char.IsHighSurrogate(text[most - 1]) ? most - 1 : most)];
-
-    private static string? Number(ReadOnlySpan<byte> bytes)
+    public static Payload Read(byte[] bytes, PayloadFormat format)
     {
-        if (bytes.Length == sizeof(long))
+        if (format == PayloadFormat.Hex)
+            return new(bytes, ContentKind.Binary, "");
+        if (format == PayloadFormat.String)
+            return new(bytes, ContentKind.Text, Encoding.UTF8.GetString(bytes)) { Error = Utf8.IsValid(bytes) ? null : "The data is not valid UTF-8." };
+        IFormattable? value = (format, bytes.Length) switch
         {
-            var count = BinaryPrimitives.ReadInt64BigEndian(bytes);
-            return count is > -LargestCount and < LargestCount
-                ? count.ToString(CultureInfo.InvariantCulture)
-                : Fraction(BinaryPrimitives.ReadDoubleBigEndian(bytes));
-        }
-        if (bytes.Length != sizeof(int))
-            return null;
-        var small = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        return small is > -LargestShortCount and < LargestShortCount
-            ? small.ToString(CultureInfo.InvariantCulture)
-            : Fraction(BinaryPrimitives.ReadSingleBigEndian(bytes));
+            (PayloadFormat.Int16, 2) => BinaryPrimitives.ReadInt16BigEndian(bytes),
+            (PayloadFormat.Int32, 4) => BinaryPrimitives.ReadInt32BigEndian(bytes),
+            (PayloadFormat.Int64, 8) => BinaryPrimitives.ReadInt64BigEndian(bytes),
+            (PayloadFormat.Float, 4) => BinaryPrimitives.ReadSingleBigEndian(bytes),
+            (PayloadFormat.Double, 8) => BinaryPrimitives.ReadDoubleBigEndian(bytes),
+            (PayloadFormat.Uuid, 16) => new Guid(bytes, bigEndian: true),
+            (PayloadFormat.Uuid, 36) when Guid.TryParse(Encoding.UTF8.GetString(bytes), out var uuid) => uuid,
+            _ => null,
+        };
+        if (value?.ToString(null, CultureInfo.InvariantCulture) is not { } text)
+            return Undecodable(bytes, $"Cannot read {bytes.Length} bytes as {format}.");
+        // NaN and Infinity are not JSON numbers.
+        return new(bytes, value is Guid || !char.IsAsciiDigit(text[^1]) ? ContentKind.Text : ContentKind.Number, text) { Format = format.ToString() };
     }
 
-    private static string? Fraction(double number) =>
-        Math.Abs(number) is > LeastFraction and < LargestFraction ? number.ToString(CultureInfo.InvariantCulture) : null;
+    public static Payload Undecodable(byte[] bytes, string error) => new(bytes, ContentKind.Binary, "") { Error = error };
 
-    private static string? Fraction(float number) =>
-        Math.Abs(number) is > (float)LeastFraction and < (float)LargestFraction ? number.ToString(CultureInfo.InvariantCulture) : null;
+    private static PayloadFormat? GuessNumber(ReadOnlySpan<byte> bytes) =>
+        bytes.Length switch
+        {
+            8 when BinaryPrimitives.ReadInt64BigEndian(bytes) is > -LargestCount and < LargestCount => PayloadFormat.Int64,
+            8 when IsPlausible(BinaryPrimitives.ReadDoubleBigEndian(bytes)) => PayloadFormat.Double,
+            4 when BinaryPrimitives.ReadInt32BigEndian(bytes) is > -LargestShortCount and < LargestShortCount => PayloadFormat.Int32,
+            4 when IsPlausible(BinaryPrimitives.ReadSingleBigEndian(bytes)) => PayloadFormat.Float,
+            _ => null,
+        };
+
+    private static bool IsPlausible(double number) => Math.Abs(number) is > LeastFraction and < LargestFraction;
 
     // A bare JSON number or literal is shown as text.
     private static bool IsJson(ReadOnlySpan<byte> bytes)

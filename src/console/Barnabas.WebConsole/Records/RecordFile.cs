@@ -4,20 +4,20 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Barnabas.Client.Consumer;
+using System.Text.RegularExpressions;
 using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Records;
 
 /// <summary>Exports records as JSON Lines or CSV, one record at a time.</summary>
-internal static class RecordFile
+internal static partial class RecordFile
 {
     private const int FlushedAt = 64 * 1024;
 
     // The output is a file, not HTML, so non-ASCII characters need no escaping.
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static async Task WriteAsync(IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> records, bool isCsv, PipeWriter output, CancellationToken stop)
+    public static async Task WriteAsync(IAsyncEnumerable<DecodedRecord> records, bool isCsv, PipeWriter output, CancellationToken stop)
     {
         // The byte order mark makes spreadsheets detect UTF-8.
         if (isCsv)
@@ -34,22 +34,22 @@ internal static class RecordFile
         await output.FlushAsync(stop);
     }
 
-    private static void WriteJson(PipeWriter output, ConsumeResult<byte[]?, byte[]?> record)
+    private static void WriteJson(PipeWriter output, DecodedRecord record)
     {
         using (var json = new Utf8JsonWriter(output, Plain))
         {
             json.WriteStartObject();
-            json.WriteNumber("partition", record.Partition);
-            json.WriteNumber("offset", record.Offset);
-            json.WriteNumber("timestamp", record.Timestamp);
+            json.WriteNumber("partition", record.Source.Partition);
+            json.WriteNumber("offset", record.Source.Offset);
+            json.WriteNumber("timestamp", record.Source.Timestamp);
             Write(json, "key", record.Key);
             Write(json, "value", record.Value);
             json.WriteStartArray("headers");
             foreach (var header in record.Headers)
             {
                 json.WriteStartObject();
-                json.WriteString("key", header.Key);
-                Write(json, "value", header.Value?.ToArray());
+                json.WriteString("key", header.Name);
+                Write(json, "value", header.Value);
                 json.WriteEndObject();
             }
             json.WriteEndArray();
@@ -58,56 +58,62 @@ internal static class RecordFile
         output.Write("\n"u8);
     }
 
-    private static void Write(Utf8JsonWriter json, string name, byte[]? bytes)
+    // A guess or a failed deserialization must not replace the data.
+    private static bool IsExportedAsBytes(Payload payload) => payload.Kind == ContentKind.Binary || payload.IsGuess || payload.Error is not null;
+
+    private static void Write(Utf8JsonWriter json, string name, Payload payload)
     {
-        var content = PayloadFormatter.Of(bytes, int.MaxValue);
-        json.WritePropertyName(name);
-        switch (content.Kind)
+        if (IsExportedAsBytes(payload))
         {
-            case ContentKind.Null:
-                json.WriteNullValue();
-                break;
-            case ContentKind.Json:
-                // Rewrite the JSON on one line, because line breaks would split the record.
-                using (var value = JsonDocument.Parse(bytes))
-                    value.RootElement.WriteTo(json);
-                break;
-            case ContentKind.Binary:
-                json.WriteStartObject();
-                json.WriteBase64String("base64", bytes);
-                json.WriteEndObject();
-                break;
-            case ContentKind.Number:
-                json.WriteRawValue(content.Text);
-                break;
-            default:
-                json.WriteStringValue(content.Text);
-                break;
+            json.WriteStartObject(name);
+            json.WriteBase64String("base64", payload.Bytes);
+            if (payload.Error is not null)
+                json.WriteString("error", payload.Error);
+            json.WriteEndObject();
+        }
+        else if (payload.Kind is ContentKind.Json or ContentKind.Number)
+        {
+            // Line breaks would split the record.
+            json.WritePropertyName(name);
+            json.WriteRawValue(JsonText.Format(payload.Text, isIndented: false), skipInputValidation: true);
+        }
+        else
+        {
+            json.WriteString(name, ToText(payload));
         }
     }
 
-    private static void WriteCsv(PipeWriter output, ConsumeResult<byte[]?, byte[]?> record)
+    private static void WriteCsv(PipeWriter output, DecodedRecord record)
     {
+        var source = record.Source;
         var time =
-            record.Timestamp < 0
-                ? ""
-                : DateTimeOffset.FromUnixTimeMilliseconds(record.Timestamp).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
-        var headers = string.Join("; ", record.Headers.Select(header => $"{header.Key}={PayloadFormatter.Of(header.Value?.ToArray(), int.MaxValue).Text}"));
-        string[] cells = [PayloadFormatter.Of(record.Key, int.MaxValue).Text, PayloadFormatter.Of(record.Value, int.MaxValue).Text, headers];
-        Write(output, string.Create(CultureInfo.InvariantCulture, $"{record.Partition},{record.Offset},{time},{string.Join(',', cells.Select(Cell))}\r\n"));
+            source.Timestamp < 0 ? null
+            : source.Timestamp > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? source.Timestamp.ToString(CultureInfo.InvariantCulture)
+            : DateTimeOffset.FromUnixTimeMilliseconds(source.Timestamp).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
+        var headers = record.Headers.Select(header => ToText(header.Value) is { } value ? $"{header.Name}={value}" : header.Name);
+        string?[] cells = [time, ToText(record.Key), ToText(record.Value), source.Headers.Count == 0 ? null : string.Join("; ", headers)];
+        Write(output, string.Create(CultureInfo.InvariantCulture, $"{source.Partition},{source.Offset},{string.Join(',', cells.Select(ToCell))}\r\n"));
     }
 
-    // Prevents formula injection: spreadsheets evaluate cells that start with these characters.
-    private static string Cell(string text)
+    private static string? ToText(Payload payload) =>
+        payload.Bytes is null ? null
+        : IsExportedAsBytes(payload) ? "0x" + Convert.ToHexString(payload.Bytes)
+        : payload.Text;
+
+    // Null is an empty cell and the empty string is quoted, as in PostgreSQL. An apostrophe stops spreadsheets from evaluating or converting a cell.
+    private static string ToCell(string? text)
     {
-        if (
-            text.Length > 0
-            && text[0] is '=' or '+' or '-' or '@' or '\t' or '\r' or '\n'
-            && !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)
-        )
+        if (text is null)
+            return "";
+        var isFormula = text is ['=' or '+' or '-' or '@' or '\t' or '\r' or '\n', ..];
+        if ((isFormula || double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _)) && !PlainNumber().IsMatch(text))
             text = "'" + text;
-        return text.AsSpan().IndexOfAny(",\"\r\n") >= 0 ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
+        return text.Length == 0 || text.AsSpan().IndexOfAny(",\"\r\n") >= 0 ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
     }
+
+    // Spreadsheets keep 15 digits.
+    [GeneratedRegex(@"\A-?(0|[1-9][0-9]{0,14})(\.[0-9]+)?\z")]
+    private static partial Regex PlainNumber();
 
     private static void Write(PipeWriter output, string text) => Encoding.UTF8.GetBytes(text, output);
 }

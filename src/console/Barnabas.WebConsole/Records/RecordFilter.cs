@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Barnabas.Client.Consumer;
+using Barnabas.WebConsole.Contracts;
 using Json.Path;
 
 namespace Barnabas.WebConsole.Records;
@@ -36,34 +36,61 @@ internal sealed class RecordFilter
             throw new FormatException($"Invalid JSONPath: {path}. Examples: $.order.id, $.price > 5, $.items[0].name == 'tea'");
     }
 
-    public bool Matches(ConsumeResult<byte[]?, byte[]?> record) =>
+    public bool Matches(DecodedRecord record) =>
         (_key.Length == 0 || Has(record.Key, _key))
         && (
             _text.Length == 0
             || Has(record.Key, _text)
             || Has(record.Value, _text)
-            || record.Headers.Any(header => header.Key.Contains(_text, StringComparison.OrdinalIgnoreCase) || Has(header.Value?.ToArray(), _text))
+            || record.Headers.Any(header => header.Name.Contains(_text, StringComparison.OrdinalIgnoreCase) || Has(header.Value, _text))
         )
         && (_path is null || HasPath(record.Value));
 
-    private static bool Has(byte[]? bytes, string text) =>
-        bytes is not null
-        && (PayloadFormatter.TextOf(bytes) ?? PayloadFormatter.Of(bytes, PayloadFormatter.MaxListLength).Text).Contains(
-            text,
-            StringComparison.OrdinalIgnoreCase
-        );
-
-    private bool HasPath(byte[]? value)
+    private static bool Has(Payload payload, string text)
     {
-        if (value is null)
+        return Contains(payload.Text)
+            || payload switch
+            {
+                { Kind: ContentKind.Json } => payload.Text.Contains("\\u", StringComparison.Ordinal) && Contains(JsonText.Format(payload.Text, false)),
+                { Kind: ContentKind.Binary } or { IsGuess: true } => Contains(Encoding.UTF8.GetString(payload.Bytes!)) || HasHex(payload.Bytes!, text),
+                _ => false,
+            };
+
+        bool Contains(string candidate) => candidate.Contains(text, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private static bool HasHex(byte[] bytes, string text)
+    {
+        var digits = text is ['0', 'x', _, ..] ? text[2..] : text;
+        return digits.All(char.IsAsciiHexDigit) && Convert.ToHexString(bytes).Contains(digits, StringComparison.OrdinalIgnoreCase);
+    }
+
+    // JsonNode.Parse fails on a repeated member. Here the last one wins, as in most parsers.
+    private static JsonNode? ToNode(JsonElement element)
+    {
+        if (element.ValueKind == JsonValueKind.Array)
+            return new JsonArray(element.EnumerateArray().Select(ToNode).ToArray());
+        if (element.ValueKind != JsonValueKind.Object)
+            return JsonValue.Create(element);
+        var members = new JsonObject();
+        foreach (var member in element.EnumerateObject())
+            members[member.Name] = ToNode(member.Value);
+        return members;
+    }
+
+    private bool HasPath(Payload value)
+    {
+        if (value.Text.Length == 0 || value.IsGuess)
             return false;
         try
         {
-            var node = JsonNode.Parse(value);
+            using var json = JsonDocument.Parse(value.Text);
+            var node = ToNode(json.RootElement);
             return _path!.Evaluate(_isComparison ? new JsonArray(node) : node).Matches.Count > 0;
         }
-        catch (JsonException)
+        catch (Exception error) when (error is JsonException or InvalidOperationException or FormatException or ArithmeticException or ArgumentException)
         {
+            // The value is not JSON, or the path compares invalid Unicode or a number that is out of range.
             return false;
         }
     }

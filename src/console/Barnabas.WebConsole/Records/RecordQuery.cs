@@ -1,4 +1,4 @@
-using System.Globalization;
+using Barnabas.Client;
 using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Records;
@@ -6,7 +6,7 @@ namespace Barnabas.WebConsole.Records;
 /// <summary>The parameters of a record search. Immutable.</summary>
 internal sealed record RecordQuery
 {
-    private const int MaxRecords = 500;
+    public const int MaxRecords = 500;
 
     public required string Topic { get; init; }
 
@@ -20,6 +20,16 @@ internal sealed record RecordQuery
 
     /// <summary>The offsets at which to resume a previous search, by partition, or null for a new search.</summary>
     public IReadOnlyDictionary<int, long>? Positions { get; init; }
+
+    /// <summary>The lowest offsets to search, by partition. Other partitions have no lower bound.</summary>
+    public IReadOnlyDictionary<int, long>? After { get; init; }
+
+    /// <summary>The isolation level, or null for that of the console's client properties.</summary>
+    public IsolationLevel? Isolation { get; init; }
+
+    public PayloadFormat KeyFormat { get; init; }
+
+    public PayloadFormat ValueFormat { get; init; }
 
     public RecordFilter Filter { get; init; } = new("", "", "");
 
@@ -41,35 +51,30 @@ internal sealed record RecordQuery
         return new RecordQuery
         {
             Topic = topic,
-            Partition = query.Number("partition") is { } partition ? (int)partition : null,
+            Partition = query.Number("partition") is { } partition ? (int)Math.Min(partition, int.MaxValue) : null,
             From = from,
             At = from is SearchFrom.Offset or SearchFrom.Time
                 ? query.Number("at") ?? throw new FormatException("at is missing: specify an offset, or a time in Unix epoch milliseconds")
                 : 0,
-            Positions = query["on"] is { Length: > 0 } on ? ParsePositions(on) : null,
+            Positions = query["on"] is { Length: > 0 } on ? OffsetToken.Parse(on) : null,
+            Isolation = query["isolation"] switch
+            {
+                "" => null,
+                "read_committed" => IsolationLevel.ReadCommitted,
+                "read_uncommitted" => IsolationLevel.ReadUncommitted,
+                var other => throw new FormatException($"isolation must be read_committed or read_uncommitted, not {other}"),
+            },
+            KeyFormat = ParseFormat(query, "keyFormat"),
+            ValueFormat = ParseFormat(query, "valueFormat"),
             Filter = new RecordFilter(query["text"].Trim(), query["key"].Trim(), query["path"].Trim()),
             Most = (int)Math.Clamp(query.Number("most") ?? Math.Min(50, most), 1, most),
         };
     }
 
-    public static string Write(IEnumerable<KeyValuePair<int, long>> positions) =>
-        string.Join(',', positions.Select(position => string.Create(CultureInfo.InvariantCulture, $"{position.Key}:{position.Value}")));
-
-    private static Dictionary<int, long> ParsePositions(string text)
-    {
-        var positions = new Dictionary<int, long>();
-        foreach (var part in text.Split(','))
-        {
-            if (
-                part.Split(':') is not [var partition, var offset]
-                || !int.TryParse(partition, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-                || !long.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out var position)
-            )
-                throw new FormatException($"on must be PARTITION:OFFSET,..., not {text}");
-            positions[number] = position;
-        }
-        return positions;
-    }
+    private static PayloadFormat ParseFormat(Query query, string name) =>
+        query[name].Length == 0 ? PayloadFormat.Auto
+        : Enum.TryParse<PayloadFormat>(query[name], ignoreCase: true, out var format) && Enum.IsDefined(format) ? format
+        : throw new FormatException($"{name} must be one of {string.Join(", ", Enum.GetNames<PayloadFormat>())}, not {query[name]}");
 }
 
 /// <summary>The starting point of a search.</summary>

@@ -1,216 +1,142 @@
 using System.Runtime.CompilerServices;
 using Barnabas.Client;
+using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
-using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
-using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Contracts;
+using Barnabas.WebConsole.Registry;
 
 namespace Barnabas.WebConsole.Records;
 
 /// <summary>
-/// Searches all partitions of a topic together, forwards or backwards, until it has the requested number of records. Only those records are kept in memory,
-/// regardless of the topic's size.
+/// Searches all partitions of a topic together, forwards or backwards, until it has the requested number of records. Its memory does not depend on the topic's
+/// size. The methods throw <see cref="KafkaException"/> if the cluster is unreachable or rejects a request. Thread-safe.
 /// </summary>
-/// <param name="options">The consumer options.</param>
-/// <param name="environment">Network, clock and log.</param>
-internal sealed class RecordSearch(ConsumerOptions options, ClientEnvironment environment)
+internal sealed class RecordSearch(AdminClient admin, ConsumerOptions options, ClientEnvironment environment)
 {
     private const int LargestStep = 10_000;
 
-    // Live tailing skips ahead if its lag exceeds this.
-    private const long MaxLiveLag = 5_000;
-    private const int MaxLiveBatch = 50;
-
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
-    // Show single records immediately, but throttle bursts, which would be too fast to read.
-    private static readonly TimeSpan LivePause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan FloodPause = TimeSpan.FromMilliseconds(700);
-
-    /// <summary>Runs a search, and periodically yields new matches and progress.</summary>
-    /// <exception cref="KafkaException">The cluster is unreachable or rejects a request.</exception>
-    public async IAsyncEnumerable<FoundRecords> RunAsync(RecordQuery query, [EnumeratorCancellation] CancellationToken stop)
+    /// <summary>Runs a search, and periodically yields new matches and progress. Unavailable partitions are skipped and reported.</summary>
+    public async IAsyncEnumerable<FoundRecords> RunAsync(RecordQuery query, SchemaLookup? schemas, [EnumeratorCancellation] CancellationToken stop)
     {
-        await using var consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, environment);
-        var partitions = await PartitionsAsync(consumer, query, stop);
-        if (query.From == SearchFrom.Live)
-        {
-            await foreach (var found in FollowAsync(consumer, partitions, query.Filter, stop))
-                yield return found;
-            yield break;
-        }
-        var search = new Search(query, await OffsetRangesAsync(consumer, partitions, query, stop));
+        var ranges = await FindRangesAsync(query, stop);
+        var search = new Search(query, ranges);
+        var decoder = new RecordDecoder(query, schemas, environment.Time);
         var reportedAt = environment.Time.GetTimestamp();
-        while (search.NextStep(LargestStep) is { Count: > 0 } step)
+        // Polling an idle topic opens no connections.
+        await using var reader = ranges.Ranges.Values.Any(range => range.From < range.To) ? OpenReader(query) : null;
+        while (reader is not null && search.NextStep(LargestStep) is { Count: > 0 } step)
         {
-            consumer.Assign([.. step.Keys]);
-            // A partition that was assigned before is still paused.
-            consumer.Resume([.. step.Keys]);
-            foreach (var (partition, (from, _)) in step)
-                consumer.Seek(partition, from);
-            var open = step.Keys.ToList();
-            while (open.Count > 0)
+            reader.Assign(step);
+            while (reader is { Remaining.Count: > 0, IsStalled: false })
             {
-                foreach (var record in await consumer.PollAsync(PollTime, stop))
-                {
-                    if (record.Offset < step[record.TopicPartition].To)
-                        search.Take(ConnectRecords.Mask(record));
-                }
-                // Use the consumer position, because the last offsets may not be returned as records.
-                for (var at = open.Count - 1; at >= 0; at--)
-                {
-                    var position = await consumer.PositionAsync(open[at], RequestTimeout, stop);
-                    search.Passed(open[at], Math.Min(position, step[open[at]].To));
-                    if (position < step[open[at]].To)
-                        continue;
-                    consumer.Pause(open[at]);
-                    open.RemoveAt(at);
-                }
+                var open = reader.Remaining.Keys.ToList();
+                foreach (var record in await reader.PollAsync(stop))
+                    search.Take(await decoder.DecodeAsync(record, stop));
+                foreach (var partition in open.Except(reader.Remaining.Keys))
+                    search.Complete(partition);
                 if (environment.Time.GetElapsedTime(reportedAt) < ProgressInterval)
                     continue;
-                yield return search.TakeProgress(isLast: false);
+                yield return search.TakeProgress(isLast: false) with
+                {
+                    Undecoded = decoder.Failures,
+                };
                 reportedAt = environment.Time.GetTimestamp();
             }
-            search.EndStep();
+            foreach (var partition in reader.Remaining.Keys)
+                search.Abandon(partition);
         }
-        yield return search.TakeProgress(isLast: true);
+        yield return search.TakeProgress(isLast: true) with
+        {
+            Undecoded = decoder.Failures,
+        };
     }
 
-    /// <summary>A record with its original bytes. The other methods mask the secrets in Kafka Connect's records.</summary>
+    /// <summary>Yields an empty result, and then every matching record that is appended after it.</summary>
+    public async IAsyncEnumerable<FoundRecords> FollowAsync(RecordQuery query, SchemaLookup? schemas, [EnumeratorCancellation] CancellationToken stop)
+    {
+        var (scanned, reportedAt) = (0L, (long?)null);
+        while (true)
+        {
+            var found = await CollectAsync(query, schemas, stop);
+            scanned += found.Looked;
+            if (found.Records.Count > 0 || reportedAt is null || environment.Time.GetElapsedTime(reportedAt.Value) > KeepAliveInterval)
+            {
+                yield return found with
+                {
+                    Looked = scanned,
+                    Total = scanned,
+                    Next = null,
+                    Ends = null,
+                };
+                reportedAt = environment.Time.GetTimestamp();
+            }
+            query = query with { After = OffsetToken.Parse(found.Next ?? found.Ends!), Positions = null, Most = RecordQuery.MaxRecords };
+            if (found.Next is null)
+                await Task.Delay(ProgressInterval, environment.Time, stop);
+        }
+    }
+
+    /// <summary>Runs a search to its end.</summary>
+    public async Task<FoundRecords> CollectAsync(RecordQuery query, SchemaLookup? schemas, CancellationToken stop)
+    {
+        var all = new FoundRecords([], 0, 0, null);
+        await foreach (var part in RunAsync(query, schemas, stop))
+            all = part with { Records = RecordRow.TakeFirst(all.Records.Concat(part.Records), query.Most, query.From == SearchFrom.Newest) };
+        return all;
+    }
+
+    /// <summary>Reads one record with its original, unmasked bytes.</summary>
     /// <returns>Null if the record does not exist.</returns>
     public async Task<ConsumeResult<byte[]?, byte[]?>?> FindAsync(TopicPartition partition, long offset, CancellationToken stop)
     {
-        await using var consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, environment);
-        var first = (await consumer.BeginningOffsetsAsync([partition], RequestTimeout, stop))[partition];
-        var end = (await consumer.EndOffsetsAsync([partition], RequestTimeout, stop))[partition];
+        var query = new RecordQuery
+        {
+            Topic = partition.Topic,
+            Partition = partition.Partition,
+            Isolation = IsolationLevel.ReadUncommitted,
+        };
+        var (first, end) = (await RequireRangesAsync(query, stop))[partition];
         if (offset < first || offset >= end)
             return null;
-        consumer.Assign([partition]);
-        consumer.Seek(partition, offset);
-        while (await consumer.PositionAsync(partition, RequestTimeout, stop) <= offset)
-        {
-            foreach (var record in await consumer.PollAsync(PollTime, stop))
-            {
-                if (record.Offset == offset)
-                    return record;
-            }
-        }
+        await foreach (var record in ReadAsync(query, new() { [partition] = (offset, offset + 1) }, stop))
+            return record;
         return null;
     }
 
-    /// <summary>Reads all matching records, from the start of each partition or the requested position to its current end offset.</summary>
-    /// <exception cref="KafkaException">The cluster is unreachable or rejects a request.</exception>
-    public async IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(RecordQuery query, [EnumeratorCancellation] CancellationToken stop)
+    /// <summary>Finds the offset ranges of a query, and fails if a partition is unavailable.</summary>
+    public async Task<Dictionary<TopicPartition, (long From, long To)>> RequireRangesAsync(RecordQuery query, CancellationToken stop)
     {
-        await using var consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, environment);
-        var stretches = await OffsetRangesAsync(consumer, await PartitionsAsync(consumer, query, stop), query, stop);
-        var open = stretches.Where(one => one.Value.From < one.Value.To).Select(one => one.Key).ToList();
-        consumer.Assign(open);
-        foreach (var partition in open)
-            consumer.Seek(partition, stretches[partition].From);
-        while (open.Count > 0)
-        {
-            foreach (var record in (await consumer.PollAsync(PollTime, stop)).Select(ConnectRecords.Mask))
-            {
-                if (record.Offset < stretches[record.TopicPartition].To && query.Filter.Matches(record))
-                    yield return record;
-            }
-            for (var at = open.Count - 1; at >= 0; at--)
-            {
-                if (await consumer.PositionAsync(open[at], RequestTimeout, stop) < stretches[open[at]].To)
-                    continue;
-                consumer.Pause(open[at]);
-                open.RemoveAt(at);
-            }
-        }
+        var found = await FindRangesAsync(query, stop);
+        return found.Unavailable.Count == 0 ? found.Ranges : throw Unavailable(query, found.Unavailable);
     }
 
-    public static RecordRow Row(ConsumeResult<byte[]?, byte[]?> record, int most) =>
-        new(
-            record.Partition,
-            record.Offset,
-            record.Timestamp,
-            PayloadFormatter.Of(record.Key, most),
-            PayloadFormatter.Of(record.Value, most),
-            [.. record.Headers.Select(header => new HeaderRow(header.Key, PayloadFormatter.Of(header.Value?.ToArray(), most)))]
-        );
-
-    private async IAsyncEnumerable<FoundRecords> FollowAsync(
-        Consumer<byte[]?, byte[]?> consumer,
-        List<TopicPartition> partitions,
-        RecordFilter filter,
+    /// <summary>Reads all records in the ranges, unfiltered and unmasked, and fails if a partition becomes unavailable.</summary>
+    public async IAsyncEnumerable<ConsumeResult<byte[]?, byte[]?>> ReadAsync(
+        RecordQuery query,
+        Dictionary<TopicPartition, (long From, long To)> ranges,
         [EnumeratorCancellation] CancellationToken stop
     )
     {
-        var begin = await consumer.EndOffsetsAsync(partitions, RequestTimeout, stop);
-        consumer.Assign(partitions);
-        foreach (var (partition, offset) in begin)
-            consumer.Seek(partition, offset);
-        // Signal that tailing has started and no later record will be missed.
-        yield return new FoundRecords([], 0, 0, null);
-        var (scanned, reportedAt) = (0L, environment.Time.GetTimestamp());
-        while (true)
+        await using var reader = OpenReader(query);
+        reader.Assign(ranges);
+        while (reader.Remaining.Count > 0)
         {
-            var records = await consumer.PollAsync(PollTime, stop);
-            scanned += records.Count;
-            var found = records
-                .Select(ConnectRecords.Mask)
-                .Where(filter.Matches)
-                .TakeLast(MaxLiveBatch)
-                .Select(record => Row(record, PayloadFormatter.MaxListLength))
-                .ToList();
-            if (found.Count == 0 && environment.Time.GetElapsedTime(reportedAt) < KeepAliveInterval)
-                continue;
-            yield return new FoundRecords(found, scanned, scanned, null);
-            reportedAt = environment.Time.GetTimestamp();
-            var behind = partitions.Where(partition => consumer.CurrentLag(partition) > MaxLiveLag).ToList();
-            if (behind.Count > 0)
-                consumer.SeekToEnd(behind);
-            await Task.Delay(found.Count < MaxLiveBatch / 2 ? LivePause : FloodPause, environment.Time, stop);
+            if (reader.IsStalled)
+                throw Unavailable(query, reader.Remaining.Keys.Select(partition => partition.Partition));
+            foreach (var record in await reader.PollAsync(stop))
+                yield return record;
         }
     }
 
-    private static async Task<List<TopicPartition>> PartitionsAsync(Consumer<byte[]?, byte[]?> consumer, RecordQuery query, CancellationToken stop) =>
-        [
-            .. (await consumer.PartitionsForAsync(query.Topic, RequestTimeout, stop))
-                .Select(one => new TopicPartition(query.Topic, one.Partition))
-                .Where(one => query.Partition is null || one.Partition == query.Partition),
-        ];
+    private static KafkaException Unavailable(RecordQuery query, IEnumerable<int> partitions) =>
+        new(ErrorCode.LeaderNotAvailable, $"These partitions of {query.Topic} are unavailable: {string.Join(", ", partitions)}.");
 
-    /// <summary>Computes the offset range to search in each partition.</summary>
-    private static async Task<Dictionary<TopicPartition, (long From, long To)>> OffsetRangesAsync(
-        Consumer<byte[]?, byte[]?> consumer,
-        List<TopicPartition> partitions,
-        RecordQuery query,
-        CancellationToken stop
-    )
-    {
-        var first = await consumer.BeginningOffsetsAsync(partitions, RequestTimeout, stop);
-        var end = await consumer.EndOffsetsAsync(partitions, RequestTimeout, stop);
-        var times = query is { From: SearchFrom.Time, Positions: null }
-            ? await consumer.OffsetsForTimesAsync(partitions.ToDictionary(one => one, _ => query.At), RequestTimeout, stop)
-            : null;
-        return partitions.ToDictionary(
-            one => one,
-            one =>
-            {
-                var position = query.Positions is null
-                    ? (long?)null
-                    : query.Positions.GetValueOrDefault(one.Partition, query.From == SearchFrom.Newest ? first[one] : end[one]);
-                if (query.From == SearchFrom.Newest)
-                    return (first[one], Math.Clamp(position ?? end[one], first[one], end[one]));
-                var begin = position
-                    ?? (
-                        times is not null ? times[one]?.Offset ?? end[one]
-                        : query.From == SearchFrom.Offset ? query.At
-                        : first[one]
-                    );
-                return (Math.Clamp(begin, first[one], end[one]), end[one]);
-            }
-        );
-    }
+    private Task<SearchRanges> FindRangesAsync(RecordQuery query, CancellationToken stop) =>
+        SearchRanges.FindAsync(admin, query, query.Isolation ?? options.IsolationLevel, stop);
+
+    private RangeReader OpenReader(RecordQuery query) => new(options with { IsolationLevel = query.Isolation ?? options.IsolationLevel }, environment);
 }

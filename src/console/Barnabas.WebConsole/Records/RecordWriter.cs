@@ -12,11 +12,10 @@ namespace Barnabas.WebConsole.Records;
 /// <summary>Produces records that a user enters, and resends existing ones.</summary>
 internal sealed class RecordWriter(ProducerOptions options, ClientEnvironment environment)
 {
-    /// <exception cref="FormatException">The key or value is not in the selected format.</exception>
     /// <exception cref="Protocol.KafkaException">The cluster is unreachable or rejects the record.</exception>
-    public Task<DeliveryReport> WriteAsync(string topic, NewRecordForm record, CancellationToken stop) =>
+    public Task<DeliveryReport> WriteAsync(string topic, NewRecordForm record, byte[]? key, byte[]? value, CancellationToken stop) =>
         WriteAsync(
-            new ProducerRecord<byte[]?, byte[]?>(topic, BytesOf(record.Key, record.Form, isValue: false), BytesOf(record.Value, record.Form, isValue: true))
+            new ProducerRecord<byte[]?, byte[]?>(topic, key, value)
             {
                 Partition = record.Partition,
                 Headers = record.Headers is null
@@ -50,7 +49,8 @@ internal sealed class RecordWriter(ProducerOptions options, ClientEnvironment en
         return await producer.ProduceAsync(record, stop);
     }
 
-    private static byte[]? BytesOf(string? text, RecordForm form, bool isValue)
+    /// <exception cref="FormatException">The key or value is not in the selected format.</exception>
+    public static byte[]? Serialize(string? text, RecordForm form, bool isValue)
     {
         if (text is null)
             return null;

@@ -1,133 +1,138 @@
-using Barnabas.Client.Consumer;
 using Barnabas.Protocol;
 using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Records;
 
 /// <summary>
-/// The state of a record search: the best matches so far and the ranges to read next. A partition is read only while it could contain better matches, so a
-/// topic with many partitions costs only the first few records of each. It does not access the clock or the network. Not thread-safe.
+/// The state of a record search: the best matches so far and the ranges to read next. Partitions are merged by timestamp, but each stays in offset order, so
+/// one offset per partition continues the search without gaps or duplicates. A partition is read only while it could contain better matches. It does not access
+/// the clock or the network. Not thread-safe.
 /// </summary>
 internal sealed class Search
 {
     private readonly RecordQuery _query;
+    private readonly SearchRanges _ranges;
     private readonly bool _isBackwards;
-    private readonly long _total;
+    private readonly Dictionary<int, Scan> _scans;
+    private readonly SortedSet<RecordRow> _kept;
+    private HashSet<(int Partition, long Offset)> _reported = [];
+    private long _scanned;
+    private int _stepSize;
 
-    // For each partition: the remaining range, the range of the current step, and the progress within that step.
-    private readonly Dictionary<TopicPartition, (long From, long To)> _left;
-    private Dictionary<TopicPartition, (long From, long To)> _step = [];
-    private readonly Dictionary<TopicPartition, long> _passed = [];
-
-    // The furthest timestamp seen in the search direction. The remaining records are beyond it.
-    private readonly Dictionary<TopicPartition, long> _edges = [];
-
-    // The offsets of matches that were displaced by better ones. A continued search starts there.
-    private readonly Dictionary<TopicPartition, long> _dropped = [];
-
-    private readonly SortedSet<ConsumeResult<byte[]?, byte[]?>> _kept;
-    private readonly HashSet<(int Partition, long Offset)> _reported = [];
-    private long _done;
-    private int _size;
-
-    /// <param name="query">The search parameters.</param>
-    /// <param name="stretches">The offset range to search in each partition.</param>
-    public Search(RecordQuery query, Dictionary<TopicPartition, (long From, long To)> stretches)
+    public Search(RecordQuery query, SearchRanges ranges)
     {
-        (_query, _left, _isBackwards, _size) = (query, stretches, query.From == SearchFrom.Newest, query.Most);
-        _total = stretches.Values.Sum(stretch => stretch.To - stretch.From);
-        _kept = new SortedSet<ConsumeResult<byte[]?, byte[]?>>(Comparer<ConsumeResult<byte[]?, byte[]?>>.Create(Compare));
+        (_query, _ranges, _isBackwards, _stepSize) = (query, ranges, query.From == SearchFrom.Newest, query.Most);
+        _scans = ranges.Ranges.ToDictionary(range => range.Key.Partition, range => new Scan { Remaining = range.Value });
+        _kept = new(RecordRow.Order(_isBackwards));
     }
 
     /// <summary>Returns the offset ranges to read next. The result is empty when the search is complete.</summary>
     /// <param name="largest">The maximum number of offsets per partition.</param>
-    public IReadOnlyDictionary<TopicPartition, (long From, long To)> NextStep(int largest)
+    public Dictionary<TopicPartition, (long From, long To)> NextStep(int largest)
     {
-        _step = _left
-            .Where(one => one.Value.From < one.Value.To && MayHaveMore(one.Key))
-            .ToDictionary(
-                one => one.Key,
-                one =>
-                    _isBackwards
-                        ? (Math.Max(one.Value.From, one.Value.To - _size), one.Value.To)
-                        : (one.Value.From, Math.Min(one.Value.To, one.Value.From + _size))
-            );
-        _size = Math.Min(largest, _size * 2);
-        _passed.Clear();
-        return _step;
-    }
-
-    public void Take(ConsumeResult<byte[]?, byte[]?> record)
-    {
-        var partition = record.TopicPartition;
-        if (!_edges.TryGetValue(partition, out var edge) || (_isBackwards ? record.Timestamp < edge : record.Timestamp > edge))
-            _edges[partition] = record.Timestamp;
-        if (!_query.Filter.Matches(record) || !_kept.Add(record) || _kept.Count <= _query.Most)
-            return;
-        var last = _kept.Max;
-        _kept.Remove(last);
-        var place = last.TopicPartition;
-        _dropped[place] = _dropped.TryGetValue(place, out var before)
-            ? _isBackwards
-                ? Math.Max(before, last.Offset)
-                : Math.Min(before, last.Offset)
-            : last.Offset;
-    }
-
-    /// <summary>Records the read position of a partition within the current step.</summary>
-    public void Passed(TopicPartition partition, long offset) => _passed[partition] = offset - _step[partition].From;
-
-    public void EndStep()
-    {
-        foreach (var (partition, (from, to)) in _step)
+        var step = new Dictionary<TopicPartition, (long From, long To)>();
+        foreach (var (partition, scan) in _scans.Where(one => MayHaveBetter(one.Value)))
         {
-            _left[partition] = _isBackwards ? (_left[partition].From, from) : (to, _left[partition].To);
-            _done += to - from;
+            var (from, to) = scan.Remaining;
+            scan.Step = _isBackwards ? (Math.Max(from, to - _stepSize), to) : (from, Math.Min(to, from + _stepSize));
+            scan.Edge = null;
+            step[new(_query.Topic, partition)] = scan.Step;
         }
-        _step = [];
-        _passed.Clear();
+        _stepSize = Math.Min(largest, _stepSize * 2);
+        return step;
     }
+
+    /// <summary>Adds a record of the current step. The records of a partition arrive in offset order.</summary>
+    public void Take(DecodedRecord record)
+    {
+        var scan = _scans[record.Source.Partition];
+        if (!_isBackwards || scan.Edge is null)
+            scan.Edge = record.Source.Timestamp;
+        // One match more than a page is kept: it will be displaced, and marks the start of the next page.
+        var isFull = scan.Matches.Count > _query.Most;
+        if ((isFull && !_isBackwards) || !_query.Filter.Matches(record))
+            return;
+        if (isFull)
+            scan.Matches.Dequeue();
+        scan.Matches.Enqueue(record.ToRow(Payload.MaxListLength));
+    }
+
+    /// <summary>Merges the matches of a partition whose step has been read completely.</summary>
+    public void Complete(TopicPartition partition)
+    {
+        var scan = _scans[partition.Partition];
+        foreach (var row in _isBackwards ? scan.Matches.Reverse() : scan.Matches)
+        {
+            if (scan.SortTime is not { } time || Precedes(time, row.Timestamp))
+                scan.SortTime = row.Timestamp;
+            _kept.Add(row with { SortTime = scan.SortTime });
+            if (_kept.Count <= _query.Most)
+                continue;
+            var displaced = _kept.Max!;
+            _kept.Remove(displaced);
+            var (owner, position) = (_scans[displaced.Partition], displaced.Offset + (_isBackwards ? 1 : 0));
+            if (owner.ResumeAt is not { } known || Precedes(position, known))
+                owner.ResumeAt = position;
+        }
+        scan.Matches.Clear();
+        scan.Remaining = _isBackwards ? (scan.Remaining.From, scan.Step.From) : (scan.Step.To, scan.Remaining.To);
+        _scanned += scan.Step.To - scan.Step.From;
+    }
+
+    /// <summary>Stops reading a partition that has become unavailable. A continued search repeats its current step.</summary>
+    public void Abandon(TopicPartition partition) => _scans[partition.Partition].IsAbandoned = true;
 
     /// <summary>Returns the matches found since the previous call.</summary>
     public FoundRecords TakeProgress(bool isLast)
     {
-        var newMatches = _kept
-            .Where(record => _reported.Add((record.Partition, record.Offset)))
-            .Select(record => RecordSearch.Row(record, PayloadFormatter.MaxListLength))
-            .ToList();
-        return new FoundRecords(newMatches, _done + _passed.Values.Sum(), _total, isLast ? Next() : null);
+        var matches = _kept.Where(row => !_reported.Contains((row.Partition, row.Offset))).ToList();
+        _reported = [.. _kept.Select(row => (row.Partition, row.Offset))];
+        return new(matches, _scanned, _ranges.Ranges.Values.Sum(range => range.To - range.From), isLast ? CreateNext() : null)
+        {
+            Ends = isLast ? CreateToken(_ranges.Ranges.ToDictionary(range => range.Key.Partition, range => range.Value.To), _query.After) : null,
+            Unavailable = [.. _ranges.Unavailable, .. _scans.Where(one => one.Value.IsAbandoned).Select(one => one.Key)],
+            Unstable = _ranges.Unstable,
+        };
     }
 
-    private bool MayHaveMore(TopicPartition partition)
+    private bool Precedes(long one, long other) => _isBackwards ? one > other : one < other;
+
+    private bool MayHaveBetter(Scan scan) =>
+        scan is { IsAbandoned: false, ResumeAt: null }
+        && scan.Remaining.From < scan.Remaining.To
+        && (_kept.Count < _query.Most || scan.Edge is not { } edge || Precedes(edge, _kept.Max!.SortTime!.Value));
+
+    private string? CreateNext()
     {
-        if (_kept.Count < _query.Most || !_edges.TryGetValue(partition, out var edge))
-            return true;
-        return _isBackwards ? edge > _kept.Max.Timestamp : edge < _kept.Max.Timestamp;
+        var hasMore =
+            _scans.Values.Any(scan => scan.ResumeAt is not null || scan.Remaining.From < scan.Remaining.To)
+            || (_query.Positions is { } previous && _ranges.Unavailable.Any(previous.ContainsKey));
+        var positions = _scans.ToDictionary(one => one.Key, one => one.Value.ResumeAt ?? (_isBackwards ? one.Value.Remaining.To : one.Value.Remaining.From));
+        return hasMore ? CreateToken(positions, _query.Positions ?? _query.After) : null;
     }
 
-    private string? Next()
-    {
-        var positions = _left.ToDictionary(
-            one => one.Key.Partition,
-            one =>
-                _dropped.TryGetValue(one.Key, out var dropped)
-                    ? _isBackwards
-                        ? dropped + 1
-                        : dropped
-                    : _isBackwards
-                        ? one.Value.To
-                        : one.Value.From
-        );
-        return _left.All(one => positions[one.Key.Partition] == (_isBackwards ? one.Value.From : one.Value.To)) ? null : RecordQuery.Write(positions);
-    }
+    // Unavailable partitions keep their previous positions.
+    private string CreateToken(Dictionary<int, long> positions, IReadOnlyDictionary<int, long>? previous) =>
+        OffsetToken.Write(positions.Concat(previous?.IntersectBy(_ranges.Unavailable, position => position.Key) ?? []));
 
-    // Orders records in the search direction.
-    private int Compare(ConsumeResult<byte[]?, byte[]?> one, ConsumeResult<byte[]?, byte[]?> other)
+    private sealed class Scan
     {
-        var order =
-            one.Timestamp != other.Timestamp ? one.Timestamp.CompareTo(other.Timestamp)
-            : one.Partition != other.Partition ? one.Partition.CompareTo(other.Partition)
-            : one.Offset.CompareTo(other.Offset);
-        return _isBackwards ? -order : order;
+        public (long From, long To) Remaining { get; set; }
+
+        public (long From, long To) Step { get; set; }
+
+        /// <summary>The matches of the current step, in offset order.</summary>
+        public Queue<RecordRow> Matches { get; } = [];
+
+        /// <summary>The timestamp of the record next to the remaining range.</summary>
+        public long? Edge { get; set; }
+
+        /// <summary>The furthest timestamp of a match in the search direction.</summary>
+        public long? SortTime { get; set; }
+
+        /// <summary>The position of the first displaced match.</summary>
+        public long? ResumeAt { get; set; }
+
+        public bool IsAbandoned { get; set; }
     }
 }

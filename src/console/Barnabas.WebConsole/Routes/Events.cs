@@ -26,6 +26,11 @@ internal static class Events
             {
                 await SseFormatter.WriteAsync(items.Select(item => new SseItem<T>(item)), stream, (item, buffer) => Write(buffer, item.Data, type), stop);
             }
+            catch (Exception error) when (error is ObjectDisposedException or KafkaException && stop.IsCancellationRequested)
+            {
+                // Closing a session cancels its streams and then disposes its clients, which fails the requests in flight.
+                throw new OperationCanceledException(error.Message, error, stop);
+            }
             catch (KafkaException error)
             {
                 await WriteFailureAsync(output, error.Message, stop);

@@ -4,73 +4,86 @@ using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Records;
 using Barnabas.Web;
-using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Contracts;
 using Barnabas.WebConsole.Records;
+using Barnabas.WebConsole.Registry;
 using static Barnabas.WebConsole.Routes.RouteEffect;
 using static Barnabas.WebConsole.Routes.RoutePermission;
 
 namespace Barnabas.WebConsole.Routes;
 
-/// <summary>The routes that search, tail, export, produce and delete records.</summary>
-internal static class RecordRoutes
+/// <summary>The routes that search, tail, export and delete records.</summary>
+/// <param name="schemas">The schema registry, or null if the console has none.</param>
+internal sealed class RecordRoutes(SchemaLookup? schemas)
 {
-    public static Route[] Create(ConsoleOptions _) =>
-        [
-            new("GET", "/api/topics/{topic}/records", SignedIn, Read, SearchAsync),
-            new("GET", "/api/topics/{topic}/records/{partition}/{offset}", SignedIn, Read, DescribeAsync),
-            new("GET", "/api/topics/{topic}/file", SignedIn, Read, ExportAsync),
-            new("POST", "/api/topics/{topic}/records", SignedIn, Write, ProduceAsync),
-            new("POST", "/api/topics/{topic}/copies", SignedIn, Write, CopyAsync),
-            new("DELETE", "/api/topics/{topic}/records", SignedIn, Write, DeleteAsync),
-        ];
-
-    public static async Task<HttpAnswer?> ProduceAsync(RouteContext context)
+    /// <summary>Creates the routes of records and their schemas.</summary>
+    public static Route[] Create(ConsoleOptions options)
     {
-        if (await FindTopicAsync(context) is not { } topic)
-            return null;
-        var record = context.Read(ConsoleJson.Default.NewRecordForm);
-        if (record.Headers?.Any(header => header?.Key is null) == true)
-            throw new FormatException("A header needs a key.");
-        return Written(await context.Clients.Writer.WriteAsync(topic, record, context.Stop));
+        var lookup = options.SchemaRegistry is { } client ? new SchemaLookup(client) : null;
+        var records = new RecordRoutes(lookup);
+        var produce = new ProduceRoutes(lookup?.Codec);
+        return
+        [
+            new("GET", "/api/topics/{topic}/records", SignedIn, Read, records.SearchAsync),
+            new("POST", "/api/topics/{topic}/search", SignedIn, Read, records.SearchAsync),
+            new("GET", "/api/topics/{topic}/records/{partition}/{offset}", SignedIn, Read, records.DescribeAsync),
+            new("GET", "/api/topics/{topic}/records/{partition}/{offset}/value", SignedIn, Read, DownloadValueAsync),
+            new("GET", "/api/topics/{topic}/file", SignedIn, Read, records.ExportAsync),
+            new("GET", "/api/topics/{topic}/subjects", SignedIn, Read, produce.ListSubjectsAsync),
+            new("POST", "/api/topics/{topic}/records", SignedIn, Write, produce.ProduceAsync),
+            new("POST", "/api/topics/{topic}/copies", SignedIn, Write, ProduceRoutes.CopyAsync),
+            new("DELETE", "/api/topics/{topic}/records", SignedIn, Write, DeleteAsync),
+            .. SchemaRoutes.Create(options.SchemaRegistry),
+        ];
+    }
+
+    public static async Task<string?> FindTopicAsync(RouteContext context) => await ExistsAsync(context, context["topic"]) ? context["topic"] : null;
+
+    public static async Task<bool> ExistsAsync(RouteContext context, string topic)
+    {
+        // The cached view may be older than the topic.
+        if (!(await context.GetViewAsync()).Sample.Topics.ContainsKey(topic))
+            await context.Clients.Watch.RefreshAsync(context.Stop);
+        return (await context.GetViewAsync()).Sample.Topics.ContainsKey(topic);
+    }
+
+    /// <exception cref="KafkaException">The brokers report that the user may not perform the operation on the route's topic.</exception>
+    public static async Task RequireAsync(RouteContext context, AclOperation operation)
+    {
+        string[] topics = [context["topic"]];
+        var described = await context.Clients.Admin.DescribeTopicsAsync(topics, includeAuthorizedOperations: true, cancellationToken: context.Stop);
+        if (described[topics[0]].Value.AuthorizedOperations is not int.MinValue and var allowed && (allowed & AclOperations.Bit(operation)) == 0)
+            throw new KafkaException(ErrorCode.TopicAuthorizationFailed, $"Not authorized to access topics: [{topics[0]}]");
     }
 
     // Browsers receive an event stream. Other clients, such as curl, receive one complete response.
-    public static async Task<HttpAnswer?> SearchAsync(RouteContext context)
+    private async Task<HttpAnswer?> SearchAsync(RouteContext context)
     {
         if (await FindTopicAsync(context) is not { } topic)
             return null;
         var query = RecordQuery.Parse(topic, context.Query);
-        var found = context.Clients.Search.RunAsync(query, context.Stop);
-        if (query.From == SearchFrom.Live || (context.Request.Header("Accept") ?? "").Contains(Events.ContentType, StringComparison.Ordinal))
-            return Events.Of(found, ConsoleJson.Default.FoundRecords);
-        var rows = new List<RecordRow>();
-        var last = new FoundRecords([], 0, 0, null);
-        await foreach (var part in found)
+        if (context.Request.Method == "POST")
         {
-            rows.AddRange(part.Records);
-            last = part;
+            var (on, after) = context.Read(RecordsJson.Default.SearchBounds);
+            query = query with { Positions = on is null ? query.Positions : OffsetToken.Parse(on), After = after is null ? null : OffsetToken.Parse(after) };
         }
-        rows.Sort(RecordRow.Compare);
-        if (query.From == SearchFrom.Newest)
-            rows.Reverse();
-        return ApiResults.Json(last with { Records = [.. rows.Take(query.Most)] }, ConsoleJson.Default.FoundRecords);
+        var search = context.Clients.Search;
+        if (query.From == SearchFrom.Live)
+            return Events.Of(search.FollowAsync(query, schemas, context.Stop), ConsoleJson.Default.FoundRecords);
+        return (context.Request.Header("Accept") ?? "").Contains(Events.ContentType, StringComparison.Ordinal)
+            ? Events.Of(search.RunAsync(query, schemas, context.Stop), ConsoleJson.Default.FoundRecords)
+            : ApiResults.Json(await search.CollectAsync(query, schemas, context.Stop), ConsoleJson.Default.FoundRecords);
     }
 
-    public static async Task<HttpAnswer?> DescribeAsync(RouteContext context)
+    private async Task<HttpAnswer?> DescribeAsync(RouteContext context)
     {
-        if (await FindTopicAsync(context) is not { } topic)
+        if (await FindRecordAsync(context) is not { TopicPartition: var partition } record)
             return null;
-        if (!int.TryParse(context["partition"], out var number) || !long.TryParse(context["offset"], out var offset))
-            return null;
-        var partition = new TopicPartition(topic, number);
         var view = await context.GetViewAsync();
-        var partitions = view.Sample.Topics[partition.Topic].Partitions;
-        if (
-            partitions.FirstOrDefault(one => one.Partition == partition.Partition) is not { } place
-            || await context.Clients.Search.FindAsync(partition, offset, context.Stop) is not { } record
-        )
+        var partitions = view.Sample.Topics.GetValueOrDefault(partition.Topic)?.Partitions ?? [];
+        if (partitions.FirstOrDefault(one => one.Partition == partition.Partition) is not { } place)
             return null;
+        var decoder = new RecordDecoder(RecordQuery.Parse(partition.Topic, context.Query), schemas, context.Clients.Time);
         var readers = new List<RecordReader>();
         foreach (var group in view.ReadersOf(partition.Topic))
         {
@@ -81,7 +94,7 @@ internal static class RecordRoutes
         }
         return ApiResults.Json(
             new RecordWay(
-                RecordSearch.Row(ConnectRecords.Mask(record), PayloadFormatter.MaxDetailLength),
+                (await decoder.DecodeAsync(record, context.Stop)).ToRow(context.Query["whole"] == "true" ? int.MaxValue : Payload.MaxDetailLength),
                 record.Key is null ? null : Murmur2.PartitionForKey(record.Key, partitions.Count),
                 TopicRoutes.RowOf(view.Sample, partition.Topic, place),
                 readers
@@ -90,38 +103,42 @@ internal static class RecordRoutes
         );
     }
 
-    public static async Task<HttpAnswer?> ExportAsync(RouteContext context)
+    private async Task<HttpAnswer?> ExportAsync(RouteContext context)
     {
         if (await FindTopicAsync(context) is not { } topic)
             return null;
         // The status code is sent before the first fetch, which is too late to report a missing ACL.
-        string[] topics = [topic];
-        var described = await context.Clients.Admin.DescribeTopicsAsync(topics, includeAuthorizedOperations: true, cancellationToken: context.Stop);
-        if (described[topic].Value.AuthorizedOperations is not int.MinValue and var allowed && (allowed & AclOperations.Bit(AclOperation.Read)) == 0)
-            throw new KafkaException(ErrorCode.TopicAuthorizationFailed, $"Not authorized to access topics: [{topic}]");
+        await RequireAsync(context, AclOperation.Read);
         var isCsv = context.Query["format"] == "csv";
         var query = RecordQuery.Parse(topic, context.Query);
         // An export contains all matching records, oldest first.
         if (query.From is SearchFrom.Newest or SearchFrom.Live)
             query = query with { From = SearchFrom.Oldest, Positions = null };
+        var ranges = await context.Clients.Search.RequireRangesAsync(query, context.Stop);
+        var decoder = new RecordDecoder(query, schemas, context.Clients.Time);
         var response = new HttpAnswer { ContentType = isCsv ? "text/csv; charset=utf-8" : "application/jsonl" };
         // Topic names contain no characters that need escaping in this header.
         response.AddHeader("Content-Disposition", $"attachment; filename=\"{topic}.{(isCsv ? "csv" : "jsonl")}\"");
-        response.Stream = (output, stop) => RecordFile.WriteAsync(context.Clients.Search.ReadAsync(query, stop), isCsv, output, stop);
+        response.Stream = (output, stop) =>
+            RecordFile.WriteAsync(
+                context.Clients.Search.ReadAsync(query, ranges, stop).Select(decoder.DecodeAsync).Where(query.Filter.Matches),
+                isCsv,
+                output,
+                stop
+            );
         return response;
     }
 
-    public static async Task<HttpAnswer?> CopyAsync(RouteContext context)
+    private static async Task<HttpAnswer?> DownloadValueAsync(RouteContext context)
     {
-        if (await FindTopicAsync(context) is not { } topic)
+        if (await FindRecordAsync(context) is not { Value: not null } record)
             return null;
-        var copy = context.Read(ConsoleJson.Default.RecordCopy);
-        return await context.Clients.Search.FindAsync(new TopicPartition(topic, copy.Partition), copy.Offset, context.Stop) is { } record
-            ? Written(await context.Clients.Writer.WriteAgainAsync(copy.Topic, record, context.Stop))
-            : null;
+        var response = new HttpAnswer { ContentType = "application/octet-stream", Body = RecordDecoder.Mask(record).Value! };
+        response.AddHeader("Content-Disposition", $"attachment; filename=\"{record.Topic}-{record.Partition}-{record.Offset}.bin\"");
+        return response;
     }
 
-    public static async Task<HttpAnswer?> DeleteAsync(RouteContext context)
+    private static async Task<HttpAnswer?> DeleteAsync(RouteContext context)
     {
         if (await FindTopicAsync(context) is not { } topic)
             return null;
@@ -138,14 +155,8 @@ internal static class RecordRoutes
         return ApiResults.Done(topic);
     }
 
-    // The cached view may be older than the topic.
-    private static async Task<string?> FindTopicAsync(RouteContext context)
-    {
-        var topic = context["topic"];
-        if (!(await context.GetViewAsync()).Sample.Topics.ContainsKey(topic))
-            await context.Clients.Watch.RefreshAsync(context.Stop);
-        return (await context.GetViewAsync()).Sample.Topics.ContainsKey(topic) ? topic : null;
-    }
-
-    private static HttpAnswer Written(Client.Producer.DeliveryReport report) => ApiResults.Done($"{report.TopicPartition.Partition}:{report.Offset}");
+    private static async Task<ConsumeResult<byte[]?, byte[]?>?> FindRecordAsync(RouteContext context) =>
+        await FindTopicAsync(context) is { } topic && int.TryParse(context["partition"], out var partition) && long.TryParse(context["offset"], out var offset)
+            ? await context.Clients.Search.FindAsync(new(topic, partition), offset, context.Stop)
+            : null;
 }

@@ -13,6 +13,9 @@ internal sealed class SessionClients : IAsyncDisposable
 {
     private const string TimeoutMs = "10000";
 
+    // The default of socket.request.max.bytes, so that the topic's limit decides whether a record can be resent.
+    private const string MaxRequestBytes = "104857600";
+
     private readonly AdminClient _admin;
 
     /// <param name="user">The signed-in user, or null for the console's own identity.</param>
@@ -29,13 +32,23 @@ internal sealed class SessionClients : IAsyncDisposable
         _admin = new AdminClient(AdminClientOptions.Parse(quick), environment);
         Watch = new ClusterMonitor(_admin, new AdminClient(AdminClientOptions.Parse(quick), environment), environment.Time);
         Flow = new FlowMonitor(_admin, environment.Time);
-        // Viewing a page must not auto-create a topic.
-        Search = new RecordSearch(ConsumerOptions.Parse(new Dictionary<string, string>(quick) { ["allow.auto.create.topics"] = "false" }), environment);
+        var reading = new Dictionary<string, string>(quick)
+        {
+            // Viewing a page must not auto-create a topic.
+            ["allow.auto.create.topics"] = "false",
+            // Retention may delete the start of a range while it is read.
+            ["auto.offset.reset"] = "earliest",
+            // A prefetch at the end of the log delays the next seek.
+            ["fetch.max.wait.ms"] = "50",
+        };
+        Search = new RecordSearch(_admin, ConsumerOptions.Parse(reading), environment);
         Writer = new RecordWriter(
             ProducerOptions.Parse(
                 new Dictionary<string, string>(quick)
                 {
                     ["linger.ms"] = "0",
+                    ["max.request.size"] = quick.GetValueOrDefault("max.request.size", MaxRequestBytes),
+                    ["buffer.memory"] = quick.GetValueOrDefault("buffer.memory", MaxRequestBytes),
                     ["delivery.timeout.ms"] = TimeoutMs,
                     ["max.block.ms"] = TimeoutMs,
                 }

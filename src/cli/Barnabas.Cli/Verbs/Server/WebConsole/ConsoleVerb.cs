@@ -30,6 +30,7 @@ internal sealed class ConsoleVerb : Verb
             "Kafka Connect's REST API. Ignored if the worker belongs to another cluster.",
             "http://localhost:8083"
         );
+        var registryOptions = new ConsoleRegistryOptions(parser);
         var readOnly = parser.Flag("read-only", "Disallow changes to the cluster.");
         var host = parser.Value("host", "String: host", "The host to listen on.", "localhost");
         var port = parser.Value("port", "Integer: port", "The port to listen on; 0 picks a free port.", "8080");
@@ -49,6 +50,7 @@ internal sealed class ConsoleVerb : Verb
         properties = LoginFile.Complete(properties);
         if (!Uri.TryCreate(options.Required(connect).TrimEnd('/') + "/", UriKind.Absolute, out var worker) || worker.Scheme is not ("http" or "https"))
             throw new VerbException("--connect must be a URL such as http://localhost:8083. Percent-encode special characters in a password.");
+        using var registry = registryOptions.CreateClient(options);
         var pages = ConsolePages.FolderOf(context);
         if (!Directory.Exists(pages))
             throw new VerbException("The console's pages are missing: start it with bin/barnabas from an archive, a package or a checkout");
@@ -62,6 +64,7 @@ internal sealed class ConsoleVerb : Verb
                 Address = published,
                 Properties = properties,
                 Connect = worker,
+                SchemaRegistry = registry,
                 IsReadOnly = options.Has(readOnly),
             },
             ToolEnvironment.Of(context)
@@ -70,6 +73,8 @@ internal sealed class ConsoleVerb : Verb
         await console.CheckAsync(context.Stop);
         if (!console.RequiresSignIn && SharedIdentityNotice(properties, hasOwnLogin, worker, console.EndPoint.Address, options.Has(readOnly)) is { } notice)
             context.Error.WriteLine(notice);
+        if (!console.RequiresSignIn && registry is not null)
+            context.Error.WriteLine("Everyone who can reach the console uses the schema registry with the console's identity, without signing in.");
         context.Error.WriteLine($"Console: {address} shows the cluster at {properties["bootstrap.servers"]}; Ctrl+C ends it.");
         await Task.Delay(Timeout.InfiniteTimeSpan, context.Time, context.Stop).Ended();
         return 0;

@@ -1,0 +1,65 @@
+using System.Globalization;
+using Barnabas.WebConsole.Contracts;
+
+namespace Barnabas.WebConsole.Pages.Parts.Records;
+
+/// <summary>The fields of a record search. They are stored in the URL, so that a search can be bookmarked and shared.</summary>
+internal sealed class SearchForm
+{
+    public static readonly string[] Starts = ["newest", "oldest", "offset", "time"];
+    public static readonly string[] Isolations = ["read_committed", "read_uncommitted"];
+    public static readonly string[] Deserializers = Enum.GetNames<PayloadFormat>();
+
+    public SearchForm(Query query, DateTimeOffset now)
+    {
+        (From, Isolation) = (Choose("from", Starts), Choose("isolation", Isolations));
+        (KeyFormat, ValueFormat) = (Choose("keyFormat", Deserializers), Choose("valueFormat", Deserializers));
+        Partition = int.TryParse(query["partition"], out var partition) ? partition : null;
+        var at = long.TryParse(query["at"], out var number) ? number : 0;
+        Offset = From == "offset" ? at : 0;
+        var time = From == "time" ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(at, 0, Localizer.MaxTimestamp)) : now.AddHours(-1);
+        Time = time.ToLocalTime().ToString("s", CultureInfo.InvariantCulture);
+        Field = ((string[])["path", "key"]).FirstOrDefault(name => query[name].Length > 0, "text");
+        Text = query[Field];
+
+        string Choose(string name, string[] values) => values.FirstOrDefault(value => value.Equals(query[name], StringComparison.OrdinalIgnoreCase), values[0]);
+    }
+
+    public string From { get; set; }
+
+    public long Offset { get; set; }
+
+    /// <summary>The value of a <c>datetime-local</c> input, with or without seconds.</summary>
+    public string? Time { get; set; }
+
+    public int? Partition { get; set; }
+
+    public string Field { get; set; }
+
+    public string? Text { get; set; }
+
+    public string KeyFormat { get; set; }
+
+    public string ValueFormat { get; set; }
+
+    public string Isolation { get; set; }
+
+    public bool HasFilter => !string.IsNullOrWhiteSpace(Text);
+
+    public string ToQuery()
+    {
+        var hasTime = DateTimeOffset.TryParse(Time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time);
+        string?[] parts =
+        [
+            $"from={From}",
+            From == "offset" ? $"at={Offset}" : null,
+            From == "time" ? $"at={(hasTime ? Math.Max(0, time.ToUnixTimeMilliseconds()) : 0)}" : null,
+            Partition is null ? null : $"partition={Partition}",
+            HasFilter ? $"{Field}={Uri.EscapeDataString(Text!.Trim())}" : null,
+            KeyFormat == Deserializers[0] ? null : $"keyFormat={KeyFormat}",
+            ValueFormat == Deserializers[0] ? null : $"valueFormat={ValueFormat}",
+            $"isolation={Isolation}",
+        ];
+        return string.Join('&', parts.OfType<string>());
+    }
+}

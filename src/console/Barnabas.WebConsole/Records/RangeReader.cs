@@ -1,0 +1,55 @@
+using Barnabas.Client;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Serialization;
+using Barnabas.Protocol;
+
+namespace Barnabas.WebConsole.Records;
+
+/// <summary>Reads offset ranges of several partitions, and detects when they stop making progress. Not thread-safe.</summary>
+internal sealed class RangeReader(ConsumerOptions options, ClientEnvironment environment) : IAsyncDisposable
+{
+    private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(200);
+
+    private readonly Consumer<byte[]?, byte[]?> _consumer = new(options, Deserializers.ByteArray, Deserializers.ByteArray, environment);
+    private Dictionary<TopicPartition, (long From, long To)> _remaining = [];
+    private TimeSpan _idle;
+
+    /// <summary>The unread part of each unfinished range.</summary>
+    public IReadOnlyDictionary<TopicPartition, (long From, long To)> Remaining => _remaining;
+
+    /// <summary>Whether none of the remaining partitions advanced within the request timeout.</summary>
+    public bool IsStalled => _idle > options.RequestTimeout;
+
+    public void Assign(IReadOnlyDictionary<TopicPartition, (long From, long To)> ranges)
+    {
+        (_remaining, _idle) = (ranges.Where(range => range.Value.From < range.Value.To).ToDictionary(), TimeSpan.Zero);
+        _consumer.Assign([.. _remaining.Keys]);
+        foreach (var (partition, (from, _)) in _remaining)
+            _consumer.Seek(partition, from);
+        // A partition that was assigned before is still paused.
+        _consumer.Resume([.. _remaining.Keys]);
+    }
+
+    public async Task<List<ConsumeResult<byte[]?, byte[]?>>> PollAsync(CancellationToken stop)
+    {
+        var began = environment.Time.GetTimestamp();
+        var records = (await _consumer.PollAsync(PollTime, stop))
+            .Where(record => _remaining.TryGetValue(record.TopicPartition, out var range) && record.Offset >= range.From && record.Offset < range.To)
+            .ToList();
+        _idle += environment.Time.GetElapsedTime(began);
+        foreach (var (partition, (from, to)) in _remaining.ToList())
+        {
+            // Use the consumer position, because the last offsets may not be returned as records.
+            var position = await _consumer.PositionAsync(partition, options.RequestTimeout, stop);
+            if (position > from)
+                (_remaining[partition], _idle) = ((position, to), TimeSpan.Zero);
+            if (position < to)
+                continue;
+            _consumer.Pause(partition);
+            _remaining.Remove(partition);
+        }
+        return records;
+    }
+
+    public ValueTask DisposeAsync() => _consumer.DisposeAsync();
+}

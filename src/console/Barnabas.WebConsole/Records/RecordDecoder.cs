@@ -1,0 +1,101 @@
+using System.Text;
+using Barnabas.Client.Consumer;
+using Barnabas.Schemas;
+using Barnabas.WebConsole.Connecting;
+using Barnabas.WebConsole.Contracts;
+using Barnabas.WebConsole.Registry;
+
+namespace Barnabas.WebConsole.Records;
+
+/// <summary>
+/// Deserializes the records of one search or export. A payload that cannot be decoded keeps its bytes and carries the error. Not thread-safe.
+/// </summary>
+internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, TimeProvider time)
+{
+    // Binary data that starts with a zero byte looks like a different schema ID in every record.
+    private const int MaxFailedLookups = 16;
+
+    private static readonly TimeSpan MaxTotalWait = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<SchemaId, LookupResult> _keyFailures = [];
+    private readonly Dictionary<SchemaId, LookupResult> _valueFailures = [];
+    private TimeSpan _waited;
+
+    /// <summary>The number of records whose key or value could not be decoded.</summary>
+    public long Failures { get; private set; }
+
+    /// <summary>Masks the secrets in Kafka Connect's records.</summary>
+    public static ConsumeResult<byte[]?, byte[]?> Mask(ConsumeResult<byte[]?, byte[]?> record)
+    {
+        try
+        {
+            return ConnectRecords.Mask(record);
+        }
+        catch (InvalidOperationException)
+        {
+            // The JSON contains invalid Unicode, so its secrets cannot be located.
+            return new(record.TopicPartition, record.Offset, record.Key, Encoding.UTF8.GetBytes(SecretText.Mask), record.Timestamp, record.Headers);
+        }
+    }
+
+    public async ValueTask<DecodedRecord> DecodeAsync(ConsumeResult<byte[]?, byte[]?> record, CancellationToken stop)
+    {
+        record = Mask(record);
+        var (key, value) = (await DecodeAsync(record, isKey: true, stop), await DecodeAsync(record, isKey: false, stop));
+        if (key.Error is not null || value.Error is not null)
+            Failures++;
+        return new(record, key, value);
+    }
+
+    private static Payload DecodeWith(ResolvedSchema schema, byte[] bytes, ReadOnlyMemory<byte> body)
+    {
+        var format = $"{(schema.Schema.Type == SchemaRegistry.SchemaType.Json ? "JSON Schema" : schema.Schema.Type.ToString())} #{schema.Id}";
+        try
+        {
+            return new(bytes, ContentKind.Json, JsonText.Format(schema.Schema.DecodeToJson(body, JsonStyle.Readable), isIndented: false)) { Format = format };
+        }
+        catch (InvalidDataException error)
+        {
+            return PayloadFormatter.Undecodable(bytes, $"{format}: {error.Message}");
+        }
+    }
+
+    private async ValueTask<Payload> DecodeAsync(ConsumeResult<byte[]?, byte[]?> record, bool isKey, CancellationToken stop)
+    {
+        var (bytes, format) = isKey ? (record.Key, query.KeyFormat) : (record.Value, query.ValueFormat);
+        if (bytes is null)
+            return PayloadFormatter.Detect(null);
+        if (format is not (PayloadFormat.Auto or PayloadFormat.Schema))
+            return PayloadFormatter.Read(bytes, format);
+        var isAuto = format == PayloadFormat.Auto;
+        if (isAuto && CoordinatorPayloads.Decode(record, bytes, isKey) is { } coordinated)
+            return coordinated;
+        if (schemas is null)
+            return isAuto ? PayloadFormatter.Detect(bytes) : PayloadFormatter.Undecodable(bytes, SchemaLookup.NotConfigured);
+        var header = record.Headers.Where(header => header.Key == SchemaId.HeaderName(isKey)).Select(header => header.Value).LastOrDefault();
+        if (!SchemaId.TryRead(bytes, header.GetValueOrDefault().Span, out var id, out var body) || (isAuto && id is { Id: <= 0, Guid: null }))
+            return isAuto ? PayloadFormatter.Detect(bytes) : PayloadFormatter.Undecodable(bytes, "The data has no schema ID.");
+        var found = await FindAsync(schemas, id, isKey, stop);
+        var payload = found.Schema is { } schema ? DecodeWith(schema, bytes, body) : PayloadFormatter.Undecodable(bytes, found.Error!);
+        if (!isAuto || payload.Error is null)
+            return payload;
+        // An Int64 also starts with a zero byte.
+        var detected = PayloadFormatter.Detect(bytes);
+        return detected.IsGuess && !found.IsUnavailable ? detected : detected with { Error = payload.Error };
+    }
+
+    private async ValueTask<LookupResult> FindAsync(SchemaLookup lookup, SchemaId id, bool isKey, CancellationToken stop)
+    {
+        var (failures, subject) = isKey ? (_keyFailures, query.Topic + "-key") : (_valueFailures, query.Topic + "-value");
+        if ((failures.GetValueOrDefault(id) ?? lookup.FindCached(id, subject)) is { } known)
+            return known;
+        if (failures.Count >= MaxFailedLookups || _waited > MaxTotalWait)
+            return new(null, $"Schema {id} was not requested, because too many lookups failed or were slow.", _waited > MaxTotalWait);
+        var began = time.GetTimestamp();
+        var found = await lookup.FetchAsync(id, subject, time, stop);
+        _waited += time.GetElapsedTime(began);
+        if (found.Schema is null)
+            failures[id] = found;
+        return found;
+    }
+}
