@@ -97,6 +97,16 @@ public static class LogicalTypes
             milliseconds
         );
 
+    /// <summary>Converts an integer, date, time or timestamp to the number that represents it.</summary>
+    internal static long ToInteger(object value, Schema schema) =>
+        value switch
+        {
+            DateTime date when schema.Name == Date => ToDays(date),
+            DateTime time when schema.Name == Time => ToMillisecondsOfDay(time),
+            DateTime instant => ToMilliseconds(instant),
+            _ => Convert.ToInt64(value, CultureInfo.InvariantCulture),
+        };
+
     private static DateTime Checked(long ticks, bool isNear, string what, long value)
     {
         var all = DateTime.UnixEpoch.Ticks + ticks;

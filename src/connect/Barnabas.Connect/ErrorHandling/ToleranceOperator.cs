@@ -16,6 +16,7 @@ namespace Barnabas.Connect.ErrorHandling;
 public sealed class ToleranceOperator(ErrorOptions options, TimeProvider time, Random random)
 {
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan MaxOutageDelay = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(5);
 
     /// <summary>The tolerated failure of the last record; null if it was converted.</summary>
@@ -51,10 +52,18 @@ public sealed class ToleranceOperator(ErrorOptions options, TimeProvider time, R
                     // A plugin may wrap the cancellation in any exception. Tolerating that would skip a valid record.
                     throw new OperationCanceledException("The task stopped while it converted a record.", error, cancellationToken);
                 }
-                catch (RetriableException error) when (MayRetry(began))
+                catch (DependencyException error) when (!error.IsTransient)
+                {
+                    throw new ConnectException($"{StepName()} failed for {conversion.DescribeRecord()}: {error.Message}", error);
+                }
+                catch (ConnectException error) when (error is DependencyException || (error is RetriableException && MayRetry(began)))
                 {
                     Report($"failed and is retried: {error.Message}");
-                    await Task.Delay(DelayAfter(attempt, began), time, cancellationToken);
+                    await Task.Delay(
+                        error is DependencyException ? BackoffAfter(attempt, MaxOutageDelay) : DelayAfter(attempt, began),
+                        time,
+                        cancellationToken
+                    );
                     pending = conversion.ResumeAsync(cancellationToken).AsTask();
                 }
                 catch (Exception error)
@@ -89,11 +98,15 @@ public sealed class ToleranceOperator(ErrorOptions options, TimeProvider time, R
     private bool MayRetry(long began) =>
         options.RetryTimeout < TimeSpan.Zero || (options.RetryTimeout > TimeSpan.Zero && time.GetElapsedTime(began) < options.RetryTimeout);
 
-    private TimeSpan DelayAfter(int attempt, long began)
+    private TimeSpan BackoffAfter(int attempt, TimeSpan maxDelay)
     {
         var delay = FirstDelay * Math.Pow(2, Math.Min(attempt - 1, 30));
-        if (delay > options.RetryDelayMax)
-            delay = options.RetryDelayMax * (0.5 + (0.5 * random.NextDouble()));
+        return delay > maxDelay ? maxDelay * (0.5 + (0.5 * random.NextDouble())) : delay;
+    }
+
+    private TimeSpan DelayAfter(int attempt, long began)
+    {
+        var delay = BackoffAfter(attempt, options.RetryDelayMax);
         var left = options.RetryTimeout < TimeSpan.Zero ? delay : options.RetryTimeout - time.GetElapsedTime(began);
         return delay < left ? delay
             : left > TimeSpan.Zero ? left

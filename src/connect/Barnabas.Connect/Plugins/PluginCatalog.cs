@@ -89,6 +89,10 @@ public sealed class PluginCatalog
     public PluginCatalog WithExtensions(params IEnumerable<IConnectorExtension> extensions) =>
         new(_connectors, _converters, _headerConverters, _predicates, _transformations) { Extensions = [.. Extensions, .. extensions] };
 
+    /// <summary>Returns a catalog that also has built-in converters from another assembly.</summary>
+    internal PluginCatalog WithConverters(IReadOnlyDictionary<string, Func<IConverter>> converters) =>
+        new(_connectors, Merge(_converters, new(converters)), _headerConverters, _predicates, _transformations) { Extensions = Extensions };
+
     /// <summary>Returns a catalog that also has the classes of plugins. A built-in class takes precedence over one of the same name.</summary>
     internal PluginCatalog With(PluginSet plugins) =>
         new(

@@ -100,7 +100,10 @@ internal static class WorkerRoutes
         {
             nameof(JsonConverter) => JsonConverter.Definition,
             nameof(StringConverter) => StringConverter.Definition,
-            _ => plugins.ConverterNames.Contains(name) || plugins.HeaderConverterNames.Contains(name) ? new ConfigDef() : null,
+            _ when plugins.ConverterNames.Contains(name) => Read(plugins.CreateConverter("plugin", name), plugin =>
+                (plugin as IDescribedConverter)?.Config ?? new()
+            ),
+            _ => plugins.HeaderConverterNames.Contains(name) ? new ConfigDef() : null,
         };
 
         static ConfigDef Read<T>(T plugin, Func<T, ConfigDef> definitionOf)

@@ -76,6 +76,9 @@ internal static partial class SecretPatterns
             );
         var userInfos = configs.Values.SelectMany(value => UserInfo().Matches(value)).Select(match => Uri.UnescapeDataString(match.Value));
         return userInfos
+            .Concat(
+                configs.Where(pair => pair.Key.EndsWith("user.info", StringComparison.Ordinal) && pair.Value.Contains(':')).Select(pair => pair.Value.Trim())
+            )
             .Concat(logins)
             .Take(MaxParts)
             .Select(login => new Secret(Convert.ToBase64String(Encoding.UTF8.GetBytes(login)), ConfigValue.Hidden) { MayBeTruncated = true });

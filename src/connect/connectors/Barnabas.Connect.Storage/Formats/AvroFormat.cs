@@ -1,6 +1,7 @@
 using Avro.File;
 using Avro.Generic;
 using Avro.IO;
+using Barnabas.Connect.Converters.AvroMapping;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Storage.Buffering;
 using Barnabas.Connect.Storage.Schemas;
@@ -42,7 +43,7 @@ internal sealed class AvroFormat(SchemaOptions schemas, string codec) : TypedFor
     // Transcodes the first row of a chunk.
     private sealed class RowWriter(Schema source, bool isInferred) : DatumWriter<ReadOnlyMemory<byte>>
     {
-        private readonly AvroDefaults _defaults = new();
+        private readonly AvroDefaults _defaults = AvroSchemas.CreateDefaults();
         private byte[] _scratch = new byte[256];
 
         public Schema Source => source;

@@ -12,6 +12,7 @@ using Barnabas.Connect.Mirror;
 using Barnabas.Connect.MongoDb;
 using Barnabas.Connect.Mqtt;
 using Barnabas.Connect.Plugins;
+using Barnabas.Connect.Schemas;
 using Barnabas.Connect.Storage;
 using Barnabas.Connect.Worker;
 using Barnabas.Metadata.Image;
@@ -24,9 +25,9 @@ namespace Barnabas.Cli.Verbs.Server.Connect;
 /// <summary>Runs a worker until shutdown, logging to standard output and <c>logs/connect.log</c>.</summary>
 internal static class ConnectRunner
 {
-    /// <summary>The connectors that are built in.</summary>
+    /// <summary>The built-in connectors and converters.</summary>
     public static PluginCatalog Plugins { get; } =
-        new(
+        new PluginCatalog(
             () => FilePlugins.All,
             () => JdbcPlugins.All,
             () => HttpPlugins.All,
@@ -34,7 +35,7 @@ internal static class ConnectRunner
             () => MongoDbPlugins.All,
             () => StoragePlugins.All,
             () => MirrorPlugins.All
-        );
+        ).WithConverters(SchemaConverters.All);
 
     /// <summary>Starts a worker embedded in a node's process and connected to that node, with the topics, group and port used in the tutorials.</summary>
     public static async Task<IAsyncDisposable> StartEmbeddedAsync(

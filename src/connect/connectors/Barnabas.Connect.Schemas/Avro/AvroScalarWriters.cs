@@ -1,0 +1,71 @@
+using System.Globalization;
+using Barnabas.Connect.Data;
+using Barnabas.Schemas.Avro;
+
+namespace Barnabas.Connect.Schemas.Avro;
+
+/// <summary>Creates the writers of primitive and logical types. A registered schema may use another scale or time unit than the Connect schema.</summary>
+internal static class AvroScalarWriters
+{
+    private const int MaxFixedDecimalBytes = 1024;
+
+    public static AvroValueWriter Create(Schema schema, AvroType type) =>
+        type.Kind switch
+        {
+            _ when schema.Name == LogicalTypes.Decimal => Decimal(schema, type),
+            _ when LogicalTypes.IsLogical(schema) => Temporal(schema, type),
+            AvroKind.Boolean => (writer, value) => writer.WriteBoolean((bool)value!),
+            AvroKind.Int or AvroKind.Long => (writer, value) => writer.WriteLong(LogicalTypes.ToInteger(value!, schema)),
+            AvroKind.Float => (writer, value) => writer.WriteFloat(Convert.ToSingle(value, CultureInfo.InvariantCulture)),
+            AvroKind.Double => (writer, value) => writer.WriteDouble(Convert.ToDouble(value, CultureInfo.InvariantCulture)),
+            AvroKind.Enum => (writer, value) => writer.WriteLong(IndexOfSymbol(type, (string)value!)),
+            _ when schema.Type == SchemaType.Bytes => (writer, value) => WriteBytes(writer, type, (byte[])value!),
+            _ when type.LogicalType == "decimal" => throw Mismatch(schema, type),
+            _ => (writer, value) => writer.WriteString((string)value!),
+        };
+
+    private static DataException Mismatch(Schema schema, AvroType type) => new($"{schema} cannot be written as {type.LogicalType ?? type.FullName}.");
+
+    private static int IndexOfSymbol(AvroType type, string symbol) =>
+        type.IndexOfSymbol(symbol) is >= 0 and var index ? index : throw new DataException($"The value is not a symbol of the enum {type.FullName}.");
+
+    private static AvroValueWriter Temporal(Schema schema, AvroType type)
+    {
+        var factor = (schema.Name, type.LogicalType) switch
+        {
+            _ when type.Kind is not (AvroKind.Int or AvroKind.Long) => throw Mismatch(schema, type),
+            (_, null) or (LogicalTypes.Date, "date") or (LogicalTypes.Time, "time-millis") => 1,
+            (LogicalTypes.Timestamp, "timestamp-millis" or "local-timestamp-millis") => 1,
+            (LogicalTypes.Time, "time-micros") or (LogicalTypes.Timestamp, "timestamp-micros" or "local-timestamp-micros") => 1000,
+            _ => throw Mismatch(schema, type),
+        };
+        return (writer, value) => writer.WriteLong(LogicalTypes.ToInteger(value!, schema) * factor);
+    }
+
+    private static AvroValueWriter Decimal(Schema schema, AvroType type)
+    {
+        var scale = type.Properties.GetValueOrDefault("scale").AsInt() ?? (type.LogicalType == "decimal" ? 0 : LogicalTypes.ScaleOf(schema));
+        var size = type.Kind == AvroKind.Fixed ? type.Size : 0;
+        if (Math.Abs((long)scale) > BigDecimal.MaxScale || size > MaxFixedDecimalBytes)
+            throw new DataException("The scale or size of the Avro decimal is too large.");
+        return (writer, value) =>
+        {
+            var unscaled = ((BigDecimal)value!).WithScale(scale).Unscaled;
+            var length = unscaled.GetByteCount();
+            var bytes = new byte[Math.Max(size, length)];
+            Array.Fill(bytes, unscaled.Sign < 0 ? byte.MaxValue : byte.MinValue);
+            unscaled.TryWriteBytes(bytes.AsSpan(^length), out _, isBigEndian: true);
+            WriteBytes(writer, type, bytes);
+        };
+    }
+
+    private static void WriteBytes(AvroWriter writer, AvroType type, byte[] bytes)
+    {
+        if (type.Kind == AvroKind.Bytes)
+            writer.WriteBytes(bytes);
+        else if (bytes.Length == type.Size)
+            writer.WriteFixed(bytes);
+        else
+            throw new DataException($"The value has {bytes.Length} bytes, but {type.FullName} requires {type.Size}.");
+    }
+}

@@ -1,0 +1,66 @@
+using System.Buffers;
+using System.Text.Json;
+using Barnabas.Connect.Config;
+using Barnabas.Connect.Converters;
+using Barnabas.Connect.Data;
+using Barnabas.Schemas;
+using Barnabas.Schemas.Json;
+
+namespace Barnabas.Connect.Schemas.Json;
+
+/// <summary>Converts to and from JSON, with JSON schemas in a schema registry.</summary>
+internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.SchemaType.Json, Definition)
+{
+    public static ConfigDef Definition { get; } =
+        ConverterKeys
+            .Common()
+            .Flag("object.additional.properties", true, "Whether generated schemas allow undeclared properties. If they do, adding a field is incompatible.")
+            .Flag("use.optional.for.nonrequired", false, "Whether a property that is not required becomes an optional field.")
+            .Flag("json.fail.invalid.schema", false, "Whether to validate each record against its JSON schema.")
+            .Define(JsonConverter.Definition.Find("decimal.format")!)
+            .Unsupported("flatten.singleton.unions", "false")
+            .Unsupported("generalized.sum.type.support", "false");
+
+    private JsonMappingOptions Options =>
+        new()
+        {
+            AllowsAdditionalProperties = Settings.GetBoolean("object.additional.properties"),
+            IsOptionalUnlessRequired = Settings.GetBoolean("use.optional.for.nonrequired"),
+            IsDecimalNumeric = Settings.GetString("decimal.format").Equals("NUMERIC", StringComparison.OrdinalIgnoreCase),
+            ReplacesNull = ReplacesNullWithDefault,
+        };
+
+    protected override string DeriveSchema(Schema? schema) => new ConnectToJsonSchema(Options).Translate(schema).ToJsonString();
+
+    protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
+    {
+        var (writer, validator) = (new JsonValueWriter(Options), ValidatorOf(target));
+        return (value, output) =>
+        {
+            var json = writer.Serialize(schema, value);
+            validator?.Validate(json);
+            output.Write(json);
+        };
+    }
+
+    protected override PayloadReader CreateReader(ParsedSchema schema, int? version)
+    {
+        var (root, validator) = (JsonToConnectSchema.Translate(((JsonSchema)schema).Schemas, version, Options), ValidatorOf(schema));
+        var reader = new JsonValueReader(ReplacesNullWithDefault);
+        return payload =>
+        {
+            validator?.Validate(payload.Span);
+            try
+            {
+                using var document = JsonDocument.Parse(payload);
+                return reader.ReadRoot(root, document.RootElement);
+            }
+            catch (Exception error) when (error is JsonException or InvalidOperationException)
+            {
+                throw new InvalidDataException($"Invalid JSON: {error.Message}", error);
+            }
+        };
+    }
+
+    private JsonSchema? ValidatorOf(ParsedSchema schema) => Settings.GetBoolean("json.fail.invalid.schema") ? (JsonSchema)schema : null;
+}

@@ -1,0 +1,31 @@
+using System.Text.Json;
+using Barnabas.Connect.Data;
+
+namespace Barnabas.Connect.Schemas.Json;
+
+/// <summary>A Connect schema, with the facts from the JSON schema that are needed to read its values.</summary>
+/// <param name="Schema">The Connect schema.</param>
+/// <param name="Parts">The shapes of the fields, the union branches, the items, or a map's key and value.</param>
+internal sealed record JsonShape(Schema Schema, IReadOnlyList<JsonShape> Parts)
+{
+    /// <summary>A value that Connect's types cannot describe, such as a free-form object. It is read as its JSON text.</summary>
+    public static JsonShape Untyped { get; } = new(Schema.OptionalString, []) { IsUntyped = true };
+
+    public bool IsUntyped { get; private init; }
+
+    public bool IsUnion { get; init; }
+
+    /// <summary>Whether the enclosing object lists this property as required.</summary>
+    public bool IsRequired { get; init; }
+
+    /// <summary>The values of <c>enum</c> or <c>const</c>, which distinguish the branches of a union.</summary>
+    public IReadOnlyList<JsonElement> Constants { get; init; } = [];
+
+    public JsonShape Change(Func<SchemaBuilder, SchemaBuilder> change) =>
+        this with
+        {
+            Schema = change(Schema.Fields.Aggregate(SchemaBuilder.Like(Schema), (copy, field) => copy.Field(field.Name, field.Schema))).Build(),
+        };
+
+    public JsonShape OptionalIf(bool condition) => condition && !Schema.IsOptional ? Change(builder => builder.Optional()) : this;
+}

@@ -1,0 +1,93 @@
+using Barnabas.Connect.Converters;
+using Barnabas.Connect.Data;
+using Barnabas.Connect.Json;
+
+namespace Barnabas.Connect.Schemas.Json;
+
+/// <summary>Writes Connect values as JsonConverter does, except that unions are unwrapped and map entries are objects. Not thread-safe.</summary>
+internal sealed class JsonValueWriter(JsonMappingOptions options)
+{
+    private readonly JsonValues _scalars = new(options.IsDecimalNumeric, options.ReplacesNull);
+    private readonly JsonText _json = new();
+
+    /// <summary>Returns UTF-8 text that is valid until the next call.</summary>
+    public ReadOnlySpan<byte> Serialize(Schema? schema, object value)
+    {
+        _json.Reset();
+        Write(schema, value);
+        return _json.Written;
+    }
+
+    private void Write(Schema? schema, object? value)
+    {
+        if (schema is not null && (options.ReplacesNull || !schema.IsOptional))
+            value ??= schema.DefaultValue;
+        switch (value)
+        {
+            case Struct { Schema.Name: ConnectToJsonSchema.OneOfName } union:
+                if (SchemaMapping.BranchOf(union) is { } branch)
+                    Write(branch.Schema, union.Get(branch));
+                else
+                    _scalars.Write(_json, union.Schema, null);
+                break;
+            case Struct record:
+                _json.BeginObject();
+                foreach (var field in record.Schema.Fields)
+                    WriteMember(field.Name, field.Schema, record.GetWithoutDefault(field));
+                _json.EndObject();
+                break;
+            case IReadOnlyDictionary<object, object?> map when schema is not null:
+                WriteMap(schema, map);
+                break;
+            case IReadOnlyList<object?> items when schema is not null:
+                _json.BeginArray();
+                foreach (var item in items)
+                    Write(schema.ValueSchema, item);
+                _json.EndArray();
+                break;
+            case BigDecimal number when schema is not null && !options.IsDecimalNumeric:
+                _scalars.Write(_json, schema, number.WithScale(LogicalTypes.ScaleOf(schema)));
+                break;
+            default:
+                _scalars.Write(_json, schema, value);
+                break;
+        }
+    }
+
+    private void WriteMap(Schema schema, IReadOnlyDictionary<object, object?> map)
+    {
+        if (ConnectToJsonSchema.IsObject(schema))
+        {
+            _json.BeginObject();
+            foreach (var (key, value) in map)
+                WriteMember((string)key, schema.ValueSchema, value);
+            _json.EndObject();
+            return;
+        }
+
+        _json.BeginArray();
+        foreach (var (key, value) in map)
+        {
+            _json.BeginObject();
+            WriteMember("key", schema.KeySchema, key);
+            WriteMember("value", schema.ValueSchema, value);
+            _json.EndObject();
+        }
+
+        _json.EndArray();
+    }
+
+    private void WriteMember(string name, Schema? schema, object? value)
+    {
+        try
+        {
+            _json.Name(name);
+            Write(schema, value);
+        }
+        catch (DataException error)
+        {
+            error.PrependField(name);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,188 @@
+using System.Buffers;
+using Barnabas.Configuration;
+using Barnabas.Connect.Config;
+using Barnabas.Connect.Converters;
+using Barnabas.Connect.Data;
+using Barnabas.Connect.Records;
+using Barnabas.SchemaRegistry;
+using Barnabas.Schemas;
+using SchemaType = Barnabas.SchemaRegistry.SchemaType;
+
+namespace Barnabas.Connect.Schemas;
+
+/// <summary>Writes the bytes that follow the schema ID. The value is valid for its Connect schema.</summary>
+internal delegate void PayloadWriter(object value, IBufferWriter<byte> output);
+
+/// <summary>Reads the bytes that follow the schema ID.</summary>
+internal delegate SchemaAndValue PayloadReader(ReadOnlyMemory<byte> payload);
+
+/// <summary>
+/// Base class of the converters for Confluent's wire format. It contacts the registry once per topic and schema; a subclass maps schemas and values without
+/// I/O. Not thread-safe.
+/// </summary>
+internal abstract class RegistryConverter(SchemaType type, ConfigDef definition) : IAsyncConverter, IDescribedConverter, IDisposable
+{
+    private readonly Dictionary<(string Topic, Schema? Schema), (SchemaId Id, PayloadWriter Write)> _writers = [];
+    private readonly Dictionary<(string Topic, SchemaId Id), PayloadReader> _readers = [];
+    private readonly ArrayBufferWriter<byte> _payload = new();
+    private SchemaSelector _selector = null!;
+    private int _cacheSize;
+
+    public ConfigDef Config => definition;
+
+    protected ConfigValues Settings { get; private set; } = null!;
+
+    protected bool ReplacesNullWithDefault => !Settings.GetBoolean("ignore.default.for.nullables");
+
+    private string PartName => _selector.IsKey ? "key" : "value";
+
+    public void Configure(IReadOnlyDictionary<string, string> configs, bool isKey)
+    {
+        Settings = definition.ParseStrictly(configs);
+        _cacheSize = Settings.GetInt(Settings.IsGiven("schemas.cache.size") ? "schemas.cache.size" : "schemas.cache.config");
+        var (strategy, id) = (Settings.GetStrategy(isKey), Settings.GetInt("use.schema.id"));
+        _selector = new(new RegistryCodec(CreateClient(configs)), type, isKey, strategy)
+        {
+            AutoRegisters = Settings.GetBoolean("auto.register.schemas"),
+            Normalizes = Settings.GetBoolean("normalize.schemas"),
+            UsesLatest = Settings.GetBoolean("use.latest.version"),
+            Id = id < 0 ? null : id,
+            IsStrict = Settings.GetBoolean(id < 0 ? "latest.compatibility.strict" : "id.compatibility.strict"),
+        };
+    }
+
+    public async ValueTask<byte[]?> FromConnectDataAsync(
+        string topic,
+        ConnectHeaders headers,
+        Schema? schema,
+        object? value,
+        CancellationToken cancellationToken
+    )
+    {
+        if (value is null)
+            return null;
+        if (schema is not null)
+            ConnectValues.Validate(schema, value, null);
+        try
+        {
+            if (!_writers.TryGetValue((topic, schema), out var writer))
+            {
+                var target = await SelectAsync(topic, schema, cancellationToken);
+                Cache(_writers, (topic, schema), writer = (target.Id, CreateWriter(schema, target.Schema)));
+            }
+
+            _payload.ResetWrittenCount();
+            writer.Write(value, _payload);
+            return writer.Id.Frame(_payload.WrittenSpan);
+        }
+        catch (Exception error) when (error is InvalidDataException or InvalidSchemaException)
+        {
+            throw new DataException($"Failed to serialize the {PartName}: {error.Message}", error);
+        }
+    }
+
+    public async ValueTask<SchemaAndValue> ToConnectDataAsync(string topic, ConnectHeaders headers, byte[]? bytes, CancellationToken cancellationToken)
+    {
+        if (bytes is null)
+            return SchemaAndValue.Null;
+        var header = headers.Count == 0 ? null : headers.Last(SchemaId.HeaderName(_selector.IsKey))?.Value as byte[];
+        if (!SchemaId.TryRead(bytes, header, out var id, out var payload))
+            throw new DataException($"Unknown magic byte! The {PartName} does not start with a schema ID. {SuggestConverter(bytes)}");
+        try
+        {
+            if (!_readers.TryGetValue((topic, id), out var reader))
+            {
+                var source = await FetchAsync(topic, id, cancellationToken);
+                Cache(_readers, (topic, id), reader = CreateReader(source.Schema, source.Version));
+            }
+
+            return reader(payload);
+        }
+        catch (Exception error) when (error is InvalidDataException or InvalidSchemaException)
+        {
+            throw new DataException($"Failed to deserialize the {PartName} with schema {id}: {error.Message}", error);
+        }
+    }
+
+    public void Dispose() => _selector?.Codec.Client.Dispose();
+
+    /// <summary>Translates a Connect schema, which is null for schemaless data, to the text of a schema without references.</summary>
+    protected abstract string DeriveSchema(Schema? schema);
+
+    /// <summary>Creates a writer. The target differs from the derived schema with <c>use.latest.version</c> or <c>use.schema.id</c>.</summary>
+    protected abstract PayloadWriter CreateWriter(Schema? schema, ParsedSchema target);
+
+    /// <summary>Creates a reader. The version is null if the schema is not registered under the topic's subject.</summary>
+    protected abstract PayloadReader CreateReader(ParsedSchema schema, int? version);
+
+    private static SchemaRegistryClient CreateClient(IReadOnlyDictionary<string, string> configs)
+    {
+        try
+        {
+            return new(RegistryProperties.Parse(configs));
+        }
+        catch (ArgumentException error)
+        {
+            throw new ConfigException(error.Message);
+        }
+    }
+
+    private async Task<ResolvedSchema> SelectAsync(string topic, Schema? schema, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _selector.SelectAsync(topic, new(() => SchemaParser.Parse(type, DeriveSchema(schema), [], validate: true)), [], cancellationToken);
+        }
+        catch (Exception error) when (error is not DataException && !cancellationToken.IsCancellationRequested)
+        {
+            throw RegistryFailures.Translate(error, _selector.UsesOwnSchema);
+        }
+    }
+
+    private async Task<ResolvedSchema> FetchAsync(string topic, SchemaId id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var source = await _selector.Codec.GetAsync(id, $"{topic}-{PartName}", cancellationToken);
+            return source.Schema.Type == type
+                ? source with
+                {
+                    Version = await FindVersionAsync(topic, source, cancellationToken),
+                }
+                : throw new DataException($"Schema {id} has the type {source.Schema.Type}, which {GetType().Name} cannot read. Check {PartName}.converter.");
+        }
+        catch (Exception error) when (error is not DataException && !cancellationToken.IsCancellationRequested)
+        {
+            throw RegistryFailures.Translate(error, isOwnSchema: true);
+        }
+    }
+
+    // Sinks order schemas by version, as the storage sinks do for schema.compatibility.
+    private async Task<int?> FindVersionAsync(string topic, ResolvedSchema source, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _selector.FindVersionAsync(topic, source, cancellationToken);
+        }
+        catch (SchemaRegistryException error) when (RegistryFailures.IsVersionUnavailable(error))
+        {
+            return null;
+        }
+    }
+
+    private string SuggestConverter(byte[] bytes) =>
+        bytes switch
+        {
+            [(byte)'{' or (byte)'[' or (byte)'"', ..] => $"It looks like plain JSON, which {PartName}.converter=JsonConverter reads.",
+            [>= 0x20 and < 0x7F, ..] => $"It looks like text, which {PartName}.converter=StringConverter reads.",
+            _ => $"Check {PartName}.converter.",
+        };
+
+    private void Cache<TKey, TValue>(Dictionary<TKey, TValue> cache, TKey key, TValue value)
+        where TKey : notnull
+    {
+        if (cache.Count >= _cacheSize)
+            cache.Clear();
+        cache[key] = value;
+    }
+}

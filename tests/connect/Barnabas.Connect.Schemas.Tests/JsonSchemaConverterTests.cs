@@ -1,0 +1,115 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using Barnabas.Connect.Data;
+using Barnabas.Connect.Schemas.Tests.Support;
+
+namespace Barnabas.Connect.Schemas.Tests;
+
+public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConverter", SchemaRegistry.SchemaType.Json)
+{
+    private const string Validates = "json.fail.invalid.schema=true";
+
+    [Theory]
+    [InlineData("BASE64", "\"price\":\"+y4=\"")]
+    [InlineData("NUMERIC", "\"price\":-12.34")]
+    public async Task Every_Connect_type_is_valid_for_its_schema_and_survives_a_round_trip(string format, string price)
+    {
+        var bytes = await WriteAsync(AllTypes(), $"decimal.format={format}", Validates);
+        Assert.Contains(price, Encoding.UTF8.GetString(bytes));
+        AssertSameFields(AllTypes(), await ReadRowAsync(bytes, Validates));
+    }
+
+    [Fact]
+    public async Task The_registered_schema_has_Confluents_annotations()
+    {
+        const string Expected = """
+            {"type":"object","title":"r","additionalProperties":false,"properties":{
+              "id":{"type":"integer","connect.index":0,"connect.type":"int32"},
+              "name":{"connect.index":1,"oneOf":[{"type":"null"},{"type":"string"}]}}}
+            """;
+        await WriteAsync(Row("r", ("id", Schema.Int32, 1), ("name", Schema.OptionalString, null)), "object.additional.properties=false");
+        Assert.Equal(JsonNode.Parse(Expected), JsonNode.Parse((await Client.GetLatestAsync("t-value")).Schema.Text), JsonNode.DeepEquals);
+    }
+
+    [Theory]
+    [InlineData("{'type':['integer','null']}", "1.0", "1")]
+    [InlineData("{'enum':['a','b']}", "'b'", "b")]
+    [InlineData("{'type':'integer','default':'invalid'}", "3", "3")]
+    [InlineData("{'type':['integer','string']}", "'x'", "Struct{1=x}")]
+    [InlineData("{'anyOf':[{'type':'integer'},{'type':'number'}]}", "1.5", "Struct{1=1.5}")]
+    [InlineData("{'oneOf':[{'properties':{'k':{'const':'a'}}},{'properties':{'k':{'const':'b'}}}]}", "{'k':'b'}", "Struct{1=Struct{k=b}}")]
+    [InlineData("{'allOf':[{'$ref':'#/definitions/d'},{'properties':{'b':{'type':'boolean'}}}]}", "{'a':1,'b':true}", "Struct{a=1,b=true}")]
+    [InlineData("{'properties':{'k':{'type':'string'}},'oneOf':[{'$ref':'#/definitions/d'},{'required':['z']}]}", "{'k':'x','a':1}", "Struct{k=x,a=1}")]
+    [InlineData("{'type':'object','additionalProperties':{'type':'integer'}}", "{'a':1}", "{a=1}")]
+    [InlineData("{'type':'object'}", "{'a':[1]}", "{\"a\":[1]}")]
+    [InlineData("{'$ref':'#'}", "{'v':{}}", "{\"v\":{}}")]
+    [InlineData(
+        "{'allOf':[{'$ref':'#/definitions/d'}],'properties':{'c':{'allOf':[{'$ref':'#/definitions/d'}]}}}",
+        "{'a':1,'c':{'a':2}}",
+        "Struct{c=Struct{a=2},a=1}"
+    )]
+    [InlineData("true", "[1]", "[1]")]
+    public async Task A_handwritten_schema_is_read(string property, string value, string expected)
+    {
+        var schema = "{'definitions':{'d':{'properties':{'a':{'type':'integer'}}}},'properties':{'v':" + property + "}}";
+        var row = await ReadRowAsync(await FrameAsync(schema, Utf8($"{{'v':{value}}}")));
+        Assert.Equal($"Struct{{v={expected}}}", $"{row}".Replace("io.confluent.connect.json.OneOf.field.", "", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Unions_and_enums_are_written_back()
+    {
+        var bytes = await FrameAsync("{'properties':{'u':{'type':['null','integer','string']},'e':{'enum':['a','b']}}}", Utf8("{'u':'x','e':'b'}"));
+        var written = await WriteAsync(await ReadRowAsync(bytes), Validates);
+        Assert.Equal(bytes[5..], written[5..]);
+        AssertSameFields(await ReadRowAsync(bytes), await ReadRowAsync(written));
+    }
+
+    [Fact]
+    public async Task A_missing_property_requires_use_optional_for_nonrequired()
+    {
+        var bytes = await FrameAsync("{'properties':{'a':{'type':'integer'},'b':{'type':'string'}},'required':['a']}", Utf8("{'a':1}"));
+        Assert.Contains("use.optional.for.nonrequired", (await Assert.ThrowsAsync<DataException>(() => ReadAsync(bytes))).Message);
+        Assert.Equal([false, true], (await ReadRowAsync(bytes, "use.optional.for.nonrequired=true")).Schema.Fields.Select(field => field.Schema.IsOptional));
+    }
+
+    [Theory]
+    [InlineData("{'n':128}")]
+    [InlineData("{'n':1.5}")]
+    [InlineData("{'n':null}")]
+    [InlineData("{'n':")]
+    [InlineData("[]")]
+    public async Task A_value_that_does_not_fit_is_a_data_error(string json)
+    {
+        var bytes = await FrameAsync("{'properties':{'n':{'type':'integer','connect.type':'int8'}}}", Utf8(json));
+        await Assert.ThrowsAsync<DataException>(() => ReadAsync(bytes));
+    }
+
+    [Fact]
+    public async Task Constraints_are_checked_only_on_request()
+    {
+        var bytes = await FrameAsync("{'type':'integer','minimum':5}", Utf8("1"));
+        Assert.Equal(1L, (await ReadAsync(bytes)).Value);
+        await Assert.ThrowsAsync<DataException>(() => ReadAsync(bytes, Validates));
+    }
+
+    [Fact]
+    public async Task A_schemaless_value_survives_a_round_trip()
+    {
+        var value = new Dictionary<object, object?>
+        {
+            ["a"] = new List<object?> { 1L, "x", null },
+        };
+        Assert.Equal(value, (await ReadAsync(await WriteAsync(new SchemaAndValue(null, value)))).Value, ConnectValueComparer.Instance);
+    }
+
+    [Fact]
+    public async Task An_exponential_schema_is_rejected()
+    {
+        var doubling = Enumerable.Range(1, 30).Select(n => $"'d{n}':" + "{'properties':{'a':R,'b':R}}".Replace("R", $"{{'$ref':'#/definitions/d{n - 1}'}}"));
+        var bytes = await FrameAsync("{'$ref':'#/definitions/d30','definitions':{'d0':{}," + string.Join(',', doubling) + "}}", Utf8("{}"));
+        Assert.Contains("expanded", (await Assert.ThrowsAsync<DataException>(() => ReadAsync(bytes))).Message);
+    }
+
+    private static byte[] Utf8(string json) => Encoding.UTF8.GetBytes(json.Replace('\'', '"'));
+}

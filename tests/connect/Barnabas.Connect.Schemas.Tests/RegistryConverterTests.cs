@@ -1,0 +1,89 @@
+using Barnabas.Configuration;
+using Barnabas.Connect.Data;
+using Barnabas.Connect.Errors;
+using Barnabas.Connect.Records;
+using Barnabas.Connect.Schemas.Tests.Support;
+using Microsoft.AspNetCore.Http;
+
+namespace Barnabas.Connect.Schemas.Tests;
+
+public sealed class RegistryConverterTests() : ConverterTest("AvroConverter", SchemaRegistry.SchemaType.Avro)
+{
+    private static readonly Struct Order = Row("shop.Order", ("id", Schema.Int32, 1));
+
+    [Theory]
+    [InlineData("auto.register.schema=false", "Did you mean auto.register.schemas?")]
+    [InlineData("basic.auth.userinfo=app:hunter2", "basic.auth.userinfo is not supported")]
+    [InlineData("basic.auth.user.info=hunter2", "USER:PASSWORD")]
+    [InlineData("rule.executors=encrypt", "rule.executors is not supported")]
+    [InlineData("generalized.sum.type.support=true", "generalized.sum.type.support")]
+    [InlineData("value.subject.name.strategy=com.example.TopicNameStrategy", "RecordNameStrategy")]
+    public void An_unsupported_setting_is_rejected_without_revealing_a_secret(string setting, string expected)
+    {
+        var message = Assert.Throws<ConfigException>(() => Create(setting)).Message;
+        Assert.Contains(expected, message);
+        Assert.DoesNotContain("hunter2", message);
+    }
+
+    [Theory]
+    [InlineData("Topic", "t-value")]
+    [InlineData("Record", "shop.Order")]
+    [InlineData("TopicRecord", "t-shop.Order")]
+    public async Task The_strategy_selects_the_subject_that_versions_the_Connect_schema(string strategy, string subject)
+    {
+        var setting = $"value.subject.name.strategy=io.confluent.kafka.serializers.subject.{strategy}NameStrategy";
+        await WriteAsync(Order, setting);
+        var bytes = await WriteAsync(Row("shop.Order", ("id", Schema.Int32, 1), ("note", Schema.OptionalString, null)), setting);
+        Assert.Equal([subject], await Client.GetSubjectsAsync());
+        Assert.Equal(2, (await ReadAsync(bytes, setting)).Schema!.Version);
+    }
+
+    [Fact]
+    public async Task Tombstones_and_cached_schemas_need_no_request()
+    {
+        var converter = Create();
+        await RoundTripAsync();
+        Registry.Requests.Clear();
+        await RoundTripAsync();
+        Assert.Null(await WriteAsync(new SchemaAndValue(Order.Schema, null)));
+        Assert.Equal(SchemaAndValue.Null, await ReadAsync(null));
+        Assert.Empty(Registry.Requests);
+
+        async Task RoundTripAsync() =>
+            await converter.ToConnectDataAsync(
+                "t",
+                ConnectHeaders.Empty,
+                await converter.FromConnectDataAsync("t", ConnectHeaders.Empty, Order.Schema, Order, default),
+                default
+            );
+    }
+
+    [Fact]
+    public async Task Only_a_problem_of_the_records_own_schema_is_a_data_error()
+    {
+        const string NoRegistration = "auto.register.schemas=false";
+        var other = Row("shop.Order", ("id", Schema.String, "1"));
+        Assert.IsNotType<DataException>(await Assert.ThrowsAnyAsync<ConnectException>(() => WriteAsync(Order, NoRegistration)));
+        Assert.Equal(await WriteAsync(Order), await WriteAsync(Order, NoRegistration));
+        Assert.IsNotType<DataException>(await Assert.ThrowsAnyAsync<ConnectException>(() => WriteAsync(Order, NoRegistration, "use.schema.id=9")));
+        await Assert.ThrowsAsync<DataException>(() => WriteAsync(other, NoRegistration));
+        await Assert.ThrowsAsync<DataException>(() => WriteAsync(other));
+        await Assert.ThrowsAsync<DataException>(() => ReadAsync([0, 0, 0, 0, 9, 2]));
+        Assert.Contains("JsonConverter", (await Assert.ThrowsAsync<DataException>(() => ReadAsync("{}"u8.ToArray()))).Message);
+    }
+
+    [Fact]
+    public async Task A_schema_GUID_in_a_header_is_resolved()
+    {
+        var guid = Guid.Parse("00112233-4455-6677-8899-aabbccddeeff");
+        Registry.Instead = async context =>
+        {
+            if (context.Request.Path != $"/schemas/guids/{guid}")
+                return false;
+            await context.Response.WriteAsync("""{"schema":"\"int\""}""");
+            return true;
+        };
+        var headers = ConnectHeaders.Empty.Add("__value_schema_id", new(Schema.Bytes, (byte[])[1, .. guid.ToByteArray(bigEndian: true)]));
+        Assert.Equal(3, (await Create().ToConnectDataAsync("t", headers, [6], default)).Value);
+    }
+}

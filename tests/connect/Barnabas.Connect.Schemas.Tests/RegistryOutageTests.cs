@@ -1,0 +1,104 @@
+using Barnabas.Client.Producer;
+using Barnabas.Connect.Data;
+using Barnabas.Connect.File;
+using Barnabas.Connect.Schemas.Avro;
+using Barnabas.Connect.Schemas.Tests.Support;
+using Barnabas.Connect.Sdk;
+using Barnabas.Connect.Tasks;
+using Barnabas.Connect.Testing;
+using Microsoft.AspNetCore.Http;
+
+namespace Barnabas.Connect.Schemas.Tests;
+
+/// <summary>Runs connectors with <c>errors.tolerance=all</c> and no <c>errors.retry.timeout</c> while the registry fails.</summary>
+public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", SchemaRegistry.SchemaType.Avro)
+{
+    private const int ConnectionReset = 0;
+    private const string Login = "app:s3cret-p4ss";
+
+    private readonly string _file = Path.GetTempFileName();
+
+    protected override void CleanUp() => System.IO.File.Delete(_file);
+
+    [Theory]
+    [InlineData(ConnectionReset)]
+    [InlineData(404)]
+    [InlineData(503)]
+    public async Task A_sink_waits_for_the_registry_and_dead_letters_only_the_bad_record(int status)
+    {
+        await using var harness = await StartSinkAsync(status);
+        await AwaitRetryAsync(harness);
+        Registry.Instead = null;
+        await AssertDeliveredAsync(harness);
+    }
+
+    [Fact]
+    public async Task Rejected_credentials_fail_the_task_without_skipping_a_record_or_revealing_them()
+    {
+        await using var harness = await StartSinkAsync(401);
+        var shown = (await harness.WaitForStateAsync(RunState.Failed)).Tasks[0].Trace + harness.Log;
+        Assert.Contains("401", shown);
+        Assert.DoesNotContain("s3cret", shown);
+        Assert.DoesNotContain(Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(Login)), shown);
+        Registry.Instead = null;
+        await harness.RestartAsync();
+        await AssertDeliveredAsync(harness);
+    }
+
+    [Fact]
+    public async Task A_source_that_is_restarted_during_an_outage_drops_nothing()
+    {
+        await System.IO.File.WriteAllLinesAsync(_file, ["a", "b"]);
+        await using var harness = await StartAsync(() => new FileStreamSourceConnector(), 503, "topic=t");
+        await AwaitRetryAsync(harness);
+        await harness.RestartAsync();
+        await AwaitRetryAsync(harness);
+        Registry.Instead = null;
+        var records = await Task.WhenAll((await harness.ReadAsync("t", 2)).Select(record => ReadAsync(record.Value)));
+        Assert.Equal(["a", "b"], records.Select(record => record.Value));
+    }
+
+    private static Task AwaitRetryAsync(ConnectorHarness harness) =>
+        harness.WaitUntilAsync("the status shows the retry", () => harness.Status?.Tasks.GetValueOrDefault(0)?.Waiting?.Reason.Contains("is retried") == true);
+
+    private async Task AssertDeliveredAsync(ConnectorHarness harness)
+    {
+        await harness.WaitUntilAsync("the good record is written", () => System.IO.File.ReadAllText(_file) == "good\n");
+        Assert.Equal("bad"u8.ToArray(), Assert.Single(await harness.ReadDeadLettersAsync(1)).Value);
+    }
+
+    private async Task<ConnectorHarness> StartSinkAsync(int status)
+    {
+        var good = await WriteAsync(new SchemaAndValue(Schema.String, "good"));
+        string[] settings = ["topics=t", "errors.deadletterqueue.topic.name=dlq", "errors.deadletterqueue.topic.replication.factor=1"];
+        var harness = await StartAsync(() => new FileStreamSinkConnector(), status, settings);
+        await harness.ProduceAsync(new[] { good, "bad"u8.ToArray() }.Select(value => new ProducerRecord<byte[]?, byte[]?>("t", null, value)));
+        return harness;
+    }
+
+    private async Task<ConnectorHarness> StartAsync(Func<Connector> create, int status, params string[] settings)
+    {
+        Registry.Instead = async context =>
+        {
+            if (status == ConnectionReset)
+                context.Abort();
+            else
+                await Results.Text($$"""{"message":"{{Login}} {{context.Request.Headers.Authorization}}"}""", statusCode: status).ExecuteAsync(context);
+            return true;
+        };
+        var harness = await ConnectorHarness.StartAsync(create, new() { Plugins = [() => new AvroConverter()] });
+        await harness.CreateTopicAsync("t", 1);
+        await harness.ConfigureAsync(
+            Settings([
+                $"file={_file}",
+                "errors.tolerance=all",
+                "value.converter=AvroConverter",
+                $"value.converter.schema.registry.url={Registry.Url}",
+                $"value.converter.basic.auth.user.info={Login}",
+                "value.converter.max.retries=0",
+                .. settings,
+            ])
+        );
+        return harness;
+    }
+}
