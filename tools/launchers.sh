@@ -3,6 +3,8 @@
 cd "$(dirname "$0")/.." || exit 1
 for name in connect-distributed connect-mirror-maker connect-plugin-path connect-standalone kafka-acls kafka-broker-api-versions \
   kafka-client-metrics kafka-cluster kafka-configs kafka-console-consumer kafka-console-producer kafka-console-share-consumer \
+  kafka-avro-console-producer kafka-avro-console-consumer kafka-protobuf-console-producer kafka-protobuf-console-consumer \
+  kafka-json-schema-console-producer kafka-json-schema-console-consumer \
   kafka-consumer-groups kafka-consumer-perf-test kafka-delegation-tokens kafka-delete-records kafka-dump-log kafka-e2e-latency \
   kafka-features kafka-get-offsets kafka-groups kafka-jmx kafka-leader-election kafka-log-dirs kafka-metadata-quorum \
   kafka-metadata-shell kafka-mirror-maker kafka-preferred-replica-election kafka-producer-perf-test kafka-reassign-partitions \

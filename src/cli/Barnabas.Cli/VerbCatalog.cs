@@ -20,6 +20,7 @@ using Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 using Barnabas.Cli.Verbs.Clients.ConsoleProducer;
 using Barnabas.Cli.Verbs.Clients.ConsoleShareConsumer;
 using Barnabas.Cli.Verbs.Clients.Fms;
+using Barnabas.Cli.Verbs.Clients.SchemaTools;
 using Barnabas.Cli.Verbs.Clients.Verifiable;
 using Barnabas.Cli.Verbs.Diagnostics;
 using Barnabas.Cli.Verbs.Diagnostics.DumpLog;
@@ -66,6 +67,36 @@ internal static class VerbCatalog
             ""
         ),
         new("console-producer", "kafka-console-producer", "sends each line of the standard input as a record", () => new ConsoleProducerVerb(), ""),
+        new("avro-console-consumer", "kafka-avro-console-consumer", "prints Avro records as JSON", () => new ConsoleConsumerVerb(SchemaTool.Avro), ""),
+        new("avro-console-producer", "kafka-avro-console-producer", "sends lines of JSON as Avro records", () => new ConsoleProducerVerb(SchemaTool.Avro), ""),
+        new(
+            "protobuf-console-consumer",
+            "kafka-protobuf-console-consumer",
+            "prints Protobuf records as JSON",
+            () => new ConsoleConsumerVerb(SchemaTool.Protobuf),
+            ""
+        ),
+        new(
+            "protobuf-console-producer",
+            "kafka-protobuf-console-producer",
+            "sends lines of JSON as Protobuf records",
+            () => new ConsoleProducerVerb(SchemaTool.Protobuf),
+            ""
+        ),
+        new(
+            "json-schema-console-consumer",
+            "kafka-json-schema-console-consumer",
+            "prints JSON Schema records as JSON",
+            () => new ConsoleConsumerVerb(SchemaTool.Json),
+            ""
+        ),
+        new(
+            "json-schema-console-producer",
+            "kafka-json-schema-console-producer",
+            "sends lines of JSON as JSON Schema records",
+            () => new ConsoleProducerVerb(SchemaTool.Json),
+            ""
+        ),
         new(
             "consumer-groups",
             "kafka-consumer-groups",

@@ -13,6 +13,17 @@ internal static class VerbHelp
     [
         ("Begin", ["start", "topics", "console-producer", "console-consumer", "consumer-groups", "console", "demo", "stop"]),
         ("Records", ["get-offsets", "delete-records", "console-share-consumer", "transactions"]),
+        (
+            "Schemas",
+            [
+                "avro-console-producer",
+                "avro-console-consumer",
+                "protobuf-console-producer",
+                "protobuf-console-consumer",
+                "json-schema-console-producer",
+                "json-schema-console-consumer",
+            ]
+        ),
         ("Groups", ["groups", "share-groups", "streams-groups", "streams-application-reset"]),
         ("Settings", ["configs", "acls", "delegation-tokens", "features", "client-metrics"]),
         ("Nodes", ["server-start", "server-stop", "storage", "zookeeper-server-start", "zookeeper-server-stop", "zookeeper-shell"]),

@@ -24,6 +24,9 @@ internal sealed class ToolProperties(IReadOnlyDictionary<string, string> propert
         return properties.GetValueOrDefault(name);
     }
 
+    /// <summary>Reads all properties whose names match.</summary>
+    public Dictionary<string, string> Where(Func<string, bool> matches) => properties.Keys.Where(matches).ToDictionary(name => name, name => Text(name)!);
+
     /// <exception cref="VerbException">It is neither true nor false.</exception>
     public bool Flag(string name, bool otherwise)
     {

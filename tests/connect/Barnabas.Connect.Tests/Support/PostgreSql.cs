@@ -127,7 +127,11 @@ public sealed class PostgreSql : IAsyncDisposable
         _server.ErrorDataReceived += (_, _) => { };
         _server.BeginOutputReadLine();
         _server.BeginErrorReadLine();
-        await TestWorker.AwaitAsync("PostgreSQL accepts connections", async () =>
+        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
+        for (var waited = Stopwatch.StartNew(); !await AcceptsConnectionsAsync(); await poll.WaitForNextTickAsync())
+            Assert.True(!_server.HasExited && waited.Elapsed < TimeSpan.FromMinutes(2), "PostgreSQL does not accept connections");
+
+        async Task<bool> AcceptsConnectionsAsync()
         {
             try
             {
@@ -137,7 +141,7 @@ public sealed class PostgreSql : IAsyncDisposable
             {
                 return false;
             }
-        });
+        }
     }
 
     private static async Task RunAsync(string command, IReadOnlyList<string> arguments)

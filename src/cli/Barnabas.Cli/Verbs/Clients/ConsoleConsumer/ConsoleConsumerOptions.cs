@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Verbs.Clients.SchemaTools;
 
 namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 
@@ -17,8 +18,8 @@ internal sealed class ConsoleConsumerOptions : ConsoleConsumerOptionsBase
     private readonly OptionSpec _fromBeginning;
     private readonly OptionSpec _isolation;
 
-    public ConsoleConsumerOptions()
-        : base("Prints the records of topics.")
+    public ConsoleConsumerOptions(SchemaTool? tool)
+        : base(tool is null ? "Prints the records of topics." : $"Prints the {tool.Title} records of topics as JSON.")
     {
         var parser = Parser;
         Topic = parser.Value("topic", "String: topic", "The topic to read.");
@@ -32,7 +33,7 @@ internal sealed class ConsoleConsumerOptions : ConsoleConsumerOptionsBase
             "String: class",
             "The record formatter: DefaultMessageFormatter, LoggingMessageFormatter, NoOpMessageFormatter, OffsetsMessageFormatter, "
                 + "GroupMetadataMessageFormatter or TransactionLogMessageFormatter.",
-            "org.apache.kafka.tools.consumer.DefaultMessageFormatter"
+            tool?.FormatterClass ?? "org.apache.kafka.tools.consumer.DefaultMessageFormatter"
         );
         Property = parser.Value("property", "String: prop", "The older name of --formatter-property.");
         FormatterProperty = parser.Value(
@@ -41,6 +42,7 @@ internal sealed class ConsoleConsumerOptions : ConsoleConsumerOptionsBase
             "How records are printed, as key=value: print.timestamp, print.key, print.offset, print.epoch, print.partition, print.headers, "
                 + "print.value, key.separator, line.separator, headers.separator, null.literal, key.deserializer, value.deserializer, "
                 + "headers.deserializer."
+                + (tool is null ? "" : SchemaTool.FormatterHelp)
         );
         _fromBeginning = parser.Flag("from-beginning", "Start at the earliest offset if the group has no committed offset.");
         TimeoutMs = parser.Value("timeout-ms", "Long: timeout_ms", "Exit if no record arrives for this many milliseconds.");

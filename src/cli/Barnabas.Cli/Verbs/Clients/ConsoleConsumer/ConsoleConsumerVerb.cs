@@ -1,6 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
+using Barnabas.Cli.Verbs.Clients.SchemaTools;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
@@ -11,20 +12,24 @@ using BatchConsumer = Barnabas.Client.Consumer.Consumer<object?, object?>;
 namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 
 /// <summary>kafka-console-consumer: prints the records of topics.</summary>
-internal sealed class ConsoleConsumerVerb : Verb
+/// <param name="tool">The format of kafka-avro-console-consumer or one of its siblings, which decode each record with its schema.</param>
+internal sealed class ConsoleConsumerVerb(SchemaTool? tool = null) : Verb
 {
     private const int StoppedStatus = 130;
 
-    private readonly ConsoleConsumerOptions _all = new();
+    private readonly ConsoleConsumerOptions _all = new(tool);
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
             return 0;
-        _all.Check(options, context.Out);
+        _all.Check(options, tool is null ? context.Out : context.Error);
         var environment = ToolEnvironment.Of(context);
         var logger = environment.LoggerFactory.CreateLogger("org.apache.kafka.tools.consumer.ConsoleConsumer");
-        var formatter = MessageFormatters.Create(options.Required(_all.Formatter), _all.FormatterProperties(options), logger);
+        var (className, properties) = (options.Required(_all.Formatter), _all.FormatterProperties(options));
+        var known = new ToolProperties(properties);
+        using var decoder = SchemaTool.All.Any(format => format.FormatterClass == className) ? new SchemaFieldDecoder(known, context.Stop) : null;
+        var formatter = decoder is null ? MessageFormatters.Create(className, properties, logger) : new DefaultMessageFormatter(known, decoder, logger);
         var consumerOptions = ConsumerOptions.Parse(LoginFile.Complete(_all.ConsumerProperties(options)));
         await context.Out.FlushAsync();
         var printer = new RecordPrinter(context, formatter, logger, options.IntOrNull(_all.MaxMessages), options.Has(_all.SkipOnError));
@@ -51,8 +56,9 @@ internal sealed class ConsoleConsumerVerb : Verb
         {
             while (!printer.IsDone)
             {
-                using (var batches = await consumer.PollBatchesAsync(timeout, context.Stop))
+                try
                 {
+                    using var batches = await consumer.PollBatchesAsync(timeout, context.Stop);
                     if (batches is null)
                     {
                         ToolLogMessages.Terminating(logger, "");
@@ -62,10 +68,12 @@ internal sealed class ConsoleConsumerVerb : Verb
 
                     printer.Print(batches);
                 }
-
-                // Commit offsets only for records that were printed.
-                if (printer.StoppedAt is { } next)
-                    consumer.Seek(next.Partition, next.Offset);
+                finally
+                {
+                    // Commit offsets only for records that were printed.
+                    if (printer.StoppedAt is { } next)
+                        consumer.Seek(next.Partition, next.Offset);
+                }
             }
 
             return 0;

@@ -3,6 +3,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
 using Barnabas.Client.Consumer;
 using Barnabas.Protocol;
+using Barnabas.SchemaRegistry;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
@@ -44,11 +45,23 @@ internal sealed class RecordPrinter(VerbContext context, IMessageFormatter forma
                 {
                     formatter.Write(new PrintableRecord(batches.TopicPartition, batch.TimestampType, record), _buffer);
                 }
+                catch (Exception error) when (error is SchemaRegistryException or OperationCanceledException)
+                {
+                    // The record is not at fault, so it is neither skipped nor committed.
+                    Count--;
+                    StoppedAt = (batches.TopicPartition, record.Offset);
+                    throw;
+                }
                 catch (Exception error) when (error is not OutOfMemoryException)
                 {
                     // Deserializers receive arbitrary bytes and may throw any exception.
                     if (!skipsErrors)
+                    {
+                        // As in Kafka, the group continues after the bad record.
+                        StoppedAt = (batches.TopicPartition, record.Offset + 1);
                         throw new VerbException($"Error processing message of {batches.TopicPartition} at offset {record.Offset}: {error.Message}");
+                    }
+
                     ToolLogMessages.Skipping(logger, error.Message);
                 }
 

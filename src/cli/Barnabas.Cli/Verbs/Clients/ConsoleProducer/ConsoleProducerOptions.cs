@@ -1,5 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Verbs.Clients.SchemaTools;
 
 namespace Barnabas.Cli.Verbs.Clients.ConsoleProducer;
 
@@ -33,12 +34,16 @@ internal sealed class ConsoleProducerOptions
     private readonly OptionSpec _producerConfig;
     private readonly OptionSpec _commandConfig;
 
-    public ConsoleProducerOptions()
+    public ConsoleProducerOptions(SchemaTool? tool)
     {
         const string reading =
             "A setting of the line reader, as key=value: parse.key, key.separator (a tab), parse.headers, headers.delimiter (a tab), "
             + "headers.separator (,), headers.key.separator (:), ignore.error, null.marker. With headers and key a line is h1:v1,h2:v2<tab>key<tab>value.";
-        var parser = Parser;
+        var parser = Parser = new(
+            tool is null
+                ? "Reads lines from the standard input and writes them to a topic."
+                : $"Reads lines of JSON and writes them to a topic as {tool.Title} records."
+        );
         _bootstrapServer = parser.Value("bootstrap-server", "String: server to connect to", "REQUIRED: The servers to connect to, as HOST1:PORT1,HOST2:PORT2.");
         _brokerList = parser.Value("broker-list", "String: broker-list", "The former name of --bootstrap-server.");
         _topic = parser.Value("topic", "String: topic", "REQUIRED: The topic to write to.");
@@ -72,11 +77,11 @@ internal sealed class ConsoleProducerOptions
         _lineReader = parser.Value(
             "line-reader",
             "String: reader_class",
-            "The class that parses lines into records. Only Kafka's default is supported.",
-            LineReaderClass
+            "The class that parses lines into records: Kafka's default, or Confluent's reader for Avro, Protobuf or JSON Schema.",
+            tool?.ReaderClass ?? LineReaderClass
         );
         _property = parser.Value("property", "String: prop", "(DEPRECATED) The former name of --reader-property.");
-        _readerProperty = parser.Value("reader-property", "String: prop", reading);
+        _readerProperty = parser.Value("reader-property", "String: prop", tool is null ? reading : reading + SchemaTool.ReaderHelp);
         _readerConfig = parser.Value("reader-config", "String: config file", "A line reader properties file. --reader-property takes precedence.");
         _producerProperty = parser.Value("producer-property", "String: producer_prop", "(DEPRECATED) The former name of --command-property.");
         _commandProperty = parser.Value("command-property", "String: producer_prop", "A producer property, as key=value.");
@@ -84,11 +89,14 @@ internal sealed class ConsoleProducerOptions
         _commandConfig = parser.Value("command-config", "String: config file", "A producer properties file. --command-property takes precedence.");
     }
 
-    public OptionParser Parser { get; } = new("Reads lines from the standard input and writes them to a topic.");
+    public OptionParser Parser { get; }
 
     public string Topic(OptionSet options) => options.Required(_topic);
 
     public bool IsSync(OptionSet options) => options.Has(_sync);
+
+    /// <summary>The format that the line reader selects, or null for Kafka's reader.</summary>
+    public SchemaTool? Format(OptionSet options) => SchemaTool.All.FirstOrDefault(tool => tool.ReaderClass == options.Required(_lineReader));
 
     /// <summary>Rejects missing or conflicting options, and warns about deprecated ones.</summary>
     public void Check(OptionSet options, TextWriter output)
@@ -102,8 +110,11 @@ internal sealed class ConsoleProducerOptions
         Warn(options, output, _property, _readerProperty, "a future version");
         Warn(options, output, _maxPartitionMemory, _batchSize, "Apache Kafka 5.0");
         ToolOptions.CheckBootstrapServers(BootstrapServers(options));
-        if (options.Required(_lineReader) is not (LineReaderClass or "LineMessageReader" or "kafka.tools.ConsoleProducer$LineMessageReader"))
-            throw new VerbException($"{options.Required(_lineReader)}: the only supported line reader is {LineReaderClass}");
+        if (
+            Format(options) is null
+            && options.Required(_lineReader) is not (LineReaderClass or "LineMessageReader" or "kafka.tools.ConsoleProducer$LineMessageReader")
+        )
+            throw new VerbException($"{options.Required(_lineReader)}: the supported line readers are {LineReaderClass} and Confluent's schema readers");
     }
 
     public Dictionary<string, string> ReaderProperties(OptionSet options)

@@ -1,6 +1,7 @@
 using System.Text.Unicode;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
+using Barnabas.Cli.Verbs.Clients.SchemaTools;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
@@ -14,18 +15,23 @@ namespace Barnabas.Cli.Verbs.Clients.ConsoleProducer;
 /// <summary>
 /// kafka-console-producer: sends each line of standard input as a record. Bytes are unchanged unless the input starts with a byte order mark.
 /// </summary>
-internal sealed class ConsoleProducerVerb : Verb
+/// <param name="tool">The format of kafka-avro-console-producer or one of its siblings, which encode each line with a schema.</param>
+internal sealed class ConsoleProducerVerb(SchemaTool? tool = null) : Verb
 {
-    private readonly ConsoleProducerOptions _all = new();
+    private readonly ConsoleProducerOptions _all = new(tool);
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         if (_all.Parser.ParseOrPrint(context, arguments) is not { } options)
             return 0;
-        _all.Check(options, context.Out);
-        var reader = new LineRecordReader(_all.ReaderProperties(options));
+        _all.Check(options, tool is null ? context.Out : context.Error);
+        var properties = new ToolProperties(_all.ReaderProperties(options));
+        using var encoder = _all.Format(options) is { } format ? new SchemaLineEncoder(format.Type, _all.Topic(options), properties) : null;
+        var reader = new LineRecordReader(properties);
         if (reader.Warning is { } warning)
             context.Error.WriteLine($"WARN {warning}");
+        if (encoder is not null)
+            await encoder.LoadAsync(context.Stop);
         var environment = ToolEnvironment.Of(context);
         var producerOptions = ProducerOptions.Parse(LoginFile.Complete(_all.ProducerProperties(options)));
         // On close, wait long enough for every record to be delivered or reported as failed.
@@ -35,7 +41,7 @@ internal sealed class ConsoleProducerVerb : Verb
         await using (var producer = new ByteProducer(producerOptions, Serializers.Memory, Serializers.Memory, environment))
         {
             var feed = new Feed(context, producer, errors, _all.Topic(options));
-            await feed.RunAsync(reader, _all.IsSync(options));
+            await feed.RunAsync(reader, encoder, _all.IsSync(options));
         }
 
         return errors.Count == 0 ? 0 : 1;
@@ -46,7 +52,7 @@ internal sealed class ConsoleProducerVerb : Verb
         private readonly bool _prompts = context.IsTerminal && !Console.IsInputRedirected;
         private bool _isChecked;
 
-        public async Task RunAsync(LineRecordReader reader, bool isSync)
+        public async Task RunAsync(LineRecordReader reader, SchemaLineEncoder? encoder, bool isSync)
         {
             Prompt();
             var lines = new LineSplitter(await BomDetectingInput.OpenAsync(context.Input, context.Stop));
@@ -56,8 +62,18 @@ internal sealed class ConsoleProducerVerb : Verb
                 isOpen = await lines.FillAsync(context.Stop);
                 while (lines.TryTake(out var line))
                 {
-                    WarnOfBytes(line.Span);
+                    if (encoder is not null && line.Span.Trim(" \t"u8).IsEmpty)
+                    {
+                        reader.Skip();
+                        Prompt();
+                        continue;
+                    }
+
+                    if (encoder is null)
+                        WarnOfBytes(line.Span);
                     var fields = reader.Read(line);
+                    if (encoder is not null)
+                        fields = await encoder.EncodeAsync(fields, reader.LineNumber, context.Stop);
                     var record = new ByteRecord(topic, fields.Key, fields.Value) { Headers = fields.Headers };
                     if (isSync)
                         await SendAndWaitAsync(record);

@@ -24,8 +24,10 @@ internal sealed class LineRecordReader
 
     /// <exception cref="VerbException">Two separators are equal, or a boolean property is invalid.</exception>
     public LineRecordReader(IReadOnlyDictionary<string, string> properties)
+        : this(new ToolProperties(properties)) { }
+
+    public LineRecordReader(ToolProperties known)
     {
-        var known = new ToolProperties(properties);
         _parsesKey = known.Flag("parse.key", false);
         _parsesHeaders = known.Flag("parse.headers", false);
         _ignoresErrors = known.Flag("ignore.error", false);
@@ -57,6 +59,12 @@ internal sealed class LineRecordReader
 
     /// <summary>A warning about unknown properties, or null.</summary>
     public string? Warning { get; }
+
+    /// <summary>The number of the last line, from 1.</summary>
+    public int LineNumber => _line;
+
+    /// <summary>Counts a line that is not a record.</summary>
+    public void Skip() => _line++;
 
     /// <summary>Reads the next line.</summary>
     /// <exception cref="VerbException">A separator is missing, and errors are not ignored.</exception>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Barnabas.Cli.Framework;
+using Barnabas.Cli.Verbs.Clients.SchemaTools;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
 using Microsoft.Extensions.Logging;
@@ -26,10 +27,19 @@ internal sealed class DefaultMessageFormatter : IMessageFormatter
     private readonly TextDeserializer? _keyDeserializer;
     private readonly TextDeserializer? _valueDeserializer;
     private readonly TextDeserializer? _headersDeserializer;
+    private readonly SchemaFieldDecoder? _keyDecoder;
+    private readonly SchemaFieldDecoder? _valueDecoder;
 
     public DefaultMessageFormatter(IReadOnlyDictionary<string, string> properties, ILogger logger)
+        : this(new ToolProperties(properties), null, logger) { }
+
+    /// <summary>Creates a formatter that uses <paramref name="decoder"/> for the key and the value, unless they have one of Kafka's deserializers.</summary>
+    public DefaultMessageFormatter(ToolProperties known, SchemaFieldDecoder? decoder, ILogger logger)
     {
-        var known = new ToolProperties(properties);
+        (SchemaFieldDecoder?, TextDeserializer?) Choose(string? className) =>
+            decoder is not null && className?.StartsWith("io.confluent.kafka.serializers.", StringComparison.Ordinal) != false
+                ? (decoder, null)
+                : (null, TextDeserializers.Find(className, logger));
         byte[] Bytes(string name, string otherwise) => Encoding.UTF8.GetBytes(known.Text(name) ?? otherwise);
         _timestamp = known.Flag("print.timestamp", false);
         _partition = known.Flag("print.partition", false);
@@ -43,8 +53,8 @@ internal sealed class DefaultMessageFormatter : IMessageFormatter
         _lineSeparator = Bytes("line.separator", "\n");
         _headersSeparator = Bytes("headers.separator", ",");
         _nullLiteral = Bytes("null.literal", "null");
-        _keyDeserializer = TextDeserializers.Find(known.Text("key.deserializer"), logger);
-        _valueDeserializer = TextDeserializers.Find(known.Text("value.deserializer"), logger);
+        (_keyDecoder, _keyDeserializer) = Choose(known.Text("key.deserializer"));
+        (_valueDecoder, _valueDeserializer) = Choose(known.Text("value.deserializer"));
         // Kafka reads the first name but documents the second.
         var (headers, header) = (known.Text("headers.deserializer"), known.Text("header.deserializer"));
         _headersDeserializer = TextDeserializers.Find(headers ?? header, logger);
@@ -54,6 +64,9 @@ internal sealed class DefaultMessageFormatter : IMessageFormatter
 
     public void Write(in PrintableRecord record, IBufferWriter<byte> output)
     {
+        // Decode first, so that a failure leaves no partial line.
+        var key = _key && _keyDecoder is not null ? _keyDecoder.Decode(record, isKey: true) : record.Key;
+        var value = _value && _valueDecoder is not null ? _valueDecoder.Decode(record, isKey: false) : record.Value;
         if (_timestamp)
         {
             Put(output, record.TimestampType == TimestampType.LogAppendTime ? "LogAppendTime:"u8 : "CreateTime:"u8, record.Timestamp);
@@ -95,13 +108,13 @@ internal sealed class DefaultMessageFormatter : IMessageFormatter
 
         if (_key)
         {
-            PutField(output, record.Key, _keyDeserializer);
+            PutField(output, key, _keyDeserializer);
             Separate(output, _value);
         }
 
         if (_value)
         {
-            PutField(output, record.Value, _valueDeserializer);
+            PutField(output, value, _valueDeserializer);
             output.Write(_lineSeparator);
         }
     }

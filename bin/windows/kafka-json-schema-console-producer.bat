@@ -1,0 +1,3 @@
+@echo off
+call "%~dp0barnabas.bat" kafka-json-schema-console-producer %*
+exit /b %ERRORLEVEL%

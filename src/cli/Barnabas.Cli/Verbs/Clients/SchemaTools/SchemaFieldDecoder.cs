@@ -1,0 +1,49 @@
+using System.Text;
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
+using Barnabas.Client.Serialization;
+using Barnabas.SchemaRegistry;
+using Barnabas.Schemas;
+
+namespace Barnabas.Cli.Verbs.Clients.SchemaTools;
+
+/// <summary>Decodes keys and values to JSON with their registered schemas, whatever the schema type. Blocks while it fetches a schema.</summary>
+internal sealed class SchemaFieldDecoder(ToolProperties properties, CancellationToken stop) : IDisposable
+{
+    private const int SchemaNotFound = 40403;
+
+    private readonly bool _printsIds = properties.Flag("print.schema.ids", false);
+    private readonly string _idSeparator = properties.Text("schema.id.separator") ?? "\t";
+    private readonly string _nullLiteral = properties.Text("null.literal") ?? "null";
+    private readonly RegistryCodec _codec = new(SchemaTool.CreateClient(properties));
+
+    /// <summary>Returns the UTF-8 text of a record's key or value.</summary>
+    /// <exception cref="SchemaRegistryException">The registry failed. Any other exception is caused by the record.</exception>
+    public byte[] Decode(in PrintableRecord record, bool isKey)
+    {
+        if ((isKey ? record.Key : record.Value) is not { } data)
+            return Format(_nullLiteral, _nullLiteral);
+        var part = isKey ? "key" : "value";
+        var header = record.Headers.Where(header => header.Key == SchemaId.HeaderName(isKey)).Select(header => header.Value).LastOrDefault();
+        if (!SchemaId.TryRead(data, header.GetValueOrDefault().Span, out var id, out var payload))
+        {
+            throw new SerializationException(
+                $"Unknown magic byte! The {part} does not start with a schema ID. To print it as text, add --{part}-deserializer StringDeserializer."
+            );
+        }
+
+        try
+        {
+            var schema = _codec.GetAsync(id, $"{record.Partition.Topic}-{part}", stop).GetAwaiter().GetResult().Schema;
+            return Format(schema.DecodeToJson(payload, JsonStyle.Standard), id.ToString());
+        }
+        catch (SchemaRegistryException error) when (error.RegistryErrorCode == SchemaNotFound)
+        {
+            throw new SerializationException(error.Message, error);
+        }
+    }
+
+    public void Dispose() => _codec.Client.Dispose();
+
+    private byte[] Format(string json, string id) => Encoding.UTF8.GetBytes(_printsIds ? json + _idSeparator + id : json);
+}
