@@ -19,7 +19,8 @@ data_directories=(
 )
 # Startup scripts edit these. They are writable for the image's user and for group 0.
 config_directories=(
-  etc/{kafka,kafka-connect,zookeeper,confluent} opt/{,bitnami/}kafka bitnami/kafka/config mnt/shared/config usr/share/{java,confluent-hub-components}
+  etc/{kafka,kafka-connect,schema-registry,zookeeper,confluent} opt/{,bitnami/}kafka bitnami/kafka/config mnt/shared/config
+  usr/share/{java,confluent-hub-components}
 )
 
 link() { # link TARGET NAME...
@@ -82,6 +83,7 @@ install_tools() {
     ln -s "${launchers[@]/#//}" "$directory/"
   done
   for directory in etc/kafka opt/{,bitnami/}kafka/config; do cp -R $home/config/. "$directory/"; done
+  cp $home/config/schema-registry.properties etc/schema-registry/
   # The installation directory of the last wurstmeister/kafka release.
   link opt/kafka opt/kafka_2.13-2.8.1
 }

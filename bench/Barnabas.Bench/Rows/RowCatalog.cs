@@ -73,6 +73,7 @@ internal static class RowCatalog
             yield return new SinkBacklogRow(codec, recordsPerBatch, comparesWithKafka: false);
         foreach (var codec in (string[])["none", "lz4"])
             yield return new MirrorRow(codec);
+        yield return new SchemaRegistryRow();
         yield return new StartRow();
         yield return new ManyPartitionsRow();
         yield return new ManyTopicsRow();

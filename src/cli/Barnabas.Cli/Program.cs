@@ -4,10 +4,7 @@ using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
 
-JvmOptions.Current = JvmOptions.Parse(args.Length > 0 ? args[0] : "", Environment.GetEnvironmentVariable, File.ReadAllText);
-foreach (var property in JvmSecurityProperties.ToExport(JvmOptions.Current))
-    AppContext.SetData(property.Name, property.Value);
-KerberosConfigFile.Apply(JvmOptions.Current.PathOf(JvmSecurityProperties.KerberosConfig));
+JvmOptions.Parse(args.Length > 0 ? args[0] : "", Environment.GetEnvironmentVariable, File.ReadAllText).ApplyToProcess();
 
 // A signal requests a graceful stop, and a second Ctrl+C terminates the process. As in Kafka, repeated SIGTERMs are harmless: a node can receive one from both
 // "barnabas stop" and its parent "start --nodes" process.

@@ -34,6 +34,7 @@ using Barnabas.Cli.Verbs.Mirror.Legacy;
 using Barnabas.Cli.Verbs.Mirror.Migration;
 using Barnabas.Cli.Verbs.Server;
 using Barnabas.Cli.Verbs.Server.Connect;
+using Barnabas.Cli.Verbs.Server.Registry;
 using Barnabas.Cli.Verbs.Server.Storage;
 using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Configuration;
@@ -189,6 +190,8 @@ internal static class VerbCatalog
             new ZooKeeperVerb(isStart: false)
         ),
         new("zookeeper-shell", "zookeeper-shell", "shows brokers and topics as read-only ZooKeeper paths", () => new ZooKeeperShellVerb()),
+        new("schema-registry-start", "schema-registry-start", "runs a schema registry from a configuration file", () => new SchemaRegistryStartVerb()),
+        new("schema-registry-stop", "schema-registry-stop", "stops this installation's schema registries", () => new SchemaRegistryStopVerb()),
         new("connect-standalone", "connect-standalone", "runs a standalone Connect worker from configuration files", () => new ConnectStandaloneVerb()),
         new("connect-distributed", "connect-distributed", "runs a distributed Connect worker, managed through its REST API", () =>
             new ConnectDistributedVerb()

@@ -26,7 +26,19 @@ internal static class VerbHelp
         ),
         ("Groups", ["groups", "share-groups", "streams-groups", "streams-application-reset"]),
         ("Settings", ["configs", "acls", "delegation-tokens", "features", "client-metrics"]),
-        ("Nodes", ["server-start", "server-stop", "storage", "zookeeper-server-start", "zookeeper-server-stop", "zookeeper-shell"]),
+        (
+            "Nodes",
+            [
+                "server-start",
+                "server-stop",
+                "storage",
+                "zookeeper-server-start",
+                "zookeeper-server-stop",
+                "zookeeper-shell",
+                "schema-registry-start",
+                "schema-registry-stop",
+            ]
+        ),
         ("Cluster", ["cluster", "metadata-quorum", "broker-api-versions", "reassign-partitions", "leader-election", "preferred-replica-election"]),
         ("Disks", ["log-dirs", "dump-log", "metadata-shell", "replica-verification"]),
         ("Connect", ["connect-distributed", "connect-standalone", "connect-plugin-path", "fms"]),

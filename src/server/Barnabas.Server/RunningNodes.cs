@@ -25,16 +25,9 @@ internal static class RunningNodes
         }
     }
 
-    public static List<RunningNode> Find(HostContext context)
-    {
-        var installation = new Installation(context.Home, context.Launcher);
-        if (ProcessTable.IsAvailable)
-            return ProcessTable.Find(installation);
-        // Other PID namespaces can share the registry's directory.
-        return NodeRegistry
-            .Default.Find(installation)
-            .FindAll(node => node.ProcessId != Environment.ProcessId && (OperatingSystem.IsWindows() || NativeProcess.CanSignal(node.ProcessId)));
-    }
+    public static List<RunningNode> Find(HostContext context) => FindProcesses(context).FindAll(process => !process.Command.IsSchemaRegistry);
+
+    public static List<RunningNode> FindSchemaRegistries(HostContext context) => FindProcesses(context).FindAll(process => process.Command.IsSchemaRegistry);
 
     /// <summary>Requests a graceful shutdown of the nodes, and reports those that belong to other users.</summary>
     /// <returns>The nodes that are shutting down.</returns>
@@ -58,4 +51,15 @@ internal static class RunningNodes
     /// <summary>Requests a graceful shutdown of a node that was started with <see cref="ChildLauncher"/>. Returns false if it cannot be reached.</summary>
     public static bool StopChild(HostContext context, int processId) =>
         OperatingSystem.IsWindows() ? Find(context).Exists(node => node.ProcessId == processId && node.TryStop()) : NativeProcess.Terminate(processId);
+
+    private static List<RunningNode> FindProcesses(HostContext context)
+    {
+        var installation = new Installation(context.Home, context.Launcher);
+        if (ProcessTable.IsAvailable)
+            return ProcessTable.Find(installation);
+        // Other PID namespaces can share the registry's directory.
+        return NodeRegistry
+            .Default.Find(installation)
+            .FindAll(node => node.ProcessId != Environment.ProcessId && (OperatingSystem.IsWindows() || NativeProcess.CanSignal(node.ProcessId)));
+    }
 }

@@ -34,4 +34,7 @@ internal static partial class ServerLogMessages
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "Node {NodeId} failed: {Reason}")]
     public static partial void Failed(ILogger logger, int nodeId, string reason);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The schema registry failed to start: {Reason} The node continues without it.")]
+    public static partial void RegistryNotStarted(ILogger logger, string reason);
 }

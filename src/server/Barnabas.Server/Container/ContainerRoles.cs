@@ -9,6 +9,7 @@ internal enum ContainerRole
     Broker,
     ZooKeeper,
     Connect,
+    SchemaRegistry,
 
     /// <summary>No setting identifies the role: apache/kafka and several ZooKeeper images all run without variables.</summary>
     Unspecified,
@@ -27,7 +28,8 @@ internal static partial class ContainerRoles
             "BROKER" => ContainerRole.Broker,
             "ZOOKEEPER" => ContainerRole.ZooKeeper,
             "CONNECT" => ContainerRole.Connect,
-            _ => throw new HostException($"{Variable} must be broker, zookeeper or connect"),
+            "SCHEMA-REGISTRY" => ContainerRole.SchemaRegistry,
+            _ => throw new HostException($"{Variable} must be broker, zookeeper, connect or schema-registry"),
         };
 
     /// <summary>Whether a variable identifies the container as a broker or KRaft controller.</summary>
@@ -53,7 +55,9 @@ internal static partial class ContainerRoles
         var (hasVariables, hasName) = (Has(host, ZooKeeperVariable()), ZooKeeperHostName().IsMatch(host.Name));
         if (HasBrokerVariables(host))
             return hasVariables && hasName ? ContainerRole.ZooKeeper : ContainerRole.Broker;
-        return hasVariables || hasName || ZooKeeperVariables.HasFiles(host, dataDirectory) ? ContainerRole.ZooKeeper : ContainerRole.Unspecified;
+        if (hasVariables || hasName || ZooKeeperVariables.HasFiles(host, dataDirectory))
+            return ContainerRole.ZooKeeper;
+        return Has(host, RegistryVariable()) ? ContainerRole.SchemaRegistry : ContainerRole.Unspecified;
     }
 
     private static bool Has(ContainerHost host, Regex name) => host.Settings.Any(pair => pair.Value.Length > 0 && name.IsMatch(pair.Key));
@@ -66,6 +70,9 @@ internal static partial class ContainerRoles
 
     [GeneratedRegex("^CONNECT_BOOTSTRAP_SERVERS$")]
     private static partial Regex WorkerVariable();
+
+    [GeneratedRegex("^SCHEMA_REGISTRY_(KAFKASTORE_|HOST_NAME$|LISTENERS$)")]
+    private static partial Regex RegistryVariable();
 
     [GeneratedRegex(
         "^ZOO_|^ALLOW_ANONYMOUS_LOGIN$|^ZOOKEEPER_(CLIENT_PORT|SERVER_ID|SERVERS$|TICK_TIME|SECURE_CLIENT_PORT|AUTH_PROVIDER|REQUIRE_CLIENT|SSL_|QUORUM_)"

@@ -19,7 +19,7 @@ internal sealed class JvmOptions
 
     private JvmOptions() { }
 
-    /// <summary>The options of this process. Set once, at process start; empty before that.</summary>
+    /// <summary>The options of this process. Set at process start; empty before that.</summary>
     public static JvmOptions Current { get; set; } = new();
 
     /// <summary>The effective properties: the last definition of each name.</summary>
@@ -53,10 +53,21 @@ internal sealed class JvmOptions
         Read(hasQuoting: false, "KAFKA_HEAP_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_GC_LOG_OPTS", "KAFKA_JMX_OPTS", "KAFKA_LOG4J_OPTS", "KAFKA_OPTS");
         if (isServer)
             Read(hasQuoting: false, "EXTRA_ARGS");
+        if (command == "schema-registry-start")
+            Read(hasQuoting: false, "EXTRA_ARGS", "SCHEMA_REGISTRY_OPTS");
         if (isZooKeeper)
             Read(hasQuoting: false, "SERVER_JVMFLAGS", "JVMFLAGS");
         Read(hasQuoting: true, "_JAVA_OPTIONS");
         return options;
+    }
+
+    /// <summary>Makes these the options of the process. Call it before the first connection.</summary>
+    public void ApplyToProcess()
+    {
+        Current = this;
+        foreach (var property in JvmSecurityProperties.ToExport(this))
+            AppContext.SetData(property.Name, property.Value);
+        KerberosConfigFile.Apply(PathOf(JvmSecurityProperties.KerberosConfig));
     }
 
     /// <summary>Returns a copy in which a property is added or replaced.</summary>

@@ -8,18 +8,25 @@ namespace Barnabas.Server.Processes;
 internal sealed record NodeCommand(string? File, bool IsZooKeeper, string? NodeId = null, string? Roles = null)
 {
     private const string ZooKeeperStart = "zookeeper-server-start";
+    private const string RegistryStart = "schema-registry-start";
     private const string KafkaClass = "kafka.Kafka";
     private const string ZooKeeperClass = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 
-    /// <summary>Whether the arguments of the executable start a node.</summary>
+    /// <summary>Whether the process is a schema registry instead of a Kafka node.</summary>
+    public bool IsSchemaRegistry { get; init; }
+
+    /// <summary>Whether the arguments of the executable start a node or a schema registry.</summary>
     public static bool StartsNode(string[] arguments) =>
-        arguments is ["kafka-server-start" or "server-start" or "start" or ZooKeeperStart, ..]
+        arguments is ["kafka-server-start" or "server-start" or "start" or ZooKeeperStart or RegistryStart, ..]
         || (arguments is ["kafka-run-class" or "run-class", ..] && Array.Exists(arguments, argument => argument is KafkaClass or ZooKeeperClass));
 
     /// <summary>Parses arguments for which <see cref="StartsNode"/> is true.</summary>
     public static NodeCommand Parse(string[] arguments, string workingDirectory)
     {
-        var command = new NodeCommand(null, arguments[0] == ZooKeeperStart || arguments.Contains(ZooKeeperClass));
+        var command = new NodeCommand(null, arguments[0] == ZooKeeperStart || arguments.Contains(ZooKeeperClass))
+        {
+            IsSchemaRegistry = arguments[0] == RegistryStart,
+        };
         for (var i = 1; i < arguments.Length; i++)
         {
             var argument = arguments[i];

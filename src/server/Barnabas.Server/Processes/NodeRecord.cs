@@ -13,18 +13,26 @@ internal sealed record NodeRecord(int ProcessId, string Home, string ResolvedHom
     public const int MaxBytes = 16 * 1024;
 
     private const string ZooKeeper = "zookeeper";
+    private const string SchemaRegistry = "schema-registry";
+
+    private string Kind =>
+        Command.IsZooKeeper ? ZooKeeper
+        : Command.IsSchemaRegistry ? SchemaRegistry
+        : "kafka";
 
     /// <summary>Returns null if the record is incomplete or invalid.</summary>
     public static NodeRecord? Decode(ReadOnlySpan<byte> bytes) =>
         Encoding.UTF8.GetString(bytes).Split('\0') is [var process, var home, var resolved, var file, var kind, var nodeId, var roles, _, ..]
         && int.TryParse(process, NumberStyles.None, CultureInfo.InvariantCulture, out var processId)
-            ? new NodeRecord(processId, home, resolved, new NodeCommand(NullIfEmpty(file), kind == ZooKeeper, NullIfEmpty(nodeId), NullIfEmpty(roles)))
+            ? new NodeRecord(
+                processId,
+                home,
+                resolved,
+                new NodeCommand(NullIfEmpty(file), kind == ZooKeeper, NullIfEmpty(nodeId), NullIfEmpty(roles)) { IsSchemaRegistry = kind == SchemaRegistry }
+            )
             : null;
 
-    public byte[] Encode() =>
-        Encoding.UTF8.GetBytes(
-            $"{ProcessId}\0{Home}\0{ResolvedHome}\0{Command.File}\0{(Command.IsZooKeeper ? ZooKeeper : "kafka")}\0{Command.NodeId}\0{Command.Roles}\0"
-        );
+    public byte[] Encode() => Encoding.UTF8.GetBytes($"{ProcessId}\0{Home}\0{ResolvedHome}\0{Command.File}\0{Kind}\0{Command.NodeId}\0{Command.Roles}\0");
 
     private static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
 }

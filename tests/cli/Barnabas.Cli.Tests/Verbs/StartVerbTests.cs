@@ -18,6 +18,8 @@ public sealed class StartVerbTests : IDisposable
     [InlineData("--nodes 3 --port 0", "--port must be between 1 and 55533 with --nodes 3: controller ports are 10000 higher")]
     [InlineData("--nodes 3 --port 60000", "--port must be between 1 and 55533 with --nodes 3: controller ports are 10000 higher")]
     [InlineData("--plugin-path plugins", "--plugin-path requires --connect")]
+    [InlineData("--nodes 3 --schema-registry", "--schema-registry requires a single node; for a cluster, run schema-registry-start separately")]
+    [InlineData("--schema-registry-listener http://localhost:0", "--schema-registry-listener requires --schema-registry")]
     [InlineData("--nodes 3 --connect", "--connect requires a single node; for a cluster, run connect-distributed.sh separately")]
     public async Task Start_rejects_invalid_cluster_options_with_a_one_line_error(string line, string expected)
     {

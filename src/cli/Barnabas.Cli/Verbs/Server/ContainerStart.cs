@@ -1,6 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Diagnostics.ZooKeeperShell;
 using Barnabas.Cli.Verbs.Server.Connect;
+using Barnabas.Cli.Verbs.Server.Registry;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Configuration;
@@ -20,6 +21,23 @@ namespace Barnabas.Cli.Verbs.Server;
 /// <summary>Connects the container translators to the process, for each role of <c>barnabas start --in-container</c>.</summary>
 internal static class ContainerStart
 {
+    /// <summary>Runs a role other than the broker.</summary>
+    public static Task<int> RunServiceAsync(VerbContext context, ContainerSetup setup, ContainerRole role) =>
+        role switch
+        {
+            ContainerRole.Connect => RunWorkerAsync(context, setup),
+            ContainerRole.SchemaRegistry => RunRegistryAsync(context, setup),
+            _ => RunZooKeeperAsync(context, setup),
+        };
+
+    public static Task<int> RunRegistryAsync(VerbContext context, ContainerSetup setup)
+    {
+        // The role was unknown when the process read its options, so SCHEMA_REGISTRY_OPTS was not applied.
+        JvmSecurityProperties.Check(setup.Jvm, setup.Host.Variables.GetValueOrDefault(JvmSecurityProperties.IgnoreVariable));
+        setup.Jvm.ApplyToProcess();
+        return RegistryRunner.RunAsync(context, setup.Properties, "The SCHEMA_REGISTRY_ environment", setup.Warning);
+    }
+
     public static Task<int> RunWorkerAsync(VerbContext context, ContainerSetup setup)
     {
         const string Source = "The CONNECT_ environment";
@@ -63,6 +81,7 @@ internal static class ContainerStart
         role switch
         {
             ContainerRole.Connect => ConnectVariables.Read(host, JvmOptions.Current),
+            ContainerRole.SchemaRegistry => SchemaRegistryVariables.Read(host),
             ContainerRole.ZooKeeper => ZooKeeperVariables.Read(
                 host,
                 JvmOptions.Parse("zookeeper-server-start", host.Variables.GetValueOrDefault, host.ReadFile),

@@ -5,6 +5,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Cli.Verbs.Server.Connect.Metrics;
+using Barnabas.Cli.Verbs.Server.Registry;
 using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Client;
 using Barnabas.Configuration;
@@ -49,6 +50,8 @@ internal sealed class StartVerb : Verb
         var connect = parser.Flag("connect", "Runs a Kafka Connect worker in the same process.");
         var connectListener = parser.Value("connect-listener", "String: url", "The URL of the Connect worker's REST API.", "http://localhost:8083");
         var pluginPath = parser.Value("plugin-path", "String: directories", "The Connect worker's plugin directories (plugin.path).");
+        var schemaRegistry = parser.Flag("schema-registry", "Runs a schema registry in the same process.");
+        var registryListener = parser.Value("schema-registry-listener", "String: url", "The URL of the schema registry.", "http://localhost:8081");
         var consoleListener = parser.Value(
             "console-listener",
             "String: url",
@@ -66,6 +69,8 @@ internal sealed class StartVerb : Verb
             return 0;
         if (options.Has(printConfig) && (!options.Has(inContainer) || options.IntOf(nodes) > 1))
             throw new VerbException("--print-config requires --in-container and a single node");
+        if (options.Has(registryListener) && !options.Has(schemaRegistry))
+            throw new VerbException("--schema-registry-listener requires --schema-registry");
         ProcessThreading.DisableInlineCompletions();
         var set = options.ValuesOf(overrides).SelectMany(text => (string[])["--override", text]).ToList();
         var folder = Path.GetFullPath(options.Required(data));
@@ -80,6 +85,8 @@ internal sealed class StartVerb : Verb
                 throw new VerbException("--nodes needs a --host that clients can connect to, such as this machine's name or address");
             if (options.Has(connect))
                 throw new VerbException("--connect requires a single node; for a cluster, run connect-distributed.sh separately");
+            if (options.Has(schemaRegistry))
+                throw new VerbException("--schema-registry requires a single node; for a cluster, run schema-registry-start separately");
             if (options.Has(inContainer) && ContainerSettings.Read(ContainerHost.OfProcess(), JvmOptions.Current).Properties.Count > 0)
                 throw new VerbException("--nodes does not read KAFKA_ variables: pass the settings with --override, or run one node per container");
             var shared = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -91,7 +98,9 @@ internal sealed class StartVerb : Verb
         else if (options.Has(pluginPath))
             throw new VerbException("--plugin-path requires --connect");
         var container = options.Has(inContainer) ? ContainerHost.OfProcess() : null;
-        var role = container is null || options.Has(connect) ? ContainerRole.Broker : ContainerRoles.Detect(container, folder);
+        if (container is not null && options.Has(schemaRegistry))
+            SchemaRegistryVariables.RequireNone(container);
+        var role = container is null || options.Has(connect) || options.Has(schemaRegistry) ? ContainerRole.Broker : ContainerRoles.Detect(container, folder);
 
         // A listener without a host binds all addresses and advertises the machine's name.
         var hostName = isOnAllAddresses ? "" : options.Required(host);
@@ -111,20 +120,20 @@ internal sealed class StartVerb : Verb
                 return 0;
             }
             if (!isBroker)
-                return await (role == ContainerRole.Connect ? ContainerStart.RunWorkerAsync(context, setup) : ContainerStart.RunZooKeeperAsync(context, setup));
+                return await ContainerStart.RunServiceAsync(context, setup, role);
         }
         var (resolved, warning) = setup is null
             ? await SingleZooKeeper.OfProcess(context, JvmOptions.Current).ResolveWithDefaultsAsync(properties, defaults, context.Stop)
             : (await ContainerStart.ResolveBrokerAsync(context, setup, defaults), setup.Warning);
         var config = resolved ?? NodeConfiguration.Create(properties, defaults, JvmOptions.Current);
 
-        var (consolePart, connectPart) = ("", "");
+        var (consolePart, connectPart, registryPart) = ("", "", "");
         return await NodeRunner.RunAsync(
             context,
             config,
             setup is null ? "The command line" : "The container's configuration",
             setup is null ? new LogConsole(context.Error, LogLevel.Error, context.IsTerminal) : LogConsole.OfServer(context),
-            node => PrintBanner(context, node, config.LogDirs[0], consolePart + connectPart),
+            node => PrintBanner(context, node, config.LogDirs[0], consolePart + connectPart + registryPart),
             StartOthersAsync,
             setup is null ? new StatusLine(context) : null,
             warning
@@ -144,13 +153,24 @@ internal sealed class StartVerb : Verb
                     services.OfferZooKeeper(ContainerStart.Read(setup.Host, ContainerRole.ZooKeeper, folder));
                 services.Start(node, config, setup.Topics);
             }
+
+            // The embedded REST APIs have no authentication, so a secured node's container publishes them only on request.
+            var isPublished = setup is not null && NodeConsoleAccess.Of(config) is { Notice: null };
+            EmbeddedRegistry? registry = null;
+            if (options.Has(schemaRegistry))
+            {
+                var listener = isPublished && !options.Has(registryListener) ? "http://:8081" : options.Required(registryListener);
+                (registry, var problem) = await EmbeddedRegistry.StartAsync(node.Endpoints, listener, clients, context.Stop);
+                others.Add(registry);
+                registryPart = $"  schemas  {registry?.Url ?? $"the registry does not run: {problem}"}\n";
+            }
             if (consoleUrl is not null && NodeConsoleAccess.Of(config) is { } access)
             {
                 var (console, problem) = await StartConsoleAsync(
                     context,
                     consoleUrl,
                     options.Has(inContainer),
-                    () => NodeConsole.OptionsOf(context, node, access, options.Required(connectListener)),
+                    () => NodeConsole.OptionsOf(context, node, access, options.Required(connectListener)) with { SchemaRegistry = registry?.Client },
                     clients
                 );
                 others.Add(console);
@@ -165,9 +185,7 @@ internal sealed class StartVerb : Verb
             if (options.Has(connect))
             {
                 others.Add(WorkerTelemetry.StartOn(node, config, context.Time, loggers));
-                // The REST API has no authentication, so a secured node publishes it only on request.
-                var isPublished = setup is not null && !options.Has(connectListener) && NodeConsoleAccess.Of(config) is { Notice: null };
-                var listener = isPublished ? "http://:8083" : options.Required(connectListener);
+                var listener = isPublished && !options.Has(connectListener) ? "http://:8083" : options.Required(connectListener);
                 var (worker, problem) = await StartWorkerAsync(context, node, listener, options.ValueOf(pluginPath), clients.Transport, loggers);
                 others.Add(worker);
                 connectPart = problem is null ? $"  connect  {options.Required(connectListener)}\n" : $"  connect  does not run: {problem}\n";

@@ -31,7 +31,13 @@ internal sealed class StopVerb : Verb
         if (selected.Count == 0)
             throw new VerbException("No nodes are running");
         var stopping = RunningNodes.Stop(selected, context.Error);
-        // Wait for the processes to exit, so that a restart finds the ports and directories free.
+        await WaitForExitAsync(context, stopping);
+        return arguments.All(name => stopping.Exists(node => node.Name == name)) ? 0 : 1;
+    }
+
+    /// <summary>Waits for the processes to exit, so that a restart finds the ports and directories free.</summary>
+    public static async Task WaitForExitAsync(VerbContext context, List<RunningNode> stopping)
+    {
         var startedAt = context.Time.GetTimestamp();
         while (stopping.Find(node => node.IsRunning) is { } slow)
         {
@@ -42,6 +48,5 @@ internal sealed class StopVerb : Verb
                 );
             await Task.Delay(PollInterval, context.Time, context.Stop);
         }
-        return arguments.All(name => stopping.Exists(node => node.Name == name)) ? 0 : 1;
     }
 }

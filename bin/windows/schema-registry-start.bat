@@ -1,0 +1,3 @@
+@echo off
+call "%~dp0barnabas.bat" schema-registry-start %*
+exit /b %ERRORLEVEL%

@@ -1,0 +1,67 @@
+using Barnabas.Cli.Verbs.Server.Registry;
+using Barnabas.Server;
+using Barnabas.Server.Container;
+using Barnabas.Server.Processes;
+
+namespace Barnabas.Cli.Tests.Server;
+
+public sealed class SchemaRegistryStartTests
+{
+    private const string Servers = "SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=SASL_SSL://kafka:9093";
+
+    [Theory]
+    [InlineData("SchemaRegistry", Servers)]
+    [InlineData("Unspecified", "SCHEMA_REGISTRY_URL=http://registry:8081")]
+    [InlineData("Broker", Servers, "KAFKA_NODE_ID=1")]
+    [InlineData("SchemaRegistry", Servers, "KAFKA_NODE_ID=1", "BARNABAS_ROLE=schema-registry")]
+    public void Registry_variables_select_the_role_unless_another_role_has_variables(string role, params string[] variables) =>
+        Assert.Equal(role, ContainerRoles.Detect(Host(variables), "/data").ToString());
+
+    [Fact]
+    public void Launcher_variables_and_service_links_are_not_properties() =>
+        Assert.Equal(
+            new Dictionary<string, string> { ["kafkastore.bootstrap.servers"] = "SASL_SSL://kafka:9093", ["listeners"] = "http://0.0.0.0:8081" },
+            SchemaRegistryVariables.Read(Host(Servers, "SCHEMA_REGISTRY_HEAP_OPTS=-Xmx1g", "SCHEMA_REGISTRY_PORT=tcp://10.0.0.1:8081")).Properties
+        );
+
+    [Fact]
+    public void The_embedded_registry_rejects_variables_that_it_would_ignore() =>
+        Assert.Throws<HostException>(() => SchemaRegistryVariables.RequireNone(Host("SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC")));
+
+    [Fact]
+    public void The_JAAS_file_supplies_the_realm_and_the_Kafka_login()
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            File.WriteAllText(
+                file,
+                """
+                Props { org.eclipse.jetty.jaas.spi.PropertyFileLoginModule required file="/users"; };
+                KafkaClient { org.apache.kafka.common.security.plain.PlainLoginModule required username="registry" password="secret"; };
+                """
+            );
+            var setup = SchemaRegistryVariables.Read(
+                Host(Servers, "SCHEMA_REGISTRY_AUTHENTICATION_REALM=Props", $"SCHEMA_REGISTRY_OPTS=-Djava.security.auth.login.config={file}")
+            );
+            RegistryRunner.AddLogins(setup.Properties, setup.Jvm);
+
+            Assert.Contains("/users", setup.Properties["barnabas.rest.jaas.config"]);
+            Assert.Contains("registry", setup.Properties["kafkastore.sasl.jaas.config"]);
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    [Fact]
+    public void The_stop_commands_can_tell_a_registry_from_a_node()
+    {
+        var record = new NodeRecord(1, "/opt", "/opt", NodeCommand.Parse(["schema-registry-start", "a.properties"], "/"));
+        Assert.True(NodeRecord.Decode(record.Encode())!.Command.IsSchemaRegistry);
+    }
+
+    private static ContainerHost Host(params string[] variables) =>
+        new(variables.Select(line => line.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]), [], _ => false, File.ReadAllText);
+}
