@@ -1,4 +1,5 @@
 using Barnabas.Configuration;
+using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
@@ -70,6 +71,16 @@ public sealed class RegistryConverterTests() : ConverterTest("AvroConverter", Sc
         await Assert.ThrowsAsync<DataException>(() => WriteAsync(other));
         await Assert.ThrowsAsync<DataException>(() => ReadAsync([0, 0, 0, 0, 9, 2]));
         Assert.Contains("JsonConverter", (await Assert.ThrowsAsync<DataException>(() => ReadAsync("{}"u8.ToArray()))).Message);
+    }
+
+    [Fact]
+    public async Task JsonConverter_suggests_a_schema_converter_for_a_record_with_a_schema_ID()
+    {
+        var bytes = await WriteAsync(Order);
+        Assert.Contains(
+            "AvroConverter",
+            Assert.Throws<DataException>(() => JsonConverter.WithoutSchemas().ToConnectData("t", ConnectHeaders.Empty, bytes)).Message
+        );
     }
 
     [Fact]

@@ -17,6 +17,7 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
     private const string Login = "app:s3cret-p4ss";
 
     private readonly string _file = Path.GetTempFileName();
+    private bool _isWorkerConverter;
 
     protected override void CleanUp() => System.IO.File.Delete(_file);
 
@@ -32,9 +33,12 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
         await AssertDeliveredAsync(harness);
     }
 
-    [Fact]
-    public async Task Rejected_credentials_fail_the_task_without_skipping_a_record_or_revealing_them()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rejected_credentials_fail_the_task_without_skipping_a_record_or_revealing_them(bool isWorkerConverter)
     {
+        _isWorkerConverter = isWorkerConverter;
         await using var harness = await StartSinkAsync(401);
         var shown = (await harness.WaitForStateAsync(RunState.Failed)).Tasks[0].Trace + harness.Log;
         Assert.Contains("401", shown);
@@ -86,19 +90,17 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
                 await Results.Text($$"""{"message":"{{Login}} {{context.Request.Headers.Authorization}}"}""", statusCode: status).ExecuteAsync(context);
             return true;
         };
-        var harness = await ConnectorHarness.StartAsync(create, new() { Plugins = [() => new AvroConverter()] });
+        string[] converter =
+        [
+            "value.converter=AvroConverter",
+            $"value.converter.schema.registry.url={Registry.Url}",
+            $"value.converter.basic.auth.user.info={Login}",
+            "value.converter.max.retries=0",
+        ];
+        var options = new ConnectorHarnessOptions { Plugins = [() => new AvroConverter()], WorkerProperties = Settings(_isWorkerConverter ? converter : []) };
+        var harness = await ConnectorHarness.StartAsync(create, options);
         await harness.CreateTopicAsync("t", 1);
-        await harness.ConfigureAsync(
-            Settings([
-                $"file={_file}",
-                "errors.tolerance=all",
-                "value.converter=AvroConverter",
-                $"value.converter.schema.registry.url={Registry.Url}",
-                $"value.converter.basic.auth.user.info={Login}",
-                "value.converter.max.retries=0",
-                .. settings,
-            ])
-        );
+        await harness.ConfigureAsync(Settings([$"file={_file}", "errors.tolerance=all", .. _isWorkerConverter ? [] : converter, .. settings]));
         return harness;
     }
 }

@@ -202,12 +202,17 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
         }
         catch (JsonException error)
         {
-            throw Malformed(error);
+            throw Malformed(error, bytes.Span);
         }
     }
 
-    private static DataException Malformed(Exception error) =>
-        new($"Converting byte[] to Kafka Connect data failed due to serialization error: {error.Message}", error);
+    private static DataException Malformed(Exception error, ReadOnlySpan<byte> bytes)
+    {
+        var hint = bytes is [0, _, _, _, _, ..]
+            ? " The data may start with a schema ID, which requires AvroConverter, ProtobufConverter or JsonSchemaConverter."
+            : "";
+        return new($"Converting byte[] to Kafka Connect data failed due to serialization error: {error.Message}{hint}", error);
+    }
 
     private object? ReadWithoutSchema(byte[] bytes)
     {
@@ -218,7 +223,7 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
-            throw Malformed(error);
+            throw Malformed(error, bytes);
         }
     }
 

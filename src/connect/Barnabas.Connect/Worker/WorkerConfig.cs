@@ -306,7 +306,7 @@ public sealed class WorkerConfig
     private WorkerConfig(ConfigValues values, bool isDistributed, SecretMask startupMask)
     {
         StartupMask = startupMask;
-        PasswordMask = new SecretMask(SecretPatterns.Passwords(values.Originals, Common));
+        PasswordMask = new SecretMask(SecretPatterns.Passwords(values.Originals, Common).Concat(SecretPatterns.BasicCredentials(values.Originals, Common)));
         Values = values;
         IsDistributed = isDistributed;
     }
