@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.IO.Hashing;
 using Barnabas.Protocol.Buffers;
 using Barnabas.Protocol.Records;
 using K4os.Compression.LZ4;
@@ -41,14 +40,14 @@ internal static class Lz4Frame
             var data = Take(ref source, size & ~Uncompressed);
             if (data.Length > header.BlockBytes)
                 throw Invalid($"block size {data.Length} exceeds the frame's maximum of {header.BlockBytes} bytes");
-            if (header.HasBlockChecksums && ReadUInt32(ref source) != XxHash32.HashToUInt32(data))
+            if (header.HasBlockChecksums && ReadUInt32(ref source) != Lz4Checksum.Compute(data))
                 throw Invalid("block checksum mismatch");
             if ((size & Uncompressed) != 0)
                 destination.Write(data);
             else
                 Decode(data, header, start, destination);
         }
-        if (header.HasContentChecksum && ReadUInt32(ref source) != XxHash32.HashToUInt32(destination.WrittenSpan[start..]))
+        if (header.HasContentChecksum && ReadUInt32(ref source) != Lz4Checksum.Compute(destination.WrittenSpan[start..]))
             throw Invalid("content checksum mismatch");
         if (header.ContentBytes is { } expected && expected != (ulong)(destination.WrittenBytes - start))
             throw Invalid($"the content has {destination.WrittenBytes - start} bytes, but the frame declares {expected}");
@@ -111,7 +110,7 @@ internal static class Lz4Frame
             var (flags, descriptor) = (source[0], source[1]);
             var (hasSize, hasDictionary) = ((flags & 0x08) != 0, (flags & 0x01) != 0);
             var bytes = Take(ref source, 2u + (hasSize ? 8u : 0) + (hasDictionary ? 4u : 0));
-            if (Take(ref source, 1)[0] != (byte)(XxHash32.HashToUInt32(bytes) >> 8))
+            if (Take(ref source, 1)[0] != (byte)(Lz4Checksum.Compute(bytes) >> 8))
                 throw Invalid("frame header checksum mismatch");
             var blockId = (descriptor >> 4) & 7;
             if (flags >> 6 != 1 || (flags & 0x02) != 0 || (descriptor & 0x8f) != 0 || blockId < SmallestBlockId)
