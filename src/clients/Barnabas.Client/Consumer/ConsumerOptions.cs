@@ -171,6 +171,9 @@ public sealed record ConsumerOptions : ClientOptions
     /// <summary>The decompressed size at which a poll ends.</summary>
     internal long MaxPollBytes => Math.Max(FetchMaxBytes, 1024 * 1024);
 
+    /// <summary>Whether fetch responses fit the arrays of <see cref="Protocol.Buffers.ByteArrayPool"/>, which does not retain one for each thread.</summary>
+    internal bool HasSmallFetches { get; init; }
+
     /// <summary>Overrides <see cref="AssignmentStrategies"/>, for a streams application.</summary>
     internal Assignors.IPartitionAssignor? Assignor { get; init; }
 

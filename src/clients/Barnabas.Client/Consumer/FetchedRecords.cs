@@ -1,4 +1,5 @@
 using Barnabas.Client.Consumer.Fetching;
+using Barnabas.Client.Producer;
 using Barnabas.Client.Telemetry;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
@@ -33,7 +34,7 @@ internal sealed class FetchedRecords(FetchedPartition fetched, ConsumerOptions o
     /// <exception cref="KafkaException">The batch is corrupt.</exception>
     public bool MoveNext()
     {
-        if (_isDone || Count == options.MaxPollRecords || _bytes >= options.MaxPollBytes)
+        if (_isDone || Count >= options.MaxPollRecords || _bytes >= options.MaxPollBytes)
             return false;
         _isDone = !fetched.MoveNext();
         if (_isDone)
@@ -41,6 +42,22 @@ internal sealed class FetchedRecords(FetchedPartition fetched, ConsumerOptions o
         Count++;
         _bytes += fetched.RecordMemoryBytes;
         return true;
+    }
+
+    /// <summary>
+    /// Reads the whole batch that begins with <see cref="Current"/>, which then becomes invalid. Returns null, and reads nothing, if no batch begins here or it
+    /// cannot be forwarded to the topic.
+    /// </summary>
+    public ForwardedBatch? TryReadBatch(BatchForwarding forwarding, string topic)
+    {
+        if (!fetched.IsAtBatchStart || fetched.Batch.RecordCount > options.MaxPollRecords)
+            return null;
+        if (forwarding.TryCopy(topic, fetched.Batch, fetched.Records) is not { } batch)
+            return null;
+        Count += batch.RecordCount - 1;
+        _bytes += batch.SizeInBytes;
+        fetched.LeaveBatch();
+        return batch;
     }
 
     public void Dispose()

@@ -21,8 +21,8 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
     {
         ClientId = options.ClientId,
         RequestTimeout = options.RequestTimeout,
-        // Fetch responses are larger than the arrays that ByteArrayPool retains, and the shared pool trims itself automatically.
-        Frames = options is ConsumerOptions ? ArrayPool<byte>.Shared : ByteArrayPool.Instance,
+        // Fetch responses are usually larger than the arrays that ByteArrayPool retains, and the shared pool trims itself automatically.
+        Frames = options is ConsumerOptions { HasSmallFetches: false } ? ArrayPool<byte>.Shared : ByteArrayPool.Instance,
     };
 
     private readonly ITransport _transport = environment.Transport.WithBuffers(options.ReceiveBufferBytes, options.SendBufferBytes);

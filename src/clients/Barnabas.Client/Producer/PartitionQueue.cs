@@ -68,8 +68,7 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
         neededBytes = 0;
         lock (_gate)
         {
-            if (accumulator.IsClosed)
-                throw new ObjectDisposedException("Producer", "Cannot perform operation after producer has been closed");
+            ThrowIfClosed();
             var ratio = Topic.CompressionRatio.Estimate;
             if (_open is { } open)
             {
@@ -93,6 +92,23 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
         }
         filled?.Seal();
         return result;
+    }
+
+    /// <summary>Closes the open batch and appends a forwarded one, which takes over the reservation.</summary>
+    public void Append(ForwardedBatch forwarded, IDeliveryHandler handler, Func<int, object?> stateOf, long nowMs, ref int reservedBytes)
+    {
+        ProducerBatch? closed;
+        lock (_gate)
+        {
+            ThrowIfClosed();
+            closed = Close();
+            var batch = new ProducerBatch(this, forwarded, handler, stateOf, reservedBytes, _nextOrder, nowMs);
+            _nextOrder += batch.RecordCount;
+            _waiting.AddLast(batch);
+            accumulator.Add(batch);
+            reservedBytes = 0;
+        }
+        closed?.Seal();
     }
 
     /// <summary>Waits for any append in progress.</summary>
@@ -175,6 +191,12 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
             _isActive = false;
             return true;
         }
+    }
+
+    private void ThrowIfClosed()
+    {
+        if (accumulator.IsClosed)
+            throw new ObjectDisposedException("Producer", "Cannot perform operation after producer has been closed");
     }
 
     private AppendResult Appended(ProducerBatch batch, bool isNew, ProducerBatch? filled)

@@ -84,7 +84,7 @@ public sealed partial class Producer<TKey, TValue>
             _transactions?.OnProduce();
             if (TryEnqueueNow(record, handler, state))
                 return default;
-            var taken = EnqueueSlowlyAsync(Copy(record), handler, state, cancellationToken);
+            var taken = EnqueueCopyAsync(Copy(record), handler, state, cancellationToken);
             return new ValueTask(traced is null ? taken : AfterAsync(taken, traced));
         }
         catch (Exception e)
@@ -328,42 +328,45 @@ public sealed partial class Producer<TKey, TValue>
         }
     }
 
-    private async Task EnqueueSlowlyAsync(
-        ProducerRecord<byte[]?, byte[]?> record,
-        IDeliveryHandler? handler,
-        object? state,
-        CancellationToken cancellationToken
-    )
+    private Task EnqueueCopyAsync(ProducerRecord<byte[]?, byte[]?> record, IDeliveryHandler? handler, object? state, CancellationToken cancellationToken) =>
+        EnqueueSlowlyAsync(
+            record.Topic,
+            record.Partition,
+            (queues, ref reserved, out needed) => TryEnqueueCopy(record, queues, handler, state, ref reserved, out needed),
+            cancellationToken
+        );
+
+    private async Task EnqueueSlowlyAsync(string name, int? wanted, AppendAttempt tryAppend, CancellationToken cancellationToken)
     {
         OneThread.LeaveCallersContext();
         var aborted = _transactions?.Aborted ?? default;
         using var block = new MaxBlockDeadline(_options.MaxBlock, _cluster.Time, cancellationToken, _closing.Token, aborted);
-        var queues = _accumulator.Topic(record.Topic);
+        var queues = _accumulator.Topic(name);
         using var place = queues.SendLock.Enter();
         AsyncFifoLock.Place? partitionPlace = null;
         var reserved = 0;
         try
         {
-            await WaitForTurnAsync(place.Turn, record, block);
-            if (record.Partition is { } partition && await MustWaitForPartitionAsync(record.Topic, partition, queues, block))
+            await WaitForTurnAsync(place.Turn, name, wanted, block);
+            if (wanted is { } partition && await MustWaitForPartitionAsync(name, partition, queues, block))
             {
                 partitionPlace = queues.MissingPartitions.Enter(partition);
                 place.Dispose();
-                await WaitForTurnAsync(partitionPlace.Turn, record, block);
+                await WaitForTurnAsync(partitionPlace.Turn, name, wanted, block);
             }
             while (true)
             {
                 _transactions?.OnProduceAfterWait();
-                switch (TryEnqueueCopy(record, queues, handler, state, ref reserved, out var needed))
+                switch (tryAppend(queues, ref reserved, out var needed))
                 {
                     case EnqueueStatus.Taken:
                         return;
                     case EnqueueStatus.NeedsMetadata:
-                        await WaitForPartitionAsync(record, block);
+                        await WaitForPartitionAsync(name, wanted, block);
                         break;
                     case EnqueueStatus.NeedsTurn:
-                        var count = _cluster.Metadata.Current.Topics.GetValueOrDefault(record.Topic)?.Partitions.Count ?? 0;
-                        await WaitForTurnAsync(queues.MissingPartitions.WhenDrained(count), record, block);
+                        var count = _cluster.Metadata.Current.Topics.GetValueOrDefault(name)?.Partitions.Count ?? 0;
+                        await WaitForTurnAsync(queues.MissingPartitions.WhenDrained(count), name, wanted, block);
                         break;
                     default:
                         await ReserveAsync(needed - reserved, block);
@@ -399,7 +402,7 @@ public sealed partial class Producer<TKey, TValue>
         return partition >= topic.Partitions.Count || queues.MissingPartitions.HasWaiters(partition, topic.Partitions.Count);
     }
 
-    private async Task WaitForTurnAsync(Task turn, ProducerRecord<byte[]?, byte[]?> record, MaxBlockDeadline block)
+    private async Task WaitForTurnAsync(Task turn, string name, int? wanted, MaxBlockDeadline block)
     {
         try
         {
@@ -408,34 +411,34 @@ public sealed partial class Producer<TKey, TValue>
         catch (OperationCanceledException) when (block.IsExpired)
         {
             // The sends ahead of this one are waiting for the same thing.
-            var topic = _cluster.Metadata.Current.Topics.GetValueOrDefault(record.Topic);
-            if (record.Partition >= topic?.Partitions.Count)
-                throw PartitionTimedOut(record.Partition, topic);
+            var topic = _cluster.Metadata.Current.Topics.GetValueOrDefault(name);
+            if (wanted >= topic?.Partitions.Count)
+                throw PartitionTimedOut(wanted, topic);
             throw new KafkaTimeoutException(
                 topic is not null
                     ? $"Failed to allocate memory within the configured max blocking time {_options.MaxBlock.TotalMilliseconds:0} ms."
-                    : $"Topic {record.Topic} not present in metadata after {_options.MaxBlock.TotalMilliseconds:0} ms.{_cluster.Metadata.DescribeOutage()}"
+                    : $"Topic {name} not present in metadata after {_options.MaxBlock.TotalMilliseconds:0} ms.{_cluster.Metadata.DescribeOutage()}"
             );
         }
     }
 
-    private async Task WaitForPartitionAsync(ProducerRecord<byte[]?, byte[]?> record, MaxBlockDeadline block)
+    private async Task WaitForPartitionAsync(string name, int? wanted, MaxBlockDeadline block)
     {
-        var topic = await WaitForTopicAsync(record.Topic, block);
+        var topic = await WaitForTopicAsync(name, block);
         try
         {
-            while (topic.Partitions.Count <= (record.Partition ?? 0))
+            while (topic.Partitions.Count <= (wanted ?? 0))
             {
                 var snapshot = await _cluster.Metadata.RefreshAsync(block.Token);
-                if (snapshot.Topics.TryGetValue(record.Topic, out var renewed))
+                if (snapshot.Topics.TryGetValue(name, out var renewed))
                     topic = renewed;
-                if (topic.Partitions.Count <= (record.Partition ?? 0))
+                if (topic.Partitions.Count <= (wanted ?? 0))
                     await Task.Delay(_options.RetryBackoff, _cluster.Time, block.Token);
             }
         }
         catch (OperationCanceledException) when (block.IsExpired)
         {
-            throw PartitionTimedOut(record.Partition, topic);
+            throw PartitionTimedOut(wanted, topic);
         }
     }
 
@@ -449,7 +452,13 @@ public sealed partial class Producer<TKey, TValue>
     {
         try
         {
-            await _accumulator.Memory.ReserveAsync(bytes, block.Token);
+            if (_accumulator.Memory.TryReserve(bytes))
+                return;
+            var reservation = _accumulator.Memory.ReserveAsync(bytes, block.Token);
+
+            // The sender ends the linger time once it sees a waiter.
+            _accumulator.Signal.Set();
+            await reservation;
         }
         catch (OperationCanceledException) when (block.IsExpired)
         {
@@ -466,6 +475,8 @@ public sealed partial class Producer<TKey, TValue>
         if (_cluster.Metadata.Current.Topics.ContainsKey(topic))
             _ = _cluster.Metadata.GetTopicAsync(topic, CancellationToken.None).AsTask();
     }
+
+    private delegate EnqueueStatus AppendAttempt(TopicQueues queues, ref int reservedBytes, out int neededBytes);
 
     private enum EnqueueStatus
     {

@@ -15,14 +15,18 @@ internal sealed class ProducerBatch
     private const int InitialHandlers = 16;
 
     // Many large batches can be queued. The shared pool retains more large arrays than ByteArrayPool and trims itself automatically.
-    private static readonly BufferPool Buffers = new(ArrayPool<byte>.Shared, BufferPool.DefaultMaxDecompressedBytes);
+    internal static readonly BufferPool Buffers = new(ArrayPool<byte>.Shared, BufferPool.DefaultMaxDecompressedBytes);
 
     private readonly Lock _sealing = new();
-    private readonly RecordBatchBuilder _builder;
+
+    // Exactly one of these two owns the bytes.
+    private readonly RecordBatchBuilder? _builder;
+    private readonly ForwardedBatch? _forwarded;
+
     private readonly int _targetBytes;
     private readonly CompressionType _compression;
     private readonly bool _isTransactional;
-    private PendingDelivery[] _deliveries = ArrayPool<PendingDelivery>.Shared.Rent(InitialHandlers);
+    private PendingDelivery[] _deliveries;
     private Memory<byte> _bytes;
     private TaskCompletionSource? _done;
     private bool _sendEndUnknown;
@@ -40,6 +44,26 @@ internal sealed class ProducerBatch
         _compression = options.Codec.Type;
         _isTransactional = options.IsTransactional;
         _builder = new RecordBatchBuilder(options, Math.Max(targetBytes, RecordBatchLayout.HeaderBytes), Buffers);
+        _deliveries = ArrayPool<PendingDelivery>.Shared.Rent(InitialHandlers);
+    }
+
+    /// <summary>Creates a sealed batch from a forwarded one.</summary>
+    public ProducerBatch(
+        PartitionQueue queue,
+        ForwardedBatch forwarded,
+        IDeliveryHandler handler,
+        Func<int, object?> stateOf,
+        int reservedBytes,
+        long order,
+        long createdMs
+    )
+    {
+        (Queue, ReservedBytes, Order, CreatedMs) = (queue, reservedBytes, order, createdMs);
+        (_forwarded, _bytes, _deliveries) = (forwarded, forwarded.Bytes.WrittenMemory, forwarded.Deliveries);
+        CompressionRatio = (double)(forwarded.SizeInBytes - RecordBatchLayout.HeaderBytes) / forwarded.UncompressedBytes;
+        var state = new DeferredState(order, stateOf);
+        foreach (ref var delivery in _deliveries.AsSpan(0, forwarded.RecordCount))
+            delivery = delivery with { Handler = handler, State = state };
     }
 
     public PartitionQueue Queue { get; }
@@ -63,9 +87,11 @@ internal sealed class ProducerBatch
     /// <summary>The error of the last attempt. Sender loop only.</summary>
     public KafkaException? LastError { get; set; }
 
-    public int RecordCount => _builder.RecordCount;
+    public int RecordCount => _forwarded?.RecordCount ?? Builder.RecordCount;
 
-    public int SizeInBytes => _builder.SizeInBytes;
+    public int SizeInBytes => _forwarded?.SizeInBytes ?? Builder.SizeInBytes;
+
+    public bool IsForwarded => _forwarded is not null;
 
     public bool IsFull { get; private set; }
 
@@ -80,14 +106,16 @@ internal sealed class ProducerBatch
 
     public double CompressionRatio { get; private set; } = 1;
 
+    private RecordBatchBuilder Builder => _builder ?? throw new InvalidOperationException("A forwarded batch cannot be modified.");
+
     /// <summary>Appends a record if it fits. The first record always fits.</summary>
     public bool TryAppend(in SerializedRecord record, double compressionRatio, BufferMemory memory)
     {
         if (RecordCount > 0)
         {
-            if (_builder.EstimatedSizeInBytes(compressionRatio) + (long)record.UpperBoundBytes > _targetBytes)
+            if (Builder.EstimatedSizeInBytes(compressionRatio) + (long)record.UpperBoundBytes > _targetBytes)
                 return false;
-            var missing = _builder.UncompressedSizeInBytes + (long)record.UpperBoundBytes - ReservedBytes;
+            var missing = Builder.UncompressedSizeInBytes + (long)record.UpperBoundBytes - ReservedBytes;
             if (missing > 0)
             {
                 var growth = (int)Math.Max(missing, _targetBytes);
@@ -105,19 +133,21 @@ internal sealed class ProducerBatch
             record.Headers,
             new PendingDelivery(record.Handler, record.State, record.Timestamp, record.KeyBytes, record.ValueBytes)
         );
-        IsFull = _builder.EstimatedSizeInBytes(compressionRatio) >= _targetBytes;
+        IsFull = Builder.EstimatedSizeInBytes(compressionRatio) >= _targetBytes;
         return true;
     }
 
     /// <summary>Compresses the batch once. If the codec fails, this and all later calls throw its exception.</summary>
     public void Seal()
     {
+        if (IsForwarded)
+            return;
         lock (_sealing)
         {
-            var before = _builder.UncompressedSizeInBytes - RecordBatchLayout.HeaderBytes;
-            _builder.Seal();
+            var before = Builder.UncompressedSizeInBytes - RecordBatchLayout.HeaderBytes;
+            Builder.Seal();
             if (_compression != CompressionType.None && before > 0)
-                CompressionRatio = (double)(_builder.SizeInBytes - RecordBatchLayout.HeaderBytes) / before;
+                CompressionRatio = (double)(Builder.SizeInBytes - RecordBatchLayout.HeaderBytes) / before;
         }
     }
 
@@ -127,7 +157,7 @@ internal sealed class ProducerBatch
         get
         {
             if (_bytes.IsEmpty)
-                _bytes = _builder.Build();
+                _bytes = Builder.Build();
             return _bytes;
         }
     }
@@ -138,7 +168,7 @@ internal sealed class ProducerBatch
         BaseSequence = baseSequence;
         if (_bytes.IsEmpty)
         {
-            _builder.SetProducerState(producerId, producerEpoch, baseSequence, _isTransactional);
+            Builder.SetProducerState(producerId, producerEpoch, baseSequence, _isTransactional);
             return;
         }
         // A send whose completion was not observed may still be reading the old bytes.
@@ -178,7 +208,8 @@ internal sealed class ProducerBatch
             );
             try
             {
-                handler.OnDelivery(report, error, delivery.State);
+                var state = delivery.State is DeferredState deferred ? deferred.StateOf((int)(Order + i - deferred.FirstOrder)) : delivery.State;
+                handler.OnDelivery(report, error, state);
             }
             catch (Exception e)
             {
@@ -212,9 +243,14 @@ internal sealed class ProducerBatch
             return 0;
         _released = true;
         if (_sendEndUnknown)
-            _builder.Abandon();
+        {
+            _builder?.Abandon();
+        }
         else
-            _builder.Dispose();
+        {
+            _builder?.Dispose();
+            _forwarded?.Bytes.Dispose();
+        }
         return ReservedBytes;
     }
 
@@ -232,7 +268,7 @@ internal sealed class ProducerBatch
         {
             var headers = record.HeaderCount == 0 ? null : record.Headers.ToArray();
             var bound = RecordSizes.RecordSizeUpperBound(record.KeySizeInBytes, record.ValueSizeInBytes, headers);
-            if (last is null || last._builder.UncompressedSizeInBytes + (long)bound > targetBytes)
+            if (last is null || last.Builder.UncompressedSizeInBytes + (long)bound > targetBytes)
             {
                 last = new ProducerBatch(Queue, options, targetBytes, reserved, Order + index, CreatedMs) { Attempts = Attempts, Number = Number };
                 reserved = 0;
@@ -282,7 +318,7 @@ internal sealed class ProducerBatch
     )
     {
         var index = RecordCount;
-        _builder.Append(timestamp, hasKey, key, hasValue, value, headers);
+        Builder.Append(timestamp, hasKey, key, hasValue, value, headers);
         if (index == _deliveries.Length)
         {
             var larger = ArrayPool<PendingDelivery>.Shared.Rent(index * 2);

@@ -137,6 +137,12 @@ public sealed record ProducerOptions : ClientOptions
     /// <summary>Whether a batch with invalid records is split and retried, so that only those fail. By default the whole batch fails, as in Java.</summary>
     internal bool IsolatesInvalidRecords { get; init; }
 
+    /// <summary>
+    /// Whether each partition has at most one batch in flight. Its results are then reported in order even after a retry, while the requests for different
+    /// partitions still overlap.
+    /// </summary>
+    internal bool SendsOneBatchPerPartition { get; init; }
+
     /// <summary>Whether metadata requests let the broker create missing topics, as those of Java's producer always do.</summary>
     internal bool AllowAutoCreateTopics { get; init; } = true;
 

@@ -42,16 +42,18 @@ internal sealed class RecordAccumulator(ProducerOptions options, Random random)
     {
         var result = queue.TryAppend(record, nowMs, ref reservedBytes, out neededBytes);
         if (result is { } appended && (appended.IsNewBatch || appended.CompletedBatch))
-        {
-            if (queue.TryActivate())
-                _activated.Enqueue(queue);
-            Signal.Set();
-        }
+            Activate(queue);
         else if (result is null)
-        {
             Signal.Set();
-        }
         return result;
+    }
+
+    /// <summary>Notifies the sender loop that a queue has a new or completed batch.</summary>
+    public void Activate(PartitionQueue queue)
+    {
+        if (queue.TryActivate())
+            _activated.Enqueue(queue);
+        Signal.Set();
     }
 
     /// <summary>Whether new records are rejected.</summary>

@@ -85,6 +85,12 @@ internal sealed partial class Sender
             ErrorCode.TransactionalIdAuthorizationFailed => TransactionErrors.IdNotAuthorized(_options.TransactionalId),
             _ => partitionResponse.ErrorCode.ToException(partitionResponse.ErrorMessage),
         };
+        if (batch.IsForwarded && !batch.IsDone && RejectsSizeOrEncoding(partitionResponse))
+        {
+            batch.Queue.Topic.HasRejectedForwardedBatch = true;
+            Split(batch);
+            return;
+        }
         if (_options.IsolatesInvalidRecords && !batch.IsDone && MayContainValidRecords(batch, partitionResponse))
         {
             Split(batch);
@@ -97,6 +103,9 @@ internal sealed partial class Sender
         }
         HandleError(batch, error, TakeNewLeader(batch.Queue.Partition, partitionResponse, response), now);
     }
+
+    private static bool RejectsSizeOrEncoding(ProduceResponse.PartitionProduceResponse response) =>
+        response.ErrorCode is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord && response.RecordErrors.Count == 0;
 
     private static bool MayContainValidRecords(ProducerBatch batch, ProduceResponse.PartitionProduceResponse response) =>
         response.ErrorCode is ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp or ErrorCode.RecordListTooLarge

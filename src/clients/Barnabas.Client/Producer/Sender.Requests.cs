@@ -65,6 +65,8 @@ internal sealed partial class Sender
             wakeMs = Math.Min(wakeMs, dueMs);
             return false;
         }
+        if (_options.SendsOneBatchPerPartition)
+            return queue.OnWireCount == 0;
         // A non-idempotent producer can preserve order only by sending one request at a time.
         return _options.IsIdempotent || _options.MaxInFlightRequests > 1 || queue.OnWireCount == 0;
     }

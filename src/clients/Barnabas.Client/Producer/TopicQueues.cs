@@ -20,6 +20,9 @@ internal sealed class TopicQueues(string topic, RecordAccumulator accumulator, S
 
     public CompressionRatio CompressionRatio { get; } = new();
 
+    /// <summary>Whether a broker has rejected the size or encoding of a forwarded batch, which ends forwarding to this topic. Set by the sender loop.</summary>
+    public bool HasRejectedForwardedBatch { get; set; }
+
     public StickyPartition Sticky { get; } = sticky;
 
     public int Length(int partition)

@@ -1,3 +1,5 @@
+using Barnabas.Client.Producer;
+
 namespace Barnabas.Connect.Records;
 
 /// <summary>A record for Kafka, with its position in the source. A record with neither a partition nor an offset has no position.</summary>
@@ -11,4 +13,12 @@ public sealed record SourceRecord : ConnectRecord
 
     /// <summary>Whether only the offset is committed: the record is neither transformed nor sent.</summary>
     internal bool IsOffsetOnly { get; init; }
+
+    /// <summary>The batch that is sent instead of a key and a value, or null. <see cref="SourceOffset"/> is then the offset of its last record.</summary>
+    internal SourceBatch? Batch { get; init; }
 }
+
+/// <summary>Records from another Kafka partition that bypass the converters.</summary>
+/// <param name="Records">A batch from <see cref="Sdk.SourceTaskContext.Forwarding"/>.</param>
+/// <param name="OffsetOf">Returns the source offset for a record index. Thread-safe.</param>
+internal sealed record SourceBatch(ForwardedBatch Records, Func<int, IReadOnlyDictionary<string, object?>> OffsetOf);

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Barnabas.Client;
+using Barnabas.Client.Producer;
 using Barnabas.Connect.Records;
 using Microsoft.Extensions.Logging;
 
@@ -104,6 +105,9 @@ public sealed record SourceTaskContext
 
     /// <summary>Whether the worker writes the task's records in transactions.</summary>
     internal bool IsExactlyOnce { get; init; }
+
+    /// <summary>Creates the batches for <see cref="SourceRecord.Batch"/>; null if a transform, a converter or a callback needs each record.</summary>
+    internal BatchForwarding? Forwarding { get; init; }
 
     /// <summary>Waits for the ID of the cluster that the worker writes the task's records to; null if the task has no worker.</summary>
     internal Func<CancellationToken, Task<string?>> FindClusterId { get; init; } = _ => Task.FromResult<string?>(null);

@@ -200,6 +200,15 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
         return accepted.IsCompleted ? accepted : WatchSendAsync(accepted, record.Topic);
     }
 
+    /// <summary>Passes a record's <see cref="SourceRecord.Batch"/> to the producer. The handler is called for each record of that batch.</summary>
+    private protected async ValueTask ForwardAsync(SourceRecord record, IDeliveryHandler handler, Func<RecordOrigin, SentRecord> stateOf)
+    {
+        await Conversion.UseTopicAsync(record.Topic, Sending);
+        var target = new TopicPartition(record.Topic, record.Partition!.Value);
+        var accepted = Setup.Producer.ForwardAsync(target, record.Batch!.Records, handler, index => stateOf(RecordOrigin.Of(record, index)), Sending);
+        await WatchSendAsync(new ValueTask(accepted), record.Topic);
+    }
+
     /// <summary>Calls <see cref="SourceTask.CommitRecordAsync"/> for the acknowledged records at the start of the queue, and removes them.</summary>
     private protected async ValueTask CommitRecordsAsync(Queue<SentRecord> sent)
     {
@@ -254,6 +263,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             WaitsFor = Waits.SetPluginReason,
             Warns = Waits.Warn,
             FindClusterId = FindClusterIdAsync,
+            Forwarding = Setup.Pipeline.PreservesBytes && !WantsRecordCommits ? Setup.Producer.CreateForwarding() : null,
         };
         return Services is { } services ? context with { ClientEnvironment = services.Clients, Metrics = services.Metrics } : context;
     }
@@ -306,14 +316,14 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     }
 
     /// <summary>A record that was passed to the producer or dropped. The producer's thread acknowledges it.</summary>
-    private protected class SentRecord(SourceRecord record, bool keepsRecord)
+    private protected class SentRecord(RecordOrigin origin, SourceRecord? record)
     {
         private volatile bool _isAcknowledged;
 
-        public RecordOrigin Origin { get; } = RecordOrigin.Of(record);
+        public RecordOrigin Origin => origin;
 
         /// <summary>Null unless the plugin needs it. Records that stay in memory until their acknowledgement make garbage collection expensive.</summary>
-        public SourceRecord? Record { get; } = keepsRecord ? record : null;
+        public SourceRecord? Record => record;
 
         public RecordPlace? Place { get; private set; }
 

@@ -118,15 +118,19 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
         for (var i = 0; i < records.Count; i++)
         {
             var record = records[i];
-            var sent = WantsRecordCommits || Journal is not null ? new SentRecord(record, WantsRecordCommits) : null;
-            if (await Conversion.ConvertAsync(record, Sending) is { } converted)
+            var sent = WantsRecordCommits || Journal is not null ? new SentRecord(RecordOrigin.Of(record), WantsRecordCommits ? record : null) : null;
+            var converted = record.Batch is null ? await Conversion.ConvertAsync(record, Sending) : null;
+            if (converted is not null || record.Batch is not null)
             {
-                if (converted.Topic == _transactions.OffsetsTopic)
+                if ((converted?.Topic ?? record.Topic) == _transactions.OffsetsTopic)
                     throw new ConnectException("Source tasks may not produce to their own offsets topics when exactly-once support is enabled");
                 Begin();
                 try
                 {
-                    await EnqueueAsync(converted, this, sent);
+                    if (converted is { } single)
+                        await EnqueueAsync(single, this, sent);
+                    else
+                        await ForwardAsync(record, this, static origin => new SentRecord(origin, null));
                 }
                 catch (KafkaException error) when (_rejection is not null || IsCausedByRecord(error))
                 {

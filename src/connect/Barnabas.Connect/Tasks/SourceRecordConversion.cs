@@ -38,16 +38,19 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
             ReportSkipped(RecordOrigin.Of(record), failure);
         else if (result is null)
             Journal?.OnDropped(record.SourceOffset, null);
-        if (result is not { } converted)
-            return null;
-        if (_reportedTopics.Contains(converted.Topic))
-            return converted;
-        uses(converted.Topic);
-        if (!_existingTopics.Contains(converted.Topic))
-            await setup.Topics.EnsureAsync(converted.Topic, cancellationToken);
-        _existingTopics.Add(converted.Topic);
-        _reportedTopics.Add(converted.Topic);
-        return converted;
+        if (result is { Topic: var topic } && !_reportedTopics.Contains(topic))
+            await UseTopicAsync(topic, cancellationToken);
+        return result;
+    }
+
+    /// <summary>Reports a topic as active, and creates it if it is missing.</summary>
+    public async ValueTask UseTopicAsync(string topic, CancellationToken cancellationToken)
+    {
+        uses(topic);
+        if (!_existingTopics.Contains(topic))
+            await setup.Topics.EnsureAsync(topic, cancellationToken);
+        _existingTopics.Add(topic);
+        _reportedTopics.Add(topic);
     }
 
     /// <summary>Reports each topic again with its next record, because the list of active topics may have been reset.</summary>

@@ -27,6 +27,10 @@ public sealed record TaskPipeline
     /// <summary>The transforms.</summary>
     public required TransformationChain Transforms { get; init; }
 
+    /// <summary>Whether serialized records pass through unchanged.</summary>
+    internal bool PreservesBytes =>
+        Transforms.Instances.Count == 0 && KeyConverter is ByteArrayConverter && ValueConverter is ByteArrayConverter && HeaderConverter is ByteArrayConverter;
+
     /// <summary>Creates the pipeline of a connector's task. The worker's converters apply unless the connector names its own. Runs plugin code.</summary>
     /// <exception cref="ConfigException">A name or value is not valid.</exception>
     public static TaskPipeline Create(IReadOnlyDictionary<string, string> connector, WorkerConfig worker, PluginCatalog plugins)

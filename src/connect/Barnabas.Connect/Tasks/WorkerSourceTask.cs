@@ -114,13 +114,19 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
     {
         if (records.Count == 0)
             return;
-        var batch = _batches.Begin(records.Count);
+        var batch = _batches.Begin(records.Sum(static record => record.Batch?.Records.RecordCount ?? 1));
         for (var i = 0; i < records.Count; i++)
         {
             if (_sendFailure is { } failure)
                 throw failure;
-            var sent = new BatchRecord(records[i], WantsRecordCommits, batch);
             batch.Offsets.Add(records[i]);
+            if (records[i].Batch is not null)
+            {
+                await ForwardAsync(records[i], batch);
+                continue;
+            }
+
+            var sent = new BatchRecord(RecordOrigin.Of(records[i]), WantsRecordCommits ? records[i] : null, batch);
             if (WantsRecordCommits)
                 _sent.Enqueue(sent);
             if (await Conversion.ConvertAsync(records[i], Sending) is not { } converted)
@@ -134,8 +140,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
             {
                 await EnqueueAsync(converted, this, sent);
             }
-            catch (KafkaException error)
-                when (IsCausedByRecord(error) || error.ErrorCode is ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidTopicException)
+            catch (KafkaException error) when (IsCausedByRecord(error) || IsCausedByTopic(error))
             {
                 OnRejected(sent, error);
             }
@@ -183,6 +188,21 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         var discarding = ReleaseAsync(() => _committer?.DiscardPendingAsync() ?? Task.CompletedTask);
         await base.AbandonAsync();
         await discarding;
+    }
+
+    private static bool IsCausedByTopic(KafkaException error) => error.ErrorCode is ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidTopicException;
+
+    private async ValueTask ForwardAsync(SourceRecord record, SubmittedBatches.Batch batch)
+    {
+        batch.Bytes += record.Batch!.Records.SizeInBytes;
+        try
+        {
+            await ForwardAsync(record, this, origin => new BatchRecord(origin, null, batch));
+        }
+        catch (KafkaException error) when (IsCausedByTopic(error))
+        {
+            throw SendFailure(RecordOrigin.Of(record, 0), error);
+        }
     }
 
     private async Task RunCommitterAsync()
@@ -246,7 +266,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         _batches.Acknowledge(sent.Batch);
     }
 
-    private sealed class BatchRecord(SourceRecord record, bool keepsRecord, SubmittedBatches.Batch batch) : SentRecord(record, keepsRecord)
+    private sealed class BatchRecord(RecordOrigin origin, SourceRecord? record, SubmittedBatches.Batch batch) : SentRecord(origin, record)
     {
         public SubmittedBatches.Batch Batch => batch;
     }

@@ -23,6 +23,7 @@ namespace Barnabas.Connect.Worker;
 internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> connector, ConnectorClientSettings settings, ClientEnvironment environment)
 {
     private const string ServersOverride = "override.bootstrap.servers";
+    private const string MaxInFlight = "max.in.flight.requests.per.connection";
 
     // With one request in flight, large batches spread the cost of a request over more records.
     // A sink that commits after each put commits more records at once.
@@ -63,16 +64,22 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
 
     public string GroupId(string name) => settings.For(Consumer, connector).Values.GetValueOrDefault("group.id", "connect-" + name);
 
-    public Producer<byte[]?, byte[]?> CreateProducer(string clientId, string? transactionalId, bool isolatesInvalidRecords = false)
+    public Producer<byte[]?, byte[]?> CreateProducer(
+        string clientId,
+        string? transactionalId,
+        bool isolatesInvalidRecords = false,
+        bool overlapsRequests = false
+    )
     {
         var preferred = new Dictionary<string, string>
         {
             ["client.id"] = clientId,
             ["acks"] = "all",
-            ["max.in.flight.requests.per.connection"] = "1",
             ["delivery.timeout.ms"] = "2147483647",
             ["max.block.ms"] = "2147483647",
         };
+        if (!overlapsRequests)
+            preferred[MaxInFlight] = "1";
         var values = Use(settings.For(Producer, connector, preferred, ProducerDefaults));
         if (transactionalId is not null)
         {
@@ -80,7 +87,11 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
             values["transactional.id"] = transactionalId;
         }
 
-        var options = ProducerOptions.Parse(values) with { IsolatesInvalidRecords = isolatesInvalidRecords };
+        var options = ProducerOptions.Parse(values) with
+        {
+            IsolatesInvalidRecords = isolatesInvalidRecords,
+            SendsOneBatchPerPartition = !values.ContainsKey(MaxInFlight),
+        };
         return new Producer<byte[]?, byte[]?>(options, Serializers.ByteArray, Serializers.ByteArray, environment);
     }
 
@@ -143,7 +154,7 @@ internal sealed class ConnectorClients(IReadOnlyDictionary<string, string> conne
         var followsProducer = isTransactional && WritesToOtherCluster;
         var (producer, consumer, admin) = (SettingsOf(Producer), SettingsOf(Consumer), SettingsOf(Admin));
         producer["acks"] = "all";
-        producer["max.in.flight.requests.per.connection"] = "1";
+        producer[MaxInFlight] = "1";
         producer["delivery.timeout.ms"] = "2147483647";
         producer.Remove("transactional.id");
         consumer["enable.auto.commit"] = "false";

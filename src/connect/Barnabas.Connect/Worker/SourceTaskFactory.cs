@@ -163,7 +163,8 @@ internal sealed class SourceTaskFactory(
         var producer = clients.CreateProducer(
             $"connector-producer-{id}",
             preflight is null ? null : TransactionalId(id),
-            isolatesInvalidRecords: preflight is null && errors.IsTolerant
+            isolatesInvalidRecords: preflight is null && errors.IsTolerant,
+            overlapsRequests: task.ProducesBytes
         );
         try
         {

@@ -77,6 +77,12 @@ internal sealed class FetchedPartition : IDisposable
     /// <summary>The current record. Valid until the next <see cref="MoveNext"/> call.</summary>
     public ref readonly RecordView Record => ref _records.Current;
 
+    /// <summary>The enumerator that is at <see cref="Record"/>.</summary>
+    public ref readonly RecordEnumerator Records => ref _records;
+
+    /// <summary>Whether <see cref="Record"/> has the batch's base offset, and <see cref="Records"/> covers the whole batch.</summary>
+    public bool IsAtBatchStart => Record.OffsetDelta == 0 && _chunker is null;
+
     /// <summary>The approximate memory that a copy of <see cref="Record"/> takes.</summary>
     public long RecordMemoryBytes => Record.SizeInBytes + RecordOverheadBytes + ((long)Record.HeaderCount * HeaderOverheadBytes);
 

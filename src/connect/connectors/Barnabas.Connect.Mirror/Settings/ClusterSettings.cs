@@ -15,6 +15,9 @@ namespace Barnabas.Connect.Mirror.Settings;
 /// <param name="clientId">The prefix of the client IDs.</param>
 internal sealed class ClusterSettings(IReadOnlyDictionary<string, string> configs, string side, string alias, string clientId)
 {
+    // A response, including its metadata, then fits a pooled array of 4 MiB.
+    private const int FetchBytes = 4_100_000;
+
     public string Alias => alias;
 
     public string ServersKey => $"{side}.cluster.bootstrap.servers";
@@ -46,8 +49,9 @@ internal sealed class ClusterSettings(IReadOnlyDictionary<string, string> config
 
         // A poll is one transaction under exactly-once delivery, so larger polls spread the cost of a commit.
         settings.TryAdd("max.poll.records", "5000");
-        settings.TryAdd("fetch.max.bytes", "4194304");
-        return ConsumerOptions.Parse(settings);
+        settings.TryAdd("fetch.max.bytes", $"{FetchBytes}");
+        var options = ConsumerOptions.Parse(settings);
+        return options with { HasSmallFetches = options.FetchMaxBytes <= FetchBytes };
     }
 
     private Dictionary<string, string> For(string client)

@@ -7,6 +7,7 @@ namespace Barnabas.Connect.Mirror.Settings;
 /// <summary>The configuration keys of the three connectors, with Apache Kafka's names and defaults.</summary>
 internal static class MirrorKeys
 {
+    public const string ForwardsBatches = "barnabas.batch.forwarding.enabled";
     public const string IndexEnabled = "barnabas.offset.index.enabled";
     public const string KeepsAllNames = "barnabas.replication.policy.keep.all.names";
     public const string TopicReplicas = "replication.factor";
@@ -31,6 +32,7 @@ internal static class MirrorKeys
             .Define(Replicas(SyncsReplicas, "3", "the offset syncs topic"))
             .Define(Number("offset.lag.max", "100", "The number of records between two offset syncs."))
             .Define(Flag("heartbeats.replication.enabled", true, "Whether to replicate heartbeat topics that the topic filter does not include."))
+            .Define(Flag(ForwardsBatches, true, "Whether to send large source batches without encoding them again, even if they exceed batch.size."))
             .Define(Flag(IndexEnabled, true, "Whether to write the offset index, which makes offset translation exact, to the target cluster."));
 
     public static ConfigDef Checkpoint { get; } =

@@ -43,7 +43,8 @@ internal sealed class MirrorSourceTask : SourceTask
         ];
         var syncs = config.UsesOffsetSyncs ? session.Own(new OffsetSyncWriter(session)) : null;
         _journal = new MirrorJournal(config, syncs, session.Warnings, session.Time, context.IsExactlyOnce);
-        _reader = session.Own(new SourceReader(session, partitions, _journal));
+        var forwarding = config.Values.GetBoolean(MirrorKeys.ForwardsBatches) ? context.Forwarding : null;
+        _reader = session.Own(new SourceReader(session, partitions, _journal, forwarding));
         _index = new OffsetIndexSetup(session, partitions, _journal);
         (_loops, _waitsFor) = (new LoopDetector(session, partitions), context.WaitsFor);
 

@@ -1,6 +1,7 @@
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
@@ -19,15 +20,16 @@ internal sealed class SourceReader : IAsyncDisposable
 {
     private readonly FlowSession _session;
     private readonly MirrorJournal _journal;
+    private readonly BatchForwarding? _forwarding;
     private readonly Dictionary<TopicPartition, ReplicatedPartition> _partitions;
     private readonly ConsumerOptions _options;
     private readonly Consumer<byte[]?, byte[]?> _consumer;
     private readonly List<SourceRecord> _records = [];
     private readonly Dictionary<TopicPartition, InvalidPosition> _invalid = [];
 
-    public SourceReader(FlowSession session, IReadOnlyList<ReplicatedPartition> partitions, MirrorJournal journal)
+    public SourceReader(FlowSession session, IReadOnlyList<ReplicatedPartition> partitions, MirrorJournal journal, BatchForwarding? forwarding)
     {
-        (_session, _journal) = (session, journal);
+        (_session, _journal, _forwarding) = (session, journal, forwarding);
         _partitions = partitions.ToDictionary(partition => partition.Source);
         _options = session.Config.Source.Consumer();
         var options = _options with { AutoOffsetReset = OffsetReset.None };
@@ -153,6 +155,20 @@ internal sealed class SourceReader : IAsyncDisposable
             SourceOffset = position,
         };
 
+    private static SourceRecord Convert(ForwardedBatch batch, SourcePosition last, int leaderEpoch)
+    {
+        var (partition, lastIndex) = (last.Pass.Partition, batch.RecordCount - 1);
+        return new()
+        {
+            Topic = partition.Target.Topic,
+            Partition = partition.Target.Partition,
+            Timestamp = batch.LastTimestamp,
+            SourcePartition = partition.SourcePartition,
+            SourceOffset = last,
+            Batch = new SourceBatch(batch, index => index == lastIndex ? last : new SourcePosition(last.Pass, last.Offset - lastIndex + index, leaderEpoch)),
+        };
+    }
+
     // Without a stored offset, a restart would not notice that retention has deleted a partition's first records. Offline partitions are left out.
     private async Task<IReadOnlyList<SourceRecord>> FindLogStartsAsync(
         List<ReplicatedPartition> partitions,
@@ -179,15 +195,16 @@ internal sealed class SourceReader : IAsyncDisposable
 
     private async ValueTask FetchAsync(CancellationToken cancellationToken)
     {
-        var (timeout, bytes) = (_session.Config.PollTimeout, 0L);
-        while (_records.Count < _options.MaxPollRecords && bytes < _options.MaxPollBytes)
+        var (timeout, count, bytes) = (_session.Config.PollTimeout, 0, 0L);
+        while (Math.Max(count, _records.Count) < _options.MaxPollRecords && bytes < _options.MaxPollBytes)
         {
             try
             {
                 using var fetched = await _consumer.PollInPlaceAsync(timeout, cancellationToken);
                 if (fetched is null)
                     return;
-                bytes += Read(fetched);
+                bytes += Read(fetched, _options.MaxPollRecords - count);
+                count += fetched.Count;
             }
             catch (OffsetOutOfRangeException error)
             {
@@ -204,7 +221,8 @@ internal sealed class SourceReader : IAsyncDisposable
         }
     }
 
-    private long Read(FetchedRecords fetched)
+    // A forwarded batch is not divided, so the last one can exceed the record limit.
+    private long Read(FetchedRecords fetched, int maxRecords)
     {
         var partition = _partitions[fetched.TopicPartition];
         var (pass, topicId) = (partition.Pass, _consumer.FetchedTopicId(partition.Source));
@@ -214,8 +232,15 @@ internal sealed class SourceReader : IAsyncDisposable
             pass = partition.Pass = new LogPass(partition, topicId, pass.Position);
         var bytes = 0L;
         SourcePosition? last = null;
-        while (_records.Count < _options.MaxPollRecords && fetched.MoveNext())
+        while (fetched.Count < maxRecords && fetched.MoveNext())
         {
+            if (_forwarding is not null && fetched.TryReadBatch(_forwarding, partition.Target.Topic) is { } batch)
+            {
+                _records.Add(Convert(batch, last = new SourcePosition(pass, fetched.NextOffset - 1, fetched.LeaderEpoch), fetched.LeaderEpoch));
+                bytes += batch.SizeInBytes;
+                continue;
+            }
+
             ref readonly var record = ref fetched.Current;
             _records.Add(Convert(record, last = new SourcePosition(pass, record.Offset, fetched.LeaderEpoch)));
             bytes += record.SizeInBytes;
