@@ -57,6 +57,8 @@ unpack() {
     mkdir -p "$release"
     tar -C "$root" --exclude=./data --exclude=./logs -c . | tar -C "$release" --no-same-owner -x
     chmod -R go-w "$release"
+    chmod a+rx "$release"
+    chmod -R a+rX "$release"/{bin,libexec}
   else
     [ -n "$archive" ] || archive=$(printf '%s\n' "$root"/artifacts/barnabas-*-linux-x64.tar.gz | sort -V | tail -n 1)
     [ -f "$archive" ] || fail "$archive does not exist. Specify an archive, or build one with tools/package.sh."
@@ -98,7 +100,7 @@ TEXT
 copy_package_config() {
   install -m 640 /dev/null "$config"
   { echo "# Copied from $package_config. Edit this file, then run install_kafka.sh again."
-    sed -E 's/^\s*(barnabas\.format\.empty\.directories).*/\1=false/' "$package_config"; } > "$config"
+    sed -E '/^#.*(kafka_install|install_kafka)/d; s/^\s*(barnabas\.format\.empty\.directories).*/\1=false/' "$package_config"; } > "$config"
   echo "Copied the settings of the Debian package from $package_config to $config."
 }
 
@@ -107,7 +109,8 @@ format_new_node() {
   id=$("$scripts/barnabas-service" cluster-id)
   [ -z "$id" ] || return 0
   if [ -e "$started" ] || ! grep -qF "$header" "$config"; then
-    fail "The data directory is not formatted. If its disk is not mounted, mount it. If it is new, run kafka-storage.sh format --config $config."
+    fail "The data directory is not formatted. If its disk is not mounted, mount it. If it is new, run:" \
+      "kafka-storage.sh format --config $config --cluster-id=\$(kafka-storage.sh random-uuid)"
   fi
   "$INSTALL_DIR/bin/kafka-storage.sh" format --config "$config" --cluster-id="$("$INSTALL_DIR/bin/kafka-storage.sh" random-uuid)"
 }

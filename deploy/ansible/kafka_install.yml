@@ -99,6 +99,7 @@
             fail_msg: >-
               {{ data }} is not formatted, but the cluster has run before or other hosts are excluded by --limit. If the disk is not mounted, mount it.
               If it is new, check that the other nodes run, then run the playbook on all hosts with -e replace_disk={{ inventory_hostname }}.
+              If several hosts are unformatted, add them one at a time, and exclude the other unformatted hosts with --limit.
               To create an empty cluster instead, delete /var/lib/barnabas-service.started on all hosts.
             quiet: true
           when: storage.stdout is not match('formatted ')

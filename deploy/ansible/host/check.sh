@@ -64,12 +64,16 @@ check_omitted_properties() {
 
 is_dropped() { [[ ,${DROP_PROPERTIES-}, == *,"$1",* ]]; }
 
-has_plaintext_listener() {
-  local name
-  for name in $(config_list listeners | sed 's|://.*||' | grep -vixFf <(config_list controller.listener.names)); do
-    [ "$(describe_listener "$name" | tail -n 1)" != PLAINTEXT ] || return 0
-  done
-  [ -z "$(config_list listeners)" ]
+# Prints "ROLE local" for each PLAINTEXT listener, and also "ROLE remote" if other hosts can reach it.
+unauthenticated_access() {
+  local listener role
+  { config_list listeners | grep . || echo PLAINTEXT://:9092; } | while read -r listener; do
+    [ "$(describe_listener "${listener%%:*}" | tail -n 1)" = PLAINTEXT ] || continue
+    role=broker
+    if grep -qixF "${listener%%:*}" <(config_list controller.listener.names); then role=controller; fi
+    echo "$role local"
+    [[ $listener =~ ://(localhost:|127\.|\[::1\]) ]] || echo "$role remote"
+  done | sort -u
 }
 
 # The defaults of these settings delete data or grant access. Ansible replaces the whole variable properties, so it is easy to omit one.
@@ -83,8 +87,8 @@ check_protected_properties() {
         is_dropped "$key" || keys+=("$key=$(previous config_list "$key" | paste -sd ,)") ;;
     esac
   done
-  if ! is_dropped listeners && has_plaintext_listener && ! previous has_plaintext_listener; then
-    keys+=("listeners=$(previous config_list listeners | paste -sd ,)")
+  if ! is_dropped listeners && [ -n "$(comm -13 <(previous unauthenticated_access) <(unauthenticated_access))" ]; then
+    keys+=("listeners=$(previous config_list listeners | paste -sd ,) (the new listeners allow more unauthenticated access)")
   fi
   [ ${#keys[@]} = 0 ] || fail "The new configuration omits settings of $installed that protect the data: ${keys[*]}." \
     "Add them to the variable properties. To remove them, list their names in -e drop_properties=NAME,NAME."
@@ -100,11 +104,17 @@ check_adoption() {
     "The defaults delete records after seven days and turn off the ACLs. $remedy"
 }
 
+check_node_id() {
+  local stored
+  stored=$(sed -n 's/^node.id=//p' "${data[0]}/meta.properties")
+  [ -n "$stored" ] || fail "${data[0]} was written in ZooKeeper mode, which Barnabas cannot open. Copy the cluster with barnabas mirror."
+  [ "$stored" = "$(config_list node.id | grep . || config_list broker.id)" ] || fail "This host has the data of node $stored. Its node_id must not change."
+}
+
 voter_ids() { config_list controller.quorum.voters | sed 's/@.*//' | sort; }
 
 # If more than one voter changes, the old and the new voters can each elect a leader. A dynamic quorum ignores the setting.
 check_voters() {
-  [ "$(previous config_list node.id)" = "$(config_list node.id)" ] || fail "This host is node $(previous config_list node.id). Its node_id must not change."
   ! grep -qs '"data_version":1' "${data[0]}/__cluster_metadata-0/quorum-state" || return 0
   [ "$(comm -3 <(previous voter_ids) <(voter_ids) | wc -l)" -le 1 ] ||
     fail "The cluster's voters are the nodes $(previous voter_ids | paste -sd ' '), but the inventory lists $(voter_ids | paste -sd ' ')." \
@@ -151,8 +161,8 @@ check_changes() {
   check_removed_directories
   check_metadata_directory
   check_listeners_in_use
-  [ -n "$(previous cluster_id)" ] || return 0
-  check_voters
+  [ -z "$id" ] || check_voters
+  [ -n "$id" ] || [ -e "$started" ] || return 0
   # The user of install_kafka.sh edits the file itself, so an omission is deliberate.
   if $is_staged; then check_protected_properties; fi
 }
@@ -165,19 +175,23 @@ check_nested_directories
 check_mounts "${data[@]}"
 check_settings
 check_address
+id=$(cluster_id)
+[ -z "$id" ] || check_node_id
 if $is_staged && [ -e "$installed" ]; then
   check_changes "$installed"
   check_omitted_properties
 fi
+[ ! -s "$started_config" ] || installed=$started_config check_removed_directories
 if previous is_managed; then
   own_id=$(previous cluster_id)
 elif [ -e "$package_config" ]; then
   mapfile -t package_data < <(config=$package_config data_directories)
   check_mounts "${package_data[@]}"
   check_changes "$package_config"
+  $is_staged || [ ! "$package_config" -nt "$config" ] ||
+    fail "$package_config has changed since $config was written. Delete $config to copy the current settings."
 fi
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
-id=$(cluster_id)
 [ -n "$id" ] || check_empty_directories
 if [ -n "$id" ]; then
   if [ "$id" != "$own_id" ] || [ ! -e "$installed" ]; then check_adoption; fi

@@ -41,6 +41,10 @@ create_directories() {
     install -d -m 750 -o "$SERVICE_USER" -g "$group" "$path"
     echo "changed: $path"
   done
+  for path in "${data[@]}"; do
+    # A new file system is readable by all users.
+    [ -e "$path/meta.properties" ] || chmod o= "$path"
+  done
   [ "$(stat -L -c '%u:%g %a' "$config")" != "0:$group 640" ] || return 0
   chown "0:$group" "$config"
   chmod 640 "$config"

@@ -149,13 +149,13 @@ public sealed class DebianPackageTests
             ADOPT_DATA=yes check | grep -o '^formatted'
 
             # A lost configuration is replaced by defaults, which must not reach the data.
-            run | grep -o 'contains the data directory'
+            run | grep -o 'has data in /var/lib/barnabas/disk-1'
             { run --data /var/lib/barnabas/disk-1 || run; } | grep -c 'data of an earlier installation'
             barnabas-service start 2>&1 | grep -o 'not been confirmed'
             """
         );
         Assert.Equal(
-            "NOT started\n2\n  log.retention.hours=-1\nstopped\nin the variable properties\nformatted\ncontains the data directory\n2\nnot been confirmed\n",
+            "NOT started\n2\n  log.retention.hours=-1\nstopped\nin the variable properties\nformatted\nhas data in /var/lib/barnabas/disk-1\n2\nnot been confirmed\n",
             output
         );
     }

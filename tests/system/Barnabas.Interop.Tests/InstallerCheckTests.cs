@@ -120,6 +120,43 @@ public sealed class InstallerCheckTests
     }
 
     [Fact]
+    public async Task Moving_data_or_switching_to_the_package_does_not_bypass_the_checks()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz "$@" 2>&1; }
+            check() { sed "$1" /etc/barnabas.properties > new; HAS_PROPERTIES=yes /usr/local/lib/barnabas-service/check.sh /opt/barnabas $PWD/new 2>&1; }
+            mkdir -m 755 /opt/a /opt/b
+            run --data /opt/a,/opt/b > installed || { cat installed; exit 1; }
+            stat -c %a /opt/a
+            set -a; . /etc/default/barnabas-service; set +a
+            sed -i 's|,/opt/b||; $a log.retention.ms=-1' /etc/barnabas.properties
+            run | grep -o 'has data in /opt/b'
+            sed -i 's|/opt/a|&,/opt/b|' /etc/barnabas.properties
+
+            barnabas-service stop > stopped
+            check 's|PLAINTEXT://localhost|PLAINTEXT://|' | grep -o 'more unauthenticated access'
+            mv /opt/a /opt/c
+            check 's|/opt/a|/opt/c|; /retention/d' | grep -o 'log.retention.ms=-1'
+            mv /opt/c /opt/a
+
+            barnabas-service uninstall > uninstalled
+            test ! -h /usr/local/bin/barnabas
+            link=/etc/systemd/system/multi-user.target.wants/barnabas.service; ln -s /etc/systemd/system/barnabas.service $link
+            dpkg -i $packages/barnabas_*_amd64.deb 2>&1 | grep -o 'NOT started'
+            test ! -h $link
+            mv /etc/barnabas.properties.saved /etc/barnabas/server.properties
+            dpkg --remove barnabas > removed
+            run | grep -o 'with --adopt-data'
+            echo delete.topic.enable=false >> /etc/barnabas/server.properties
+            run --adopt-data | grep -o 'has changed since'
+            """
+        );
+        Assert.Equal("750\nhas data in /opt/b\nmore unauthenticated access\nlog.retention.ms=-1\nNOT started\nwith --adopt-data\nhas changed since\n", output);
+    }
+
+    [Fact]
     public async Task The_checks_reject_each_change_that_would_lose_data_or_stop_a_node()
     {
         var output = await IsolatedShell.RunAsync(
