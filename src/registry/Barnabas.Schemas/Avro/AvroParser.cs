@@ -60,6 +60,9 @@ internal sealed class AvroParser(Dictionary<string, AvroType> names, bool valida
     {
         if (KindOf(name) is { } kind and <= AvroKind.String)
             return new(kind, name);
+        // The canonical text omits the leading dot, so it would refer to the other type.
+        if (validate && space is not null && name.StartsWith('.') && names.ContainsKey(space + name))
+            throw Invalid($"The type '{name}' is hidden by '{space}{name}'");
         if (names.TryGetValue(Qualify(name, space), out var type) || names.TryGetValue(name, out type))
             return type;
         throw KindOf(name) is null

@@ -79,6 +79,8 @@ internal sealed class JsonCompatibility
             ("integer", "number") => [TypeProblem("TYPE_NARROWED", reader, writer, at)],
             ("integer" or "number", "integer" or "number") => values.CheckNumber(),
             ("enum" or "const", "enum" or "const") => values.CheckEnum(reader.Kind, writer.Kind),
+            // Versions of the Connect converter describe the same Base64 decimal as a number or as a string.
+            ("string", "number") or ("number", "string") when IsConnectBytes(reader) && IsConnectBytes(writer) => [],
             ("not", "not") => CompareNegations(reader.Schema["not"], writer.Schema["not"], at.Enter("not")),
             _ => reader.Kind == writer.Kind ? [] : [TypeProblem("TYPE_CHANGED", reader, writer, at)],
         };
@@ -86,6 +88,8 @@ internal sealed class JsonCompatibility
 
     public static JsonProblem TypeProblem(string rule, JsonShape reader, JsonShape writer, JsonLocation at) =>
         new(rule, at, $"is {reader} in the reader schema but {writer} in the writer schema");
+
+    private static bool IsConnectBytes(JsonShape shape) => shape.Schema["connect.type"]?.Text == "bytes";
 
     private JsonProblem[] CompareNegations(JsonSchemaPart? excludedByReader, JsonSchemaPart? excludedByWriter, JsonLocation at)
     {

@@ -24,6 +24,7 @@ public sealed class AvroSchemaTests
     [InlineData("{'name':'a-b','type':'int'}", "The name 'a-b'")]
     [InlineData("{'name':'\\ud800','type':'int'}", "not valid JSON")]
     [InlineData("{'name':'a','type':'R','default':{}}", "nested too deeply")]
+    [InlineData("{'name':'a','type':{'type':'record','name':'n.R','fields':[{'name':'b','type':'.R'}]}}", "hidden by 'n.R'")]
     public void Invalid_schema_is_rejected_with_the_reason(string fields, string expected) =>
         Assert.Contains(expected, Assert.Throws<InvalidSchemaException>(() => ParseAvro(AvroRecord("R", fields))).Message);
 
@@ -49,6 +50,15 @@ public sealed class AvroSchemaTests
         var problems = reader.CheckCanRead(ParseAvro(AvroRecord("Order", "")), lenient: false);
         Assert.Equal(["MISSING_UNION_BRANCH", "READER_FIELD_MISSING_DEFAULT_VALUE"], problems.Select(problem => problem.Rule));
         Assert.StartsWith("The field 'total' of Order has no default value", problems[1].Description);
+    }
+
+    [Fact]
+    public void Field_aliases_must_match_only_one_writer_field()
+    {
+        var reader = ParseAvro(AvroRecord("R", "{'name':'a','type':'int','aliases':['a','b']}"));
+        var writer = ParseAvro(AvroRecord("R", "{'name':'a','type':'int'},{'name':'b','type':'int'}"));
+        Assert.Empty(reader.CheckCanRead(reader, lenient: false));
+        Assert.Equal("AMBIGUOUS_FIELD_ALIAS", Assert.Single(reader.CheckCanRead(writer, lenient: false)).Rule);
     }
 
     [Fact]

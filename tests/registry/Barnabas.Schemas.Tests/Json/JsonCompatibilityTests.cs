@@ -54,6 +54,10 @@ public sealed class JsonCompatibilityTests
         Assert.Equal(rules, Rules(reader, writer, lenient: true));
 
     [Fact]
+    public void Connect_bytes_may_change_from_number_to_string() =>
+        Assert.Equal("", Rules("{'type':'string','connect.type':'bytes'}", "{'type':'number','connect.type':'bytes'}", lenient: false));
+
+    [Fact]
     public void Change_in_a_referenced_schema_names_the_property()
     {
         const string Order = "{'properties':{'unit':{'$ref':'unit.json'}}}";
