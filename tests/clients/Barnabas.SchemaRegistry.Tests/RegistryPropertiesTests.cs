@@ -39,7 +39,9 @@ public sealed class RegistryPropertiesTests
     [InlineData("ssl.truststore.type=PEM ssl.truststore.certificates=x", "ssl.*")]
     public void Invalid_property_is_rejected_without_revealing_secrets(string properties, string expected)
     {
-        var error = Assert.Throws<ArgumentException>(() => RegistryProperties.Parse(Split($"schema.registry.url=http://registry.invalid {properties}").ToDictionary()));
+        var error = Assert.Throws<ArgumentException>(() =>
+            RegistryProperties.Parse(Split($"schema.registry.url=http://registry.invalid {properties}").ToDictionary())
+        );
         Assert.Contains(expected, error.Message);
         Assert.DoesNotContain("hunter2", error.Message);
     }
@@ -74,7 +76,8 @@ public sealed class RegistryPropertiesTests
         await Assert.ThrowsAsync<SchemaRegistryException>(() => ListSubjectsAsync(url, [.. ca.TrustStore, anyHost]));
     }
 
-    private static (string, string)[] Split(string properties) => [.. properties.Split(' ').Select(pair => pair.Split('=', 2)).Select(pair => (pair[0], pair[1]))];
+    private static (string, string)[] Split(string properties) =>
+        [.. properties.Split(' ').Select(pair => pair.Split('=', 2)).Select(pair => (pair[0], pair[1]))];
 
     private static async Task ListSubjectsAsync(string url, (string, string)[] properties)
     {

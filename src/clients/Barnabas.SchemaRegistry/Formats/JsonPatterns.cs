@@ -8,8 +8,11 @@ namespace Barnabas.SchemaRegistry.Formats;
 internal sealed class JsonPatterns
 {
     private const int MaxLength = 10_000;
+    private const int MaxExpandedSize = 100_000;
     private const int MaxCached = 1000;
-    private static readonly TimeSpan s_firstTimeout = TimeSpan.FromMilliseconds(50);
+    private const int MaxCachedLinear = 32;
+    private const int MaxBacktrackingStates = 4_000_000;
+    private static readonly TimeSpan s_backtrackingTimeout = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan s_maxTotalTime = TimeSpan.FromSeconds(2);
 
     // Escapes that differ between .NET and ECMA-262 or Java, each with the equivalent contents of a character class.
@@ -27,11 +30,18 @@ internal sealed class JsonPatterns
         (@"\_", "_"),
     ];
 
-    private readonly ConcurrentDictionary<string, Regex> _compiled = new();
+    private readonly ConcurrentDictionary<string, (Regex Regex, double Size)> _backtracking = new();
+    private readonly ConcurrentDictionary<string, Regex?> _linear = new();
 
     /// <summary>Matches a text, and adds the time taken to the total of the caller's operation.</summary>
     /// <exception cref="InvalidDataException">The pattern is invalid, or the total time exceeds the limit.</exception>
-    public bool IsMatch(string pattern, string text, ref TimeSpan spent)
+    public bool IsMatch(string pattern, string text, ref TimeSpan spent) => RunTimed(pattern, text, ref spent);
+
+    /// <summary>Compiles a pattern without running it.</summary>
+    /// <inheritdoc cref="IsMatch"/>
+    public void CheckSyntax(string pattern, ref TimeSpan spent) => RunTimed(pattern, null, ref spent);
+
+    private bool RunTimed(string pattern, string? text, ref TimeSpan spent)
     {
         if (pattern.Length > MaxLength)
             throw new InvalidDataException($"a pattern is longer than {MaxLength} characters");
@@ -57,35 +67,54 @@ internal sealed class JsonPatterns
         }
     }
 
-    // The linear-time engine is expensive to build, so it is used only for patterns that turn out to need it.
-    private bool Run(string pattern, string text)
+    // The linear-time engine is expensive to build, so it is used only if backtracking could use too much memory or has timed out.
+    private bool Run(string pattern, string? text)
     {
-        if (!_compiled.TryGetValue(pattern, out var regex))
-        {
-            if (_compiled.Count >= MaxCached)
-                _compiled.Clear();
-            regex = _compiled[pattern] = new(Translate(pattern), RegexOptions.CultureInvariant, s_firstTimeout);
-        }
+        var (backtracking, size) = GetOrAdd(_backtracking, MaxCached, pattern, CompileBacktracking);
+        if (text is null)
+            return false;
+        if (_linear.GetValueOrDefault(pattern) is { } known)
+            return known.IsMatch(text);
+        if (size * (text.Length + 1) > MaxBacktrackingStates)
+            return (GetOrAdd(_linear, MaxCachedLinear, pattern, CompileLinear) ?? throw TooSlow(pattern)).IsMatch(text);
         try
         {
-            return regex.IsMatch(text);
+            return backtracking.IsMatch(text);
         }
-        catch (RegexMatchTimeoutException) when (regex.MatchTimeout == s_firstTimeout)
+        catch (RegexMatchTimeoutException)
         {
-            return (_compiled[pattern] = CompileLinear(regex.ToString())).IsMatch(text);
+            // If there is no linear form, retry once, because a pause of the process also causes a timeout.
+            return (GetOrAdd(_linear, MaxCachedLinear, pattern, CompileLinear) ?? backtracking).IsMatch(text);
         }
     }
 
-    private static Regex CompileLinear(string pattern)
+    private static T GetOrAdd<T>(ConcurrentDictionary<string, T> cache, int limit, string pattern, Func<string, T> compile)
+    {
+        if (!cache.ContainsKey(pattern) && cache.Count >= limit)
+            cache.Clear();
+        return cache.GetOrAdd(pattern, compile);
+    }
+
+    private static (Regex, double) CompileBacktracking(string pattern)
+    {
+        var translated = Translate(pattern);
+        return PatternCost.ExpandedSize(translated) is <= MaxExpandedSize and var size
+            ? (new(translated, RegexOptions.CultureInvariant, s_backtrackingTimeout), size)
+            : throw new InvalidDataException($"the pattern {SchemaRegistryException.Quote(pattern)} has too many repetitions");
+    }
+
+    // Returns null for lookarounds, backreferences and very large patterns.
+    private static Regex? CompileLinear(string pattern)
     {
         try
         {
-            return new(pattern, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking, s_maxTotalTime);
+            return PatternCost.FitsLinearEngine(pattern)
+                ? new(Translate(pattern), RegexOptions.CultureInvariant | RegexOptions.NonBacktracking, s_maxTotalTime)
+                : null;
         }
         catch (NotSupportedException)
         {
-            // Lookarounds and backreferences need the backtracking engine, whose memory grows with its running time.
-            return new(pattern, RegexOptions.CultureInvariant, 2 * s_firstTimeout);
+            return null;
         }
     }
 

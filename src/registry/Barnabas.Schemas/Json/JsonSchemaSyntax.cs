@@ -119,7 +119,7 @@ internal sealed class JsonSchemaSyntax(JsonSchemaSet schemas)
     {
         try
         {
-            schemas.Patterns.IsMatch(pattern, "", ref _patternTime);
+            schemas.Patterns.CheckSyntax(pattern, ref _patternTime);
         }
         catch (InvalidDataException e) when (e.InnerException is RegexParseException parse && MayBeValidInJava(parse.Error))
         {

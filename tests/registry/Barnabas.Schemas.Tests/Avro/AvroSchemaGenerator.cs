@@ -5,10 +5,21 @@ internal sealed class AvroSchemaGenerator(Random noise)
 {
     private static readonly (string Type, string Default)[] s_primitives =
     [
-        ("'null'", "null"), ("'boolean'", "true"), ("'int'", "-0"), ("'long'", "3000000000"), ("'float'", "1.50"), ("'double'", "1e10"), ("'double'", "'2'"),
-        ("'bytes'", @"'\u00ff\u001f'"), ("'string'", @"'<한>\/😀'"), ("{'type':'int'}", "1"), ("{'avro.java.string':'String','type':'string'}", "''"),
-        ("{'logicalType':'date','type':'int','doc':'dropped'}", "0"), ("{'type':'long','logicalType':'timestamp-millis'}", "0"),
-        ("{'type':'bytes','scale':2,'logicalType':'decimal','precision':9}", "'a'"), ("{'type':'bytes','logicalType':'decimal','precision':5}", "'a'"),
+        ("'null'", "null"),
+        ("'boolean'", "true"),
+        ("'int'", "-0"),
+        ("'long'", "3000000000"),
+        ("'float'", "1.50"),
+        ("'double'", "1e10"),
+        ("'double'", "'2'"),
+        ("'bytes'", @"'\u00ff\u001f'"),
+        ("'string'", @"'<한>\/😀'"),
+        ("{'type':'int'}", "1"),
+        ("{'avro.java.string':'String','type':'string'}", "''"),
+        ("{'logicalType':'date','type':'int','doc':'dropped'}", "0"),
+        ("{'type':'long','logicalType':'timestamp-millis'}", "0"),
+        ("{'type':'bytes','scale':2,'logicalType':'decimal','precision':9}", "'a'"),
+        ("{'type':'bytes','logicalType':'decimal','precision':5}", "'a'"),
     ];
 
     private readonly List<string> _defined = [];
@@ -19,7 +30,14 @@ internal sealed class AvroSchemaGenerator(Random noise)
     {
         var random = new Random(seed);
         var child = random.Next();
-        return (depth switch { 0 => Pick(random, "record", "record", "record", "union"), > 3 => "", _ => PickKind(random) }) switch
+        return (
+            depth switch
+            {
+                0 => Pick(random, "record", "record", "record", "union"),
+                > 3 => "",
+                _ => PickKind(random),
+            }
+        ) switch
         {
             "array" => (Object(random, "'type':'array'", $"'items':{Type(child, space, depth + 1, false).Type}"), "[]"),
             "map" => (Object(random, "'type':'map'", $"'values':{Type(child, space, depth + 1, false).Type}"), "{}"),
@@ -62,8 +80,14 @@ internal sealed class AvroSchemaGenerator(Random noise)
         var fallback = noise.Next(100) == 0 ? s_primitives[noise.Next(s_primitives.Length)].Default : value;
         // Java's checker throws if a field has its own name as an alias.
         var (name, alias) = Pick(random, ($"f{index}", $"g{index}"), ($"g{index}", $"f{index}"));
-        return Object(random, $"'name':'{name}'", $"'type':{type}", Pick(random, "", "", $"'default':{fallback}"),
-            Pick(random, "", "", $"'aliases':['old','{alias}']"), Pick(random, "", "", "'order':'ascending'", "'order':'IGNORE'"));
+        return Object(
+            random,
+            $"'name':'{name}'",
+            $"'type':{type}",
+            Pick(random, "", "", $"'default':{fallback}"),
+            Pick(random, "", "", $"'aliases':['old','{alias}']"),
+            Pick(random, "", "", "'order':'ascending'", "'order':'IGNORE'")
+        );
     }
 
     private string Object(Random random, params string[] attributes)

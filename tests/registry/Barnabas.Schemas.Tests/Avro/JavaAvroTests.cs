@@ -20,8 +20,11 @@ public sealed partial class JavaAvroTests
     {
         var seed = int.Parse(Environment.GetEnvironmentVariable("BARNABAS_SEED") ?? "1", CultureInfo.InvariantCulture);
         var random = new Random(seed);
-        var pairs = Enumerable.Range(0, Pairs).Select(_ => random.Next())
-            .Select(shape => (Reader: new AvroSchemaGenerator(random).Generate(shape), Writer: new AvroSchemaGenerator(random).Generate(shape))).ToList();
+        var pairs = Enumerable
+            .Range(0, Pairs)
+            .Select(_ => random.Next())
+            .Select(shape => (Reader: new AvroSchemaGenerator(random).Generate(shape), Writer: new AvroSchemaGenerator(random).Generate(shape)))
+            .ToList();
         var results = await RunJavaAsync(pairs.Select(pair => $"{pair.Reader}\t{pair.Writer}"));
         Assert.Equal(Pairs, results.Length);
 
@@ -32,7 +35,10 @@ public sealed partial class JavaAvroTests
                 failures.Add($"{failure.Message}\nreader: {reader}\nwriter: {writer}\nJava: {java}");
         }
         TestContext.Current.TestOutputHelper!.WriteLine(string.Join(' ', _counts));
-        Assert.True(failures.Count == 0, $"BARNABAS_SEED={seed}: {failures.Count} differ.\n{string.Join("\n\n", failures.OrderBy(text => text.Length).DistinctBy(text => text.Split('\n')[0]))}");
+        Assert.True(
+            failures.Count == 0,
+            $"BARNABAS_SEED={seed}: {failures.Count} differ.\n{string.Join("\n\n", failures.OrderBy(text => text.Length).DistinctBy(text => text.Split('\n')[0]))}"
+        );
         Assert.All(["compatible", "incompatible", "payloads"], outcome => Assert.InRange(_counts[outcome], Pairs / 6, Pairs));
     }
 

@@ -9,13 +9,31 @@ public sealed class GeneratedJsonSchemaTests
     private static readonly string[] s_scalars = ["null", "true", "0", "1", "2.5", "''", "'a'", "'abc'", "[]", "{}"];
 
     private static readonly JsonElement[] s_values =
-        [.. s_scalars.SelectMany(value => new[] { value, $"[{value}]", $"[1,{value}]", $"{{'a':{value}}}", $"{{'a':1,'b':{value}}}" }).Select(json => JsonElement.Parse(Quoted(json)))];
+    [
+        .. s_scalars
+            .SelectMany(value => new[] { value, $"[{value}]", $"[1,{value}]", $"{{'a':{value}}}", $"{{'a':1,'b':{value}}}" })
+            .Select(json => JsonElement.Parse(Quoted(json))),
+    ];
 
-    private static readonly string[] s_keywords =
-        ("type enum const $ref $id $schema $dynamicRef $recursiveRef allOf oneOf not if then items prefixItems contains properties patternProperties required "
-            + "additionalProperties dependencies unevaluatedItems unevaluatedProperties maximum exclusiveMaximum multipleOf maxLength pattern").Split(' ');
+    private static readonly string[] s_keywords = (
+        "type enum const $ref $id $schema $dynamicRef $recursiveRef allOf oneOf not if then items prefixItems contains properties patternProperties required "
+        + "additionalProperties dependencies unevaluatedItems unevaluatedProperties maximum exclusiveMaximum multipleOf maxLength pattern"
+    ).Split(' ');
 
-    private static readonly string[] s_operands = [.. s_scalars, "'#'", "'#/not'", "'#/allOf/-1'", "'%'", "'//['", "'urn:a'", "'/a'", "'object'", "'/draft/2020'", "1e999"];
+    private static readonly string[] s_operands =
+    [
+        .. s_scalars,
+        "'#'",
+        "'#/not'",
+        "'#/allOf/-1'",
+        "'%'",
+        "'//['",
+        "'urn:a'",
+        "'/a'",
+        "'object'",
+        "'/draft/2020'",
+        "1e999",
+    ];
 
     // Covers the keywords for which the rules are sound. The documentation lists the exceptions.
     [Fact]
@@ -24,12 +42,21 @@ public sealed class GeneratedJsonSchemaTests
         foreach (var seed in FuzzSeeds.From(1))
         {
             var random = new Random(seed);
-            var schemas = Enumerable.Range(0, 500).Select(_ => WellFormed(random, 2)).Distinct().Select(text => (JsonSchema)ParseJson(text))
-                .ToDictionary(schema => schema, schema => s_values.Where(value => schema.Matches(schema.Schemas.Root, value)).Select(value => value.GetRawText()).ToHashSet());
+            var schemas = Enumerable
+                .Range(0, 500)
+                .Select(_ => WellFormed(random, 2))
+                .Distinct()
+                .Select(text => (JsonSchema)ParseJson(text))
+                .ToDictionary(
+                    schema => schema,
+                    schema => s_values.Where(value => schema.Matches(schema.Schemas.Root, value)).Select(value => value.GetRawText()).ToHashSet()
+                );
             foreach (var (reader, accepted) in schemas)
             {
                 Assert.True(reader.CheckCanRead(reader, lenient: false).Count == 0, $"BARNABAS_FUZZ_SEED={seed}: {reader.CanonicalText} cannot read itself");
-                var wrong = schemas.FirstOrDefault(writer => !accepted.IsSupersetOf(writer.Value) && reader.CheckCanRead(writer.Key, lenient: false).Count == 0).Key;
+                var wrong = schemas
+                    .FirstOrDefault(writer => !accepted.IsSupersetOf(writer.Value) && reader.CheckCanRead(writer.Key, lenient: false).Count == 0)
+                    .Key;
                 Assert.True(wrong is null, $"BARNABAS_FUZZ_SEED={seed}: {reader.CanonicalText} must not read {wrong?.CanonicalText}");
             }
         }
@@ -48,8 +75,10 @@ public sealed class GeneratedJsonSchemaTests
                 Record.Exception(() => schema.CheckCanRead(schema, lenient: false)),
                 Record.Exception(() => s_values.Count(value => schema.Matches(schema.Schemas.Root, value))),
             ];
-            Assert.True(errors is [null or InvalidSchemaException, null or InvalidSchemaException, null or InvalidDataException],
-                $"BARNABAS_FUZZ_SEED={seed}: {text}: {string.Join('\n', errors.AsEnumerable())}");
+            Assert.True(
+                errors is [null or InvalidSchemaException, null or InvalidSchemaException, null or InvalidDataException],
+                $"BARNABAS_FUZZ_SEED={seed}: {text}: {string.Join('\n', errors.AsEnumerable())}"
+            );
         }
     }
 
@@ -63,7 +92,8 @@ public sealed class GeneratedJsonSchemaTests
             3 => $"{{'const':{Pick(random, s_scalars)}}}",
             4 => $"{{'not':{Inner()}}}",
             5 => $"{{'type':'array','items':{Pick(random, Inner(), $"[{Inner()}]", "{'$ref':'#'}")},'additionalItems':{Inner()}}}",
-            6 or 7 => $"{{'type':'object','properties':{{'{Pick(random, "a", "b")}':{Inner()}}},'additionalProperties':{Pick(random, "true", "false", Inner())}}}",
+            6 or 7 =>
+                $"{{'type':'object','properties':{{'{Pick(random, "a", "b")}':{Inner()}}},'additionalProperties':{Pick(random, "true", "false", Inner())}}}",
             _ => $"{{'{Pick(random, "anyOf", "allOf")}':[{Join(random.Next(1, 4), _ => Inner())}]}}",
         };
 

@@ -25,6 +25,9 @@ public sealed class JsonSchemaTests
     [InlineData("{'$ref':'#'}", "circular")]
     [InlineData("{'items':{'$ref':'#/definitions/a'}}", "cannot be resolved")]
     [InlineData("{'maximum':1e99999999999}", "too many digits")]
+    [InlineData("{'pattern':'(a?){2000000000}'}", "too many repetitions")]
+    [InlineData("{'pattern':'(((|a){1000}){1000}){1000}'}", "too many repetitions")]
+    [InlineData("{'pattern':'(?x)(((|a) {1000}) {1000}) {1000}'}", "too many repetitions")]
     public void Invalid_schema_is_rejected_with_the_reason(string text, string expected) =>
         Assert.Contains(expected, Assert.Throws<InvalidSchemaException>(() => ParseJson(text)).Message);
 
@@ -55,6 +58,7 @@ public sealed class JsonSchemaTests
     [InlineData(@"{'pattern':'^[\\w-.]\\d$'}", "'-1'", "'a٣'", "does not match")]
     [InlineData("{'pattern':'^(a+)+$'}", "'a'", "'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!'", "does not match")]
     [InlineData("{'pattern':'^(?=(a|aa)+$)'}", "'a'", "'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!'", "takes too long")]
+    [InlineData("{'pattern':'^(?!b)((a){99}-[a]{99}-(a){99})?$'}", "''", "'b'", "does not match")]
     [InlineData("{'pattern':'a++'}", "1", "'a'", "not supported")]
     [InlineData("{'items':{'allOf':[{'$ref':'#/items'}]}}", "[]", "[1]", "nested too deeply")]
     [InlineData("{" + Draft2020 + ",'unevaluatedProperties':false,'allOf':[{'properties':{'a':{}}}]}", "{'a':1}", "{'b':1}", "/b is not allowed")]
@@ -70,6 +74,15 @@ public sealed class JsonSchemaTests
         var schema = ParseJson(text);
         Assert.Equal(Quoted(valid), schema.DecodeToJson(schema.EncodeFromJson(Quoted(valid), JsonStyle.Standard, null), JsonStyle.Standard));
         Assert.Contains(expected, Assert.Throws<InvalidDataException>(() => schema.EncodeFromJson(Quoted(invalid), JsonStyle.Standard, null)).Message);
+    }
+
+    [Fact]
+    public void Long_text_is_matched_only_if_the_linear_engine_is_affordable()
+    {
+        var text = Quoted($"'{Repeat("b", 1_000_000)}'");
+        Assert.Equal(text.Length, ParseJson("{'pattern':'^((|a){1000}b)*$'}").EncodeFromJson(text, JsonStyle.Standard, null).Length);
+        var manyCharacters = ParseJson($"{{'pattern':'{Join(490, i => $"{(char)('가' + i)}")}'}}");
+        Assert.Contains("takes too long", Assert.Throws<InvalidDataException>(() => manyCharacters.EncodeFromJson(text, JsonStyle.Standard, null)).Message);
     }
 
     [Fact]
