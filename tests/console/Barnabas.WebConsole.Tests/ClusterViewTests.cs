@@ -63,7 +63,8 @@ public sealed class ClusterViewTests
     {
         var moves = new Dictionary<TopicPartition, PartitionReassignment> { [Orders] = new([1, 2], [2], []) };
         var sample = CreateSample(written: 1, inSync: [One]) with { Controller = ControllerSample.Unknown with { Reassignments = moves } };
-        Assert.Empty(ClusterHealth.Check(sample));
+        var cluster = new ClusterView(sample, DateTimeOffset.UnixEpoch, null).Cluster();
+        Assert.Equal((0, 0, DataGaps.None), (cluster.Problems.Count, cluster.Traffic[0].UnderReplicated, cluster.Gaps));
     }
 
     [Fact]

@@ -12,15 +12,16 @@ internal static class ClusterNodes
         var replicas = partitions.SelectMany(partition => partition.Replicas).CountBy(node => node.Id).ToDictionary();
         var registered = sample.Cluster.Nodes.ToDictionary(node => node.Id);
         var quorum = sample.Controller.Quorum;
+        // In DescribeCluster, a KRaft cluster reports a random broker as its controller.
+        var active = sample.Controller.IsWithoutKRaft ? sample.Cluster.Controller?.Id : quorum?.LeaderId;
         foreach (var id in registered.Keys.Union(replicas.Keys).Union(quorum?.Voters.Select(voter => voter.Id) ?? []).Order())
         {
             var (broker, voter, disks) = (registered.GetValueOrDefault(id), quorum?.Find(id), sample.Disks.GetValueOrDefault(id)?.Values);
             var isBroker = broker is not null || replicas.ContainsKey(id);
-            // The controller ID of DescribeCluster is not used, because a KRaft cluster reports a random broker there.
             var role =
                 (isBroker ? NodeRole.Broker : NodeRole.None)
                 | (voter is null ? NodeRole.None : NodeRole.Controller)
-                | (id == quorum?.LeaderId ? NodeRole.ActiveController : NodeRole.None);
+                | (id == active ? NodeRole.ActiveController : NodeRole.None);
             yield return new NodeNow(
                 id,
                 broker is null ? null : $"{broker.Host}:{broker.Port}",

@@ -24,7 +24,7 @@ internal sealed class ClusterView
     private readonly Dictionary<string, double> _writtenPerSecond;
     private readonly Dictionary<(string Group, string Topic), GroupTopicProgress> _readings;
     private readonly ILookup<string, string> _readers;
-    private readonly Lazy<IReadOnlyList<Problem>> _problems;
+    private readonly IReadOnlyList<Problem> _problems;
 
     /// <summary>Creates a view from a new sample.</summary>
     /// <param name="sample">The sample.</param>
@@ -43,9 +43,9 @@ internal sealed class ClusterView
             .ToDictionary(reading => reading.Key, reading => reading.Value);
         _readers = _readings.Keys.ToLookup(key => key.Topic, key => key.Group, StringComparer.Ordinal);
         var lags = _readings.GroupBy(one => one.Key.Group).ToDictionary(group => group.Key, group => group.Sum(one => one.Value.Lag));
+        _problems = [.. ClusterHealth.Check(sample).Concat(FindGrowingLag()).OrderBy(problem => problem.Kind)];
         // The first sample has no rates, so its point is dropped when the second one arrives.
         _history = [.. before?._before is null ? [] : before._history.TakeLast(PointsKept - 1), (at, TrafficNow(), lags)];
-        _problems = new(() => [.. ClusterHealth.Check(Sample).Concat(FindGrowingLag()).OrderBy(problem => problem.Kind)]);
     }
 
     public ClusterSample Sample { get; }
@@ -65,7 +65,7 @@ internal sealed class ClusterView
             Partitions = topics.Sum(topic => topic.Partitions.Count),
             Groups = Sample.Groups.Count,
             Traffic = [.. _history.Select(point => point.Traffic with { SecondsAgo = (_at - point.At).TotalSeconds })],
-            Problems = _problems.Value,
+            Problems = _problems,
             Gaps = Gaps,
             SampledAt = _at,
             IsLagPartial = Gaps.HasFlag(DataGaps.Groups) || _readings.Values.Any(reading => reading.IsPartial),
@@ -206,7 +206,7 @@ internal sealed class ClusterView
             Math.Round(readBytes),
             Math.Round(Sample.Latencies.Values.Max(took => took?.TotalMilliseconds) ?? 0, 2),
             _readings.Values.Sum(reading => reading.Lag),
-            Sample.Topics.Values.Sum(topic => topic.Partitions.Count(IsUnderReplicated))
+            (int)_problems.Where(problem => problem.Kind == ProblemKind.UnderReplicated).Sum(problem => problem.Figure)
         );
     }
 

@@ -19,6 +19,9 @@ internal sealed record ControllerSample(QuorumState? Quorum, bool IsUnreachable)
     /// <summary>The reassignments in progress, or null if they cannot be listed.</summary>
     public IReadOnlyDictionary<TopicPartition, PartitionReassignment>? Reassignments { get; init; }
 
+    /// <summary>Whether the controller responds but has no metadata quorum, as in a ZooKeeper cluster.</summary>
+    public bool IsWithoutKRaft => Quorum is null && Reassignments is not null;
+
     public static async Task<ControllerSample> ReadAsync(AdminClient admin, TimeProvider time, CancellationToken stop)
     {
         QuorumState? quorum = null;
@@ -26,7 +29,7 @@ internal sealed record ControllerSample(QuorumState? Quorum, bool IsUnreachable)
         {
             try
             {
-                quorum ??= await new QuorumReader(admin, time, RequestTimeout).ReadAsync(await admin.DescribeMetadataQuorumAsync(RequestTimeout, stop), stop);
+                quorum ??= await ReadQuorumAsync(admin, time, stop);
                 return new(quorum, IsUnreachable: false) { Reassignments = await admin.ListPartitionReassignmentsAsync(null, RequestTimeout, stop) };
             }
             catch (KafkaException error) when (error.ErrorCode is ErrorCode.RequestTimedOut or ErrorCode.BrokerNotAvailable)
@@ -35,10 +38,22 @@ internal sealed record ControllerSample(QuorumState? Quorum, bool IsUnreachable)
             }
             catch (KafkaException)
             {
-                // ZooKeeper clusters have no metadata quorum, and the user may not be authorized to describe it.
+                // Usually a missing ACL. The overview reports that some checks could not run.
                 return new(quorum, IsUnreachable: false);
             }
         }
         return new(quorum, IsUnreachable: quorum is null);
+    }
+
+    private static async Task<QuorumState?> ReadQuorumAsync(AdminClient admin, TimeProvider time, CancellationToken stop)
+    {
+        try
+        {
+            return await new QuorumReader(admin, time, RequestTimeout).ReadAsync(await admin.DescribeMetadataQuorumAsync(RequestTimeout, stop), stop);
+        }
+        catch (KafkaException error) when (error.ErrorCode == ErrorCode.UnsupportedVersion)
+        {
+            return null;
+        }
     }
 }
