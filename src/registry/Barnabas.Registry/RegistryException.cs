@@ -29,12 +29,15 @@ internal sealed class RegistryException(int code, string message, Exception? cau
 
     public static RegistryException NoMode(string subject) => new(40409, $"Subject '{subject}' does not have subject-level mode configured");
 
+    // The newest servers return 40901, but applications and client test suites check for 409.
     public static RegistryException Incompatible(string subject, IEnumerable<string> reasons) =>
-        new(40901, $"Schema being registered is incompatible with an earlier schema for subject \"{subject}\", details: [{string.Join(", ", reasons)}]");
+        new(409, $"Schema being registered is incompatible with an earlier schema for subject \"{subject}\", details: [{string.Join(", ", reasons)}]");
 
     public static RegistryException InvalidRequest(string message) => new(422, message);
 
     public static RegistryException InvalidSchema(string reason) => new(42201, $"Invalid schema: {reason}");
+
+    public static RegistryException EmptySchema() => new(42201, "Empty schema");
 
     public static RegistryException InvalidVersion(string version) =>
         new(42202, $"The specified version '{version}' is not a valid version id. Allowed values are between [1, 2^31-1] and the string \"latest\"");

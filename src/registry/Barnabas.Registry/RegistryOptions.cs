@@ -7,7 +7,14 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Registry;
 
 /// <summary>The validated configuration of a registry instance.</summary>
-internal sealed record RegistryOptions(StoreOptions Store, RestOptions Rest, string DefaultLevel, bool IsModeMutable, int MaxSchemaBytes)
+internal sealed record RegistryOptions(
+    StoreOptions Store,
+    RestOptions Rest,
+    string DefaultLevel,
+    bool IsModeMutable,
+    bool ValidatesDefaults,
+    int MaxSchemaBytes
+)
 {
     public const string MaxSchemaBytesKey = "barnabas.schema.max.bytes";
 
@@ -25,6 +32,7 @@ internal sealed record RegistryOptions(StoreOptions Store, RestOptions Rest, str
                 ?? settings.Choice("avro.compatibility.level", SubjectConfig.Levels)
                 ?? "BACKWARD",
             settings.Flag("mode.mutability", true),
+            settings.Flag("schema.providers.avro.validate.defaults", false),
             maxSchemaBytes
         );
         if (settings.DescribeUnread() is { Length: > 0 } unread)
@@ -32,6 +40,6 @@ internal sealed record RegistryOptions(StoreOptions Store, RestOptions Rest, str
         return options;
     }
 
-    // Requests and records contain the schema as a JSON string.
+    // A client may escape more characters than the stored form does.
     private static int EscapedSize(int schemaBytes) => 3 * schemaBytes + 64 * 1024;
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using Barnabas.Client;
 using Barnabas.Registry.Rules;
 using Barnabas.Registry.State;
@@ -81,6 +80,24 @@ public sealed class FencingTests
         });
 
     [Fact]
+    public Task Competing_deletes_of_the_latest_version_each_remove_one_version() =>
+        Simulation.RunAsync(1, new SimulationOptions { HasFaults = false }, async simulation =>
+        {
+            await using var first = await OpenAsync(simulation.BootstrapServers, simulation.Environment);
+            await using var second = await OpenAsync(simulation.BootstrapServers, simulation.Environment);
+            for (var number = 1; number <= 30; number++)
+                await first.WriteAsync(() => Registration.Decide(first.State, Request("s", AvroRecord($"f{number}?"))));
+
+            var deleted = await Task.WhenAll(
+                Enumerable
+                    .Range(0, 20)
+                    .Select(number => number % 2 == 0 ? first : second)
+                    .Select(store => store.WriteAsync(() => Deletion.OfVersion(store.State, "s", -1, isPermanent: false)))
+            );
+            Assert.Equal(Enumerable.Range(11, 20), deleted.Order());
+        });
+
+    [Fact]
     public async Task Concurrent_instances_serve_each_others_writes_immediately()
     {
         await using var broker = await TestBroker.StartAsync();
@@ -100,7 +117,7 @@ public sealed class FencingTests
         Assert.Distinct(ids);
     }
 
-    private static SchemaRequest Request(string subject, string schema) => new(subject, new SchemaContent("AVRO", Encoding.UTF8.GetBytes(schema), [], default));
+    private static SchemaRequest Request(string subject, string schema) => new(subject, new SchemaContent("AVRO", [], [], default).WithText(schema));
 
     private static Task<SchemaStore> OpenAsync(string servers, ClientEnvironment environment)
     {

@@ -1,3 +1,4 @@
+using Barnabas.Testing;
 using static Barnabas.Registry.Tests.RegistryApi;
 
 namespace Barnabas.Registry.Tests;
@@ -36,6 +37,18 @@ public sealed class SettingTests
 
         Assert.Equal(409, status);
         Assert.Matches("READER_FIELD_MISSING_DEFAULT_VALUE.*price.*oldSchemaVersion: 1.*BACKWARD", text);
+    }
+
+    [Theory]
+    [InlineData(false, 200)]
+    [InlineData(true, 422)]
+    public async Task Avro_defaults_are_validated_on_request_and_names_always(bool validates, int status)
+    {
+        await using var broker = await TestBroker.StartAsync();
+        await using var api = await StartAsync(broker, $"schema.providers.avro.validate.defaults={validates}");
+
+        Assert.Equal(status, (await api.SendAsync("POST /subjects/s/versions", new { schema = AvroRecord("a?").Replace("0", "null") })).Status);
+        Assert.Equal("42201", await api.CallAsync("POST /subjects/t/versions", new { schema = AvroRecord("a-b") }));
     }
 
     [Fact]

@@ -141,7 +141,7 @@ public sealed class SubjectTests
         await api.JsonAsync("PUT /config/s", new { compatibilityGroup = "major", defaultMetadata = new { properties = new { owner = "shop" } } });
         await api.RegisterAsync("s", new { schema = "\"int\"", metadata = new { properties = new { major = "1" } } });
         await api.RegisterAsync("s", "\"long\"");
-        Assert.Equal("40901", await api.CallAsync("POST /subjects/s/versions", new { schema = "\"string\"" }));
+        Assert.Equal("409", await api.CallAsync("POST /subjects/s/versions", new { schema = "\"string\"" }));
         await api.RegisterAsync("s", new { schema = "\"string\"", metadata = new { properties = new { major = "2" } } });
 
         var found = await api.JsonAsync("GET /subjects/s/metadata?key=major&value=1");

@@ -1,7 +1,9 @@
+using System.Text.Json;
 using Barnabas.Client;
 using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Barnabas.Registry.State;
 using Barnabas.Testing;
 using static Barnabas.Registry.Tests.RegistryApi;
 
@@ -49,6 +51,17 @@ public sealed class TopicTests
         Assert.Equal(22, await api.RegisterAsync("odd", "{"));
         Assert.Equal(31, await api.RegisterAsync("new", "\"long\""));
         Assert.Equal("""{"compatibilityLevel":"FULL"}""", await api.CallAsync("GET /config/odd"));
+    }
+
+    [Theory]
+    [InlineData("\"<a> & 'b' + `c` / \\\"\\\\\\n\\r\\t\\b\\f\"")]
+    [InlineData("\"\\u0022\"")]
+    [InlineData("\"a\\/b\"")]
+    [InlineData("\"차 😀\"")]
+    public void The_escaping_of_a_stored_schema_does_not_affect_its_identity(string quoted)
+    {
+        var content = SchemaContent.Read(JsonElement.Parse($"{{\"schema\":{quoted}}}"));
+        Assert.Equal(content.WithText(JsonElement.Parse(quoted).GetString()!), content);
     }
 
     [Fact]

@@ -64,17 +64,17 @@ def main() -> None:
     for text in PROTO_FILES:
         pool.Add(text_format.Parse(text, descriptor_pb2.FileDescriptorProto()))
     order = message_factory.GetMessageClass(pool.FindMessageTypeByName("shop.Order"))
-    check("avro", {"item": "차"}, lambda conf: AvroSerializer(client(), AVRO, conf=conf), AvroDeserializer(client()), Schema('"int"', "AVRO"))
+    check("avro", {"item": "녹차 두 잔"}, lambda conf: AvroSerializer(client(), AVRO, conf=conf), AvroDeserializer(client()), Schema('"int"', "AVRO"))
     check(
         "json",
-        {"item": "차"},
+        {"item": "녹차 두 잔"},
         lambda conf: JSONSerializer(JSON, client(), conf=conf),
         JSONDeserializer(None, schema_registry_client=client()),
         Schema(JSON.replace("string", "number"), "JSON"),
     )
     check(
         "protobuf",
-        order(item={"name": "차"}),
+        order(item={"name": "녹차 두 잔"}),
         lambda conf: ProtobufSerializer(order, client(), conf=conf),
         ProtobufDeserializer(order, schema_registry_client=client()),
         Schema('syntax = "proto3"; package shop; message First {} message Order { int32 item = 1; }', "PROTOBUF"),

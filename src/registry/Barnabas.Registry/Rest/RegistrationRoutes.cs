@@ -8,7 +8,7 @@ using Barnabas.Web.Rest;
 namespace Barnabas.Registry.Rest;
 
 /// <summary>The routes that take a schema: registration, lookup and the compatibility test.</summary>
-internal sealed class RegistrationRoutes(SchemaStore store, int maxSchemaBytes)
+internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions options)
 {
     private readonly RegistryState _state = store.State;
     private readonly SchemaTable _table = store.State.Schemas;
@@ -70,8 +70,8 @@ internal sealed class RegistrationRoutes(SchemaStore store, int maxSchemaBytes)
         request.ReadBody(body =>
         {
             var (subject, content) = (request.Subject(_state), SchemaContent.Read(body));
-            if (content.Size > maxSchemaBytes)
-                throw RegistryException.TooLarge($"The schema is larger than {maxSchemaBytes} bytes ({RegistryOptions.MaxSchemaBytesKey}).");
+            if (content.Size > options.MaxSchemaBytes)
+                throw RegistryException.TooLarge($"The schema is larger than {options.MaxSchemaBytes} bytes ({RegistryOptions.MaxSchemaBytesKey}).");
             foreach (var field in (string[])["schemaTagsToAdd", "schemaTagsToRemove"])
                 if (body.Find(field, JsonValueKind.Array)?.GetArrayLength() > 0)
                     throw RegistryException.InvalidRequest($"The field '{field}' is not supported. Put the tags in the schema or its metadata.");
@@ -88,6 +88,9 @@ internal sealed class RegistrationRoutes(SchemaStore store, int maxSchemaBytes)
                 request.Flag("normalize"),
                 hasId ? id : null,
                 version > 0 ? version : null
-            );
+            )
+            {
+                ValidateDefaults = options.ValidatesDefaults,
+            };
         });
 }

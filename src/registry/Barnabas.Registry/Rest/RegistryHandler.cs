@@ -24,7 +24,7 @@ internal sealed class RegistryHandler : IHttpHandler
         (_users, _logger) = (options.Rest.Users, logger);
         new SchemaRoutes(store).Map(_routes);
         new SubjectRoutes(store).Map(_routes);
-        new RegistrationRoutes(store, options.MaxSchemaBytes).Map(_routes);
+        new RegistrationRoutes(store, options).Map(_routes);
         new SettingRoutes(store, options).Map(_routes);
     }
 
@@ -85,7 +85,11 @@ internal sealed class RegistryHandler : IHttpHandler
         string.IsNullOrEmpty(accept)
             ? MediaType
             : Array.Find(MediaTypes, type => accept.Contains(type, StringComparison.OrdinalIgnoreCase))
-                ?? (accept.Contains('*', StringComparison.Ordinal) ? MediaType : throw new RegistryException(406, "HTTP 406 Not Acceptable"));
+                ?? (
+                    accept.Split(',', StringSplitOptions.TrimEntries).Any(IsWildcard) ? MediaType : throw new RegistryException(406, "HTTP 406 Not Acceptable")
+                );
+
+    private static bool IsWildcard(string range) => range.StartsWith('*') || range.StartsWith("application/*", StringComparison.OrdinalIgnoreCase);
 
     private static HttpAnswer ToResponse(RegistryException error)
     {

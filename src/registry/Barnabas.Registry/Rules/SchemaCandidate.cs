@@ -8,7 +8,11 @@ using Barnabas.Schemas;
 namespace Barnabas.Registry.Rules;
 
 /// <summary>A request to register, look up or test a schema. An ID and a version are given for imports.</summary>
-internal sealed record SchemaRequest(string Subject, SchemaContent Content, bool Normalize = false, int? Id = null, int? Version = null);
+internal sealed record SchemaRequest(string Subject, SchemaContent Content, bool Normalize = false, int? Id = null, int? Version = null)
+{
+    /// <summary>Whether Avro defaults must match their types. Many schemas in use have defaults that do not.</summary>
+    public bool ValidateDefaults { get; init; }
+}
 
 /// <summary>A request's schema, interpreted against the current state. It is parsed only if necessary. Not thread-safe.</summary>
 internal sealed class SchemaCandidate
@@ -19,23 +23,19 @@ internal sealed class SchemaCandidate
     private readonly SchemaTable _table;
     private readonly SchemaContent _given;
     private readonly bool _normalize;
+    private readonly bool _validateDefaults;
 
     public SchemaCandidate(RegistryState state, SchemaRequest request)
     {
         (_table, Context, Config) = (state.Schemas, SubjectNames.ContextOf(request.Subject), state.ConfigOf(request.Subject));
         _normalize = request.Normalize || Config.Normalize == true;
+        _validateDefaults = request.ValidateDefaults;
         var latest = _table.Latest(request.Subject, includeDeleted: false)?.Content;
         var content = request.Content;
 
         // A request with only metadata or rules applies them to the latest schema.
-        if (content.Utf8Text.Length == 0)
-            content =
-                latest is not null && content.Contract != default
-                    ? latest with
-                    {
-                        Contract = content.Contract,
-                    }
-                    : throw new InvalidSchemaException("Empty schema");
+        if (content.IsEmpty)
+            content = latest is not null && content.Contract != default ? latest with { Contract = content.Contract } : throw RegistryException.EmptySchema();
         _given = _table.PinReferences(Context, content);
         Contract =
             state.ModeOf(request.Subject) == Modes.Import
@@ -57,14 +57,14 @@ internal sealed class SchemaCandidate
     private Fingerprints Own => field ??= Fingerprints.Of(Parsed);
 
     // A Base64 descriptor does not preserve the spelling of its source file.
-    private bool IsDescriptor => _given.Type == SchemaContent.Protobuf && !_given.Utf8Text.AsSpan().ContainsAny(";{"u8);
+    private bool IsDescriptor => _given.Type == SchemaContent.Protobuf && !_given.QuotedText.AsSpan().ContainsAny(";{"u8);
 
     /// <summary>Applies the stricter checks for new schemas.</summary>
     public void Validate()
     {
         foreach (var reference in _given.References)
             _ = _table.Follow(Context, reference, includeDeleted: false);
-        _ = _table.Parse(Context, _given, validate: true);
+        _table.Validate(Context, _given, _validateDefaults);
     }
 
     /// <summary>Returns the content to store.</summary>
@@ -90,7 +90,7 @@ internal sealed class SchemaCandidate
     {
         var references = _given.References.ToHashSet();
         versions.RemoveAll(version => version.Content.Type != Type || !references.SetEquals(version.Content.References));
-        return versions.FindLast(version => version.Content.Utf8Text.AsSpan().SequenceEqual(_given.Utf8Text))
+        return versions.FindLast(version => version.Content.QuotedText.AsSpan().SequenceEqual(_given.QuotedText))
             ?? versions.FindLast(version => Own.Canonical == FingerprintsOf(version)?.Canonical)
             ?? versions.FindLast(version => anySpelling && Own.Normalized == FingerprintsOf(version)?.Normalized);
     }

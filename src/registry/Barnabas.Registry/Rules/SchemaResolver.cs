@@ -1,6 +1,7 @@
 using Barnabas.Registry.State;
 using Barnabas.SchemaRegistry;
 using Barnabas.Schemas;
+using Barnabas.Schemas.Avro;
 
 namespace Barnabas.Registry.Rules;
 
@@ -19,6 +20,20 @@ internal static class SchemaResolver
             _ => throw new InvalidSchemaException($"The schemaType '{content.Type}' is not one of AVRO, JSON and PROTOBUF."),
         };
         return SchemaParser.Parse(type, content.Text, Resolve(table, context, content), validate);
+    }
+
+    /// <summary>Applies the checks for new schemas. The check of Avro's field defaults is optional.</summary>
+    public static void Validate(this SchemaTable table, string context, SchemaContent content, bool validateDefaults)
+    {
+        if (validateDefaults || content.Type != SchemaContent.Avro)
+        {
+            _ = table.Parse(context, content, validate: true);
+            return;
+        }
+        var names = new Dictionary<string, AvroType>();
+        foreach (var imported in Resolve(table, context, content).Select(reference => reference.Text).Distinct())
+            _ = new AvroParser(names, validate: false, isImport: true).Parse(imported);
+        _ = new AvroParser(names, validate: true, isImport: false).Parse(content.Text);
     }
 
     /// <summary>Replaces the version -1 in references with the subject's latest version.</summary>

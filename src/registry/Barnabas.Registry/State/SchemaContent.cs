@@ -9,19 +9,23 @@ namespace Barnabas.Registry.State;
 
 /// <summary>Everything that a schema ID identifies, unparsed. Equal contents share an ID.</summary>
 /// <param name="Type">AVRO, JSON, PROTOBUF, or a custom type that another registry stored.</param>
-/// <param name="Utf8Text">The schema. UTF-8 needs half the memory of a string.</param>
+/// <param name="QuotedText">The schema as a JSON string in UTF-8, so that loading and serving it are plain copies.</param>
 /// <param name="References">The imported schemas.</param>
 /// <param name="Contract">The metadata and rules.</param>
-internal sealed record SchemaContent(string Type, byte[] Utf8Text, IReadOnlyList<SchemaReference> References, DataContract Contract)
+internal sealed record SchemaContent(string Type, byte[] QuotedText, IReadOnlyList<SchemaReference> References, DataContract Contract)
 {
     public const string Avro = "AVRO";
     public const string Json = "JSON";
     public const string Protobuf = "PROTOBUF";
 
-    public string Text => Encoding.UTF8.GetString(Utf8Text);
+    public string Text => JsonElement.Parse(QuotedText).GetString()!;
+
+    public byte[] Utf8Text => Encoding.UTF8.GetBytes(Text);
+
+    public bool IsEmpty => QuotedText.Length == "\"\"".Length;
 
     /// <summary>The approximate size in bytes.</summary>
-    public int Size => Utf8Text.Length + Contract.Size + References.Sum(reference => 40 + reference.Name.Length + reference.Subject.Length);
+    public int Size => QuotedText.Length + Contract.Size + References.Sum(reference => 40 + reference.Name.Length + reference.Subject.Length);
 
     /// <summary>Reads the fields that requests and stored records have in common.</summary>
     public static SchemaContent Read(JsonElement json) =>
@@ -33,7 +37,7 @@ internal sealed record SchemaContent(string Type, byte[] Utf8Text, IReadOnlyList
                 Protobuf => Protobuf,
                 var other => other,
             },
-            json.Find("schema", JsonValueKind.String) is { } text ? Unescape(text) : [],
+            json.Find("schema", JsonValueKind.String) is { } text ? Requote(text) : Quote(""),
             json.Find("references", JsonValueKind.Array)?.EnumerateArray().Select(ReadReference).ToArray() ?? [],
             DataContract.Read(json, "metadata", "ruleSet")
         );
@@ -56,10 +60,11 @@ internal sealed record SchemaContent(string Type, byte[] Utf8Text, IReadOnlyList
             json.WriteEndArray();
         }
         Contract.Write(json, "metadata", "ruleSet");
-        json.WriteString("schema", Utf8Text);
+        json.WritePropertyName("schema");
+        json.WriteRawValue(QuotedText, skipInputValidation: true);
     }
 
-    public SchemaContent WithText(string text) => this with { Utf8Text = Encoding.UTF8.GetBytes(text) };
+    public SchemaContent WithText(string text) => this with { QuotedText = Quote(text) };
 
     /// <summary>Derives a GUID from the content, so that all instances agree on it without storing it.</summary>
     public Guid ComputeGuid()
@@ -80,14 +85,14 @@ internal sealed record SchemaContent(string Type, byte[] Utf8Text, IReadOnlyList
     public bool Equals(SchemaContent? other) =>
         other is not null
         && Type == other.Type
-        && Utf8Text.AsSpan().SequenceEqual(other.Utf8Text)
+        && QuotedText.AsSpan().SequenceEqual(other.QuotedText)
         && References.SequenceEqual(other.References)
         && Contract == other.Contract;
 
     public override int GetHashCode()
     {
         var hash = new HashCode();
-        hash.AddBytes(Utf8Text);
+        hash.AddBytes(QuotedText);
         hash.Add(Contract);
         foreach (var reference in References)
             hash.Add(reference);
@@ -97,12 +102,13 @@ internal sealed record SchemaContent(string Type, byte[] Utf8Text, IReadOnlyList
     private static SchemaReference ReadReference(JsonElement json) =>
         new(json.RequireString("name"), json.RequireString("subject"), json.RequireInt("version"));
 
-    private static byte[] Unescape(JsonElement text)
+    private static byte[] Quote(string text) => JsonText.Write(json => json.WriteStringValue(text));
+
+    // Equal texts must have equal bytes. Printable ASCII with short escapes, which is nearly every schema, is already in the form that Quote returns.
+    private static byte[] Requote(JsonElement text)
     {
-        var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(text));
-        reader.Read();
-        var length = reader.ValueSpan.Length;
-        var buffer = length <= 4096 ? stackalloc byte[length] : new byte[length];
-        return buffer[..reader.CopyString(buffer)].ToArray();
+        var raw = JsonMarshal.GetRawUtf8Value(text);
+        var mayDiffer = raw.ContainsAnyExceptInRange((byte)' ', (byte)'~') || raw.IndexOf(@"\u"u8) >= 0 || raw.IndexOf(@"\/"u8) >= 0;
+        return mayDiffer ? Quote(text.GetString()!) : raw.ToArray();
     }
 }

@@ -11,10 +11,10 @@ internal sealed class SchemaTable
     private readonly Lock _gate = new();
     private readonly Dictionary<string, SortedList<int, SchemaVersion>> _subjects = [];
     private readonly Index<(string Context, int Id)> _byId = new();
-    private readonly Index<SchemaContent> _byContent = new();
     private readonly Index<(string Subject, int Version)> _byReference = new();
 
-    // Built on first use, because it hashes every schema and few clients need it.
+    // Built on first use, because hashing every schema would delay the start.
+    private Index<SchemaContent>? _byContent;
     private Index<Guid>? _byGuid;
     private long _size;
 
@@ -99,21 +99,13 @@ internal sealed class SchemaTable
     public SchemaVersion? FindByContent(string context, SchemaContent content)
     {
         lock (_gate)
-            return _byContent[content].FirstOrDefault(version => version.Context == context);
+            return (_byContent ??= BuildIndex(version => version.Content))[content].FirstOrDefault(version => version.Context == context);
     }
 
     public List<SchemaVersion> WithGuid(Guid guid)
     {
         lock (_gate)
-        {
-            if (_byGuid is null)
-            {
-                _byGuid = new();
-                foreach (var version in _subjects.Values.SelectMany(versions => versions.Values))
-                    _byGuid.Update(version.Guid, version, isAdded: true);
-            }
-            return [.. _byGuid[guid]];
-        }
+            return [.. (_byGuid ??= BuildIndex(version => version.Guid))[guid]];
     }
 
     /// <summary>Lists the versions that import the given one.</summary>
@@ -126,12 +118,21 @@ internal sealed class SchemaTable
     private static SchemaVersion? Latest(SortedList<int, SchemaVersion> versions, bool includeDeleted) =>
         versions.Values.LastOrDefault(version => includeDeleted || !version.IsDeleted);
 
+    private Index<TKey> BuildIndex<TKey>(Func<SchemaVersion, TKey> keyOf)
+        where TKey : notnull
+    {
+        var index = new Index<TKey>();
+        foreach (var version in _subjects.Values.SelectMany(versions => versions.Values))
+            index.Update(keyOf(version), version, isAdded: true);
+        return index;
+    }
+
     private void UpdateIndexes(SchemaVersion version, bool isAdded)
     {
         var context = version.Context;
         _size += (isAdded ? 1 : -1) * (VersionOverheadBytes + version.Subject.Length + version.Content.Size);
         _byId.Update((context, version.Id), version, isAdded);
-        _byContent.Update(version.Content, version, isAdded);
+        _byContent?.Update(version.Content, version, isAdded);
         _byGuid?.Update(version.Guid, version, isAdded);
         foreach (var reference in version.Content.References)
             _byReference.Update((SubjectNames.Qualify(context, reference.Subject), reference.Version), version, isAdded);
