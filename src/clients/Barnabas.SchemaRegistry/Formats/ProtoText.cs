@@ -28,7 +28,7 @@ internal sealed class ProtoText(string text)
                 if (open.Count > MessageIndexes.MaxDepth)
                     throw new InvalidDataException("the registry's schema is nested too deeply");
                 var outer = open.Peek();
-                if (outer.Prefix is not null && statement is ["message", var name])
+                if (outer.Prefix is not null && statement is [.., "message", var name])
                 {
                     var inner = new Scope($"{outer.Prefix}{name}.", [.. outer.Path, outer.Messages], [.. outer.PathWithMaps, outer.Messages + outer.Maps]);
                     outer.Messages++;

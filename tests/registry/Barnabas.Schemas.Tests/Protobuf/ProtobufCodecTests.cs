@@ -1,4 +1,5 @@
 using System.Text;
+using Barnabas.SchemaRegistry.Formats;
 using Barnabas.Schemas.Protobuf;
 using static Barnabas.Schemas.Tests.Protobuf.Protos;
 
@@ -67,6 +68,16 @@ public sealed class ProtobufCodecTests
         Assert.Equal("""{"text":"a"}""", Decode(s_all, Hex("040000 0A0161")));
         Assert.Equal("""{"text":"a"}""", Decode(s_all, Hex("040006 0A0161")));
         AssertRejected("no message named", () => s_all.EncodeFromJson("{}", JsonStyle.Standard, "google.protobuf.Empty"));
+    }
+
+    [Theory]
+    [InlineData("proto3", "All.Inner")]
+    [InlineData("edition2024", "Outer")]
+    public void Client_finds_a_message_at_the_same_indexes_in_every_form(string sample, string name)
+    {
+        var schema = Parse(ReadSample(sample));
+        foreach (var text in new[] { schema.CanonicalText, schema.NormalizedText, schema.Format("serialized") })
+            Assert.Equal(ProtobufSchema.EncodeIndexes(schema.GetMessage(name)), MessageIndexes.Write(MessageTable.Of(new(text, schema.Type)).Find(name)));
     }
 
     [Fact]
