@@ -10,5 +10,6 @@ internal static class SchemaConverters
         {
             ["io.confluent.connect.avro.AvroConverter"] = () => new Avro.AvroConverter(),
             ["io.confluent.connect.json.JsonSchemaConverter"] = () => new Json.JsonSchemaConverter(),
+            ["io.confluent.connect.protobuf.ProtobufConverter"] = () => new Protobuf.ProtobufConverter(),
         };
 }

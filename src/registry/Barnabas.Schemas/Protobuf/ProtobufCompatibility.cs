@@ -2,7 +2,7 @@ using FieldKind = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 
 namespace Barnabas.Schemas.Protobuf;
 
-/// <summary>Applies Confluent's compatibility rules. Messages are matched by name and fields by number. Imported messages are compared if a field uses them.</summary>
+/// <summary>Applies Confluent's compatibility rules. Messages are matched by name and fields by number, also in imported messages.</summary>
 internal sealed class ProtobufCompatibility(ProtoFile readerFile, ProtoFile writerFile)
 {
     private readonly List<Incompatibility> _problems = [];

@@ -1,0 +1,73 @@
+using System.Buffers;
+using Barnabas.Connect.Config;
+using Barnabas.Connect.Data;
+using Barnabas.Schemas;
+using Barnabas.Schemas.Protobuf;
+
+namespace Barnabas.Connect.Schemas.Protobuf;
+
+/// <summary>Converts to and from Protobuf, with the schemas in a schema registry.</summary>
+internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.SchemaType.Protobuf, Definition)
+{
+    public static ConfigDef Definition { get; } =
+        ConverterKeys
+            .Common()
+            .Flag("optional.for.nullables", false, "Whether optional fields get the label optional, which preserves nulls.")
+            .Flag(
+                "wrapper.for.nullables",
+                false,
+                "Whether optional fields use wrapper types such as StringValue. Takes precedence over optional.for.nullables."
+            )
+            .Flag("wrapper.for.raw.primitives", true, "Whether a record that is a wrapper type is read as a primitive instead of a struct.")
+            .Flag("int.for.enums", false, "Whether enums are read as numbers instead of names.")
+            .Flag("enhanced.protobuf.schema.support", false, "Whether the names of Connect schemas include the package and the enclosing messages.")
+            .Flag("generate.index.for.unions", true, "Whether the field for a oneof has the oneof's index as a suffix.")
+            .Flag("flatten.unions", false, "Whether the members of a oneof are read as fields of the enclosing struct.")
+            .Flag("scrub.invalid.names", false, "Whether to replace the characters that Protobuf does not allow in names.")
+            .Unsupported("connect.meta.data", "true")
+            .Unsupported("generalized.sum.type.support", "false")
+            .Unsupported("generate.struct.for.nulls", "false")
+            .Unsupported("optional.for.proto2", "true")
+            .Unsupported("skip.known.types", "true");
+
+    private ProtobufMapping Mapping => new(Settings);
+
+    protected override string DeriveSchema(Schema? schema) => new ConnectToProtobufSchema(Mapping).Translate(Require(schema));
+
+    protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
+    {
+        var source = Require(schema);
+        var type = SelectMessage(source, (ProtobufSchema)target);
+        var indexes = ProtobufSchema.EncodeIndexes(type);
+        var convert = new ProtobufValueWriters(Mapping, ReplacesNullWithDefault).ForMessage(source, type, depth: 1);
+        return (value, output) =>
+        {
+            output.Write(indexes);
+            output.Write(WireEncoder.Encode(convert(value)));
+        };
+    }
+
+    protected override PayloadReader CreateReader(ParsedSchema schema, int? version)
+    {
+        var protobuf = (ProtobufSchema)schema;
+        // Each record selects one of the schema's messages. A failed translation is cached too, so that it is charged to the shared budget only once.
+        var readers = new Dictionary<ProtoMessage, Lazy<ValueReader>>();
+        var factory = new ProtobufValueReaders(protobuf, Mapping);
+        return payload =>
+        {
+            var message = protobuf.Decode(payload.Span);
+            var type = message.Type;
+            if (!readers.TryGetValue(type, out var reader))
+                readers[type] = reader = new(() => factory.ForRecord(type, version));
+            return new(reader.Value.Schema, reader.Value.Read(message, new RecordBudget()));
+        };
+    }
+
+    private static ProtoMessage SelectMessage(Schema source, ProtobufSchema target)
+    {
+        var name = ProtobufMapping.WrapperOf(source) ?? source.Name;
+        return (name is null ? null : target.FindMessage(name) ?? target.FindMessage(name.Split('.')[^1])) ?? target.GetMessage(null);
+    }
+
+    private static Schema Require(Schema? schema) => schema ?? throw new DataException("ProtobufConverter cannot write a value that has no Connect schema.");
+}

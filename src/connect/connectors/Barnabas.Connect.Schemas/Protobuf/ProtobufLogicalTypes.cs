@@ -1,0 +1,103 @@
+using System.Globalization;
+using System.Numerics;
+using Barnabas.Connect.Data;
+using Barnabas.Schemas.Protobuf;
+
+namespace Barnabas.Connect.Schemas.Protobuf;
+
+/// <summary>Maps Connect's logical types to built-in messages.</summary>
+internal static class ProtobufLogicalTypes
+{
+    private const string Decimal = "confluent.type.Decimal";
+    private const string Date = "google.type.Date";
+    private const string TimeOfDay = "google.type.TimeOfDay";
+    private const int NanosPerMillisecond = 1_000_000;
+    private const int MaxDecimalBytes = 64 << 10;
+
+    /// <summary>Returns the name of the message for a logical type, or null for other schemas.</summary>
+    public static string? MessageOf(Schema schema) =>
+        schema.Name switch
+        {
+            LogicalTypes.Decimal => Decimal,
+            LogicalTypes.Date => Date,
+            LogicalTypes.Time => TimeOfDay,
+            LogicalTypes.Timestamp => WellKnownTypes.Timestamp,
+            _ => null,
+        };
+
+    /// <summary>Returns null if the field does not have a logical type.</summary>
+    public static ValueReader? CreateReader(ProtoField field) =>
+        field.Message?.WellKnownName switch
+        {
+            Decimal => CreateDecimalReader(field),
+            Date => new(LogicalTypes.DateBuilder(), (value, _) => ReadDate((DynamicMessage)value)),
+            TimeOfDay => new(LogicalTypes.TimeBuilder(), (value, _) => ReadTime((DynamicMessage)value)),
+            WellKnownTypes.Timestamp => new(LogicalTypes.TimestampBuilder(), (value, _) => ReadTimestamp((DynamicMessage)value)),
+            _ => null,
+        };
+
+    public static DynamicMessage Write(ProtoMessage type, object value)
+    {
+        if (value is BigDecimal number)
+        {
+            var precision = (uint)BigInteger.Abs(number.Unscaled).ToString(CultureInfo.InvariantCulture).Length;
+            return Create(type, number.Unscaled.ToByteArray(isBigEndian: true), precision, number.Scale);
+        }
+        var time = (DateTime)value;
+        return type.WellKnownName switch
+        {
+            Date => Create(type, time.Year, time.Month, time.Day),
+            TimeOfDay => Create(type, time.Hour, time.Minute, time.Second, time.Millisecond * NanosPerMillisecond),
+            _ => Create(type, new DateTimeOffset(time.Ticks, TimeSpan.Zero).ToUnixTimeSeconds(), time.Millisecond * NanosPerMillisecond),
+        };
+    }
+
+    private static DynamicMessage Create(ProtoMessage type, params ReadOnlySpan<object> fields)
+    {
+        var message = new DynamicMessage(type);
+        for (var i = 0; i < fields.Length; i++)
+            message[i + 1] = fields[i];
+        return message;
+    }
+
+    private static ValueReader CreateDecimalReader(ProtoField field)
+    {
+        // Connect's Decimal has one scale for all values. If the field declares none, only text can hold every value.
+        if (ProtobufMapping.FindParameter(field, "scale") is not { } declared)
+            return new(SchemaBuilder.OfType(SchemaType.String), (value, budget) => ReadDecimal((DynamicMessage)value, 0, budget).ToPlainString());
+        if (!int.TryParse(declared, CultureInfo.InvariantCulture, out var scale) || !IsValidScale(scale))
+            throw new DataException($"The decimal {field.LocalName} has an invalid scale.");
+        var builder = LogicalTypes.DecimalBuilder(scale).SetParameter(ProtobufMapping.PrecisionParameter, ProtobufMapping.FindParameter(field, "precision"));
+        return new(builder, (value, budget) => ReadDecimal((DynamicMessage)value, scale, budget).WithScale(scale));
+    }
+
+    private static BigDecimal ReadDecimal(DynamicMessage message, int targetScale, RecordBudget budget)
+    {
+        var (bytes, scale) = ((byte[])message[1], (int)message[3]);
+        if (!IsValidScale(scale) || bytes.Length > MaxDecimalBytes)
+            throw new DataException($"The decimal with {bytes.Length} bytes and the scale {scale} is out of range.");
+        // Rescaling and formatting create digits that the record does not contain.
+        budget.AddValues(bytes.Length + Math.Abs(scale - targetScale));
+        return new(new BigInteger(bytes, isBigEndian: true), scale);
+    }
+
+    private static bool IsValidScale(int scale) => scale is >= -BigDecimal.MaxScale and <= BigDecimal.MaxScale;
+
+    private static DateTime ReadDate(DynamicMessage date) =>
+        (date[1], date[2], date[3]) is (int year and >= 1 and <= 9999, int month and >= 1 and <= 12, int day and >= 1)
+        && day <= DateTime.DaysInMonth(year, month)
+            ? new(year, month, day, 0, 0, 0, DateTimeKind.Utc)
+            : throw new DataException($"{date[1]}-{date[2]}-{date[3]} is not a complete, valid date.");
+
+    private static DateTime ReadTime(DynamicMessage time) =>
+        (time[1], time[2], time[3], time[4])
+            is (int hours and >= 0 and <= 24, int minutes and >= 0 and < 60, int seconds and >= 0 and <= 60, int nanos and >= 0 and < 1_000_000_000)
+            ? LogicalTypes.FromMillisecondsOfDay((int)new TimeSpan(0, hours, minutes, seconds, nanos / NanosPerMillisecond).TotalMilliseconds)
+            : throw new DataException($"{time[1]}:{time[2]}:{time[3]} and {time[4]} ns is not a valid time of day.");
+
+    private static DateTime ReadTimestamp(DynamicMessage timestamp)
+    {
+        var time = WellKnownTypes.ToDateTime(timestamp);
+        return time.AddTicks(-(time.Ticks % TimeSpan.TicksPerMillisecond));
+    }
+}
