@@ -1,0 +1,47 @@
+namespace Barnabas.Browser.Tests;
+
+public sealed class SchemaTests
+{
+    [Fact]
+    public async Task A_user_can_register_and_evolve_a_schema_and_produce_with_it()
+    {
+        await using var node = await StartedNode.StartAsync(
+            "--schema-registry",
+            "--schema-registry-listener",
+            "http://localhost:0",
+            "--connect-listener",
+            "CONNECT"
+        );
+        await using var visit = await BrowserSession.StartAsync(node.Address);
+        await visit.OpenAsync("/schemas", "Schemas");
+        await visit.Button("Register schema").ClickAsync();
+        await visit.Field("Subject").FillAsync("orders-value");
+        await EnterSchemaAsync("int");
+        await visit.Button("Register").ClickAsync();
+
+        await visit.Button("New version").ClickAsync();
+        await EnterSchemaAsync("string");
+        await visit.Button("Check compatibility").ClickAsync();
+        await visit.WaitForTextAsync("The schema is not compatible.");
+        await EnterSchemaAsync("long");
+        await visit.Button("Register").ClickAsync();
+        await visit.WaitForTextAsync("Schema ID 2");
+        await visit.ChooseAsync("Compare with", "1");
+        await visit.WaitForTextAsync("Lines added: 1, removed: 1");
+        Assert.Empty(await visit.AuditAsync("schema-diff"));
+
+        await visit.Page.APIRequest.PostAsync("/api/topics", new() { DataObject = new { name = "orders" } });
+        await visit.MoveAsync("/topics/orders");
+        await visit.Button("Produce record").ClickAsync();
+        Assert.Equal("orders-value", await visit.Field("Value subject").InputValueAsync());
+        await visit.Field("Value").FillAsync("""{"price": 7}""");
+        await visit.Button("Produce").ClickAsync();
+        await visit.Row("""Avro #2{"price":7}""").WaitForAsync();
+        await visit.Page.Keyboard.PressAsync("Escape");
+        await visit.ChooseAsync("Value deserializer", "Hex");
+        await visit.Row("0x00000000020E").WaitForAsync();
+
+        Task EnterSchemaAsync(string type) =>
+            visit.Field("Schema").FillAsync($$"""{"type":"record","name":"Order","fields":[{"name":"price","type":"{{type}}"}]}""");
+    }
+}
