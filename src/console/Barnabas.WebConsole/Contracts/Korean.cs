@@ -90,9 +90,8 @@ internal static class Korean
             ["JSON"] = "JSON",
             ["Key"] = "키",
             ["Lag"] = "랙(Lag)",
-            [
-                "Lag is the end offset minus the committed offset. It includes transaction markers, so a group that has consumed every record can have a lag of 1 per partition."
-            ] = "랙은 끝 오프셋에서 커밋된 오프셋을 뺀 값입니다. 트랜잭션 마커가 포함되므로 모든 레코드를 소비해도 파티션마다 1이 남을 수 있습니다.",
+            ["Lag includes transaction markers, so a group that has consumed every record can have a lag of 1 per partition."] =
+                "랙에는 트랜잭션 마커가 포함되므로 모든 레코드를 소비해도 파티션마다 1이 남을 수 있습니다.",
             ["Largest replicas"] = "가장 큰 복제본",
             ["Last updated at {0}."] = "마지막 갱신: {0}",
             ["Latency"] = "응답 시간",
