@@ -4,7 +4,9 @@ using Barnabas.Connect.Data;
 
 namespace Barnabas.Connect.Schemas;
 
-/// <summary>Limits the size of one translated schema. Connect schemas are trees, so a short schema that reuses its definitions can expand exponentially.</summary>
+/// <summary>
+/// Limits the size of one translated schema. Connect schemas are trees, so a short schema that reuses its definitions can expand exponentially.
+/// </summary>
 internal sealed class MappingBudget
 {
     private const int MaxDepth = 100;

@@ -5,7 +5,9 @@ using static Barnabas.Connect.Schemas.Avro.ConfluentDialect;
 
 namespace Barnabas.Connect.Schemas.Avro;
 
-/// <summary>Translates a Connect schema to an Avro schema with Confluent's annotations. Their order matters, because a registry compares schemas as text.</summary>
+/// <summary>
+/// Translates a Connect schema to an Avro schema with Confluent's annotations. Their order matters, because a registry compares schemas as text.
+/// </summary>
 internal sealed class ConnectToAvroSchema(ConfluentDialect dialect) : AvroSchemaWriter(new(dialect))
 {
     public static string Translate(Schema schema, ConfluentDialect dialect) => new ConnectToAvroSchema(dialect).Type(schema).ToJsonString();
