@@ -15,7 +15,7 @@ apt_install() {
 apt_install gcc libc6-dev zlib1g-dev
 apt_install ansible-core openssh-server openssh-client iproute2 systemd
 apt_install postgresql mariadb-server-core mariadb-client-core
-apt_install shellcheck procps lintian
+apt_install shellcheck procps lintian json-schema-test-suite
 apt_install mosquitto mosquitto-clients
 apt_install chromium fonts-nanum
 apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit
@@ -33,7 +33,8 @@ fi
 if [ -z "${BARNABAS_DATA_TOOLS:-}" ] && command -v micromamba >/dev/null; then
   if retry micromamba create -y -q --no-pyc -p "$work/data-tools/servers" -c conda-forge mongodb minio-server >"$work/data-tools.log" 2>&1 \
     && retry micromamba create -y -q --no-pyc -p "$work/data-tools/python" -c conda-forge python=3.13 pyspark=4.1.2 pyarrow pymongo fastavro ruff mypy \
-      psycopg2 python-confluent-kafka requests pandas matplotlib-base nbconvert-core ipykernel >>"$work/data-tools.log" 2>&1
+      psycopg2 python-confluent-kafka requests pandas matplotlib-base nbconvert-core ipykernel \
+      httpx authlib cachetools attrs jsonschema orjson protobuf googleapis-common-protos >>"$work/data-tools.log" 2>&1
   then export BARNABAS_DATA_TOOLS=$work/data-tools; else tail -3 "$work/data-tools.log"; fi
 fi
 if [ -n "${BARNABAS_PEERS:-}${KAFKA_HOME:-}" ]; then
