@@ -153,13 +153,15 @@ internal sealed partial class Sender
             Fail(batch, Expired(batch, now));
             return;
         }
+        // An earlier batch has failed, and this response confirms the sequence gap. The epoch bump resolves it, so a backoff would only stall the partition.
+        var confirmsGap = error.ErrorCode == ErrorCode.OutOfOrderSequenceNumber && queue.NeedsNewEpoch && !queue.IsSequenceRejected && _transactions is null;
         if (!CanRetry(batch, error, now))
         {
             Fail(batch, error);
             return;
         }
         ProducerLogMessages.Retrying(_logger, queue.Partition, batch.RecordCount, error.ErrorCode, batch.Attempts);
-        batch.RetryAtMs = hasNewLeader ? now : now + (long)_cluster.RetryBackoff.After(batch.Attempts).TotalMilliseconds;
+        batch.RetryAtMs = hasNewLeader || confirmsGap ? now : now + (long)_cluster.RetryBackoff.After(batch.Attempts).TotalMilliseconds;
         queue.Requeue(batch);
     }
 

@@ -158,6 +158,22 @@ public sealed class ProducerTests
     }
 
     [Fact]
+    public async Task The_records_after_a_rejected_one_are_retried_without_a_backoff()
+    {
+        await using var broker = await ModelBroker.StartAsync();
+        broker.MaxBatchBytes = 2000;
+        var backoff = TimeSpan.FromHours(1);
+        var options = Options(broker) with { Linger = TimeSpan.FromSeconds(10), RetryBackoff = backoff, RetryBackoffMax = backoff };
+        await using var producer = Create(broker, options);
+        foreach (var value in (string[])["before", new('x', 3000), "after"])
+            await producer.EnqueueAsync(new("topic", null, value) { Partition = 0 }, Token);
+
+        await Record.ExceptionAsync(() => producer.FlushAsync(Token));
+
+        Assert.Equal(["before", "after"], broker.Values(0));
+    }
+
+    [Fact]
     public async Task A_batch_too_large_for_the_node_is_split_until_it_fits()
     {
         await using var broker = await ModelBroker.StartAsync();
