@@ -89,6 +89,9 @@ public sealed class BatchForwardingTests
         var copies = await flow.Worker.ReadAsync("a.orders", BatchRecords - 1);
         Assert.Equal(Numbers(0, BatchRecords).Where(key => key != "57").Select(Bytes), copies.Select(record => record.Key));
         await flow.Worker.WaitUntilAsync("the status names the record", () => flow.TaskTrace.Contains("Skipped the record at offset 57 of"));
+
+        await flow.Worker.RestartAsync();
+        await flow.Worker.WaitUntilAsync("the next task reports it", () => flow.TaskTrace.Contains("records skipped because of errors.tolerance=all: 1"));
     }
 
     [Fact]

@@ -38,6 +38,9 @@ public sealed class OtherProducerTests
 
         await flow.Worker.WaitUntilAsync("the status reports it", () => flow.TaskTrace.Contains("Another producer appears to have written to a.orders-0"));
         Assert.Equal(["1", "2", "other", "3"], await flow.Worker.ReadValuesAsync("a.orders", 4));
+        await flow.Worker.WaitUntilAsync("the idle partition's offset has the counter", async () =>
+            (await flow.Worker.GetOffsetsAsync()).Single().Value is { } offset && offset["offset"] is 2L && offset.GetValueOrDefault("foreign_offsets") is 1L
+        );
     }
 
     [Fact]

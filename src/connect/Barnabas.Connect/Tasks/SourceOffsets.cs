@@ -33,7 +33,7 @@ internal sealed class SourceOffsets
         EndRun();
         var frozen = new Dictionary<Partition, IReadOnlyDictionary<string, object?>?>(_offsets.Count);
         foreach (var (partition, offset) in _offsets)
-            frozen[new Partition(partition.Fields?.ToDictionary())] = offset?.ToDictionary();
+            frozen[new Partition(partition.Fields?.ToDictionary())] = offset is ILiveSourceOffset ? offset : offset?.ToDictionary();
         _offsets = frozen;
     }
 
@@ -53,7 +53,7 @@ internal sealed class SourceOffsets
         {
             try
             {
-                records[new ByteKey(keys.Key(connector, partition.Fields))] = keys.Value(offset);
+                records[new ByteKey(keys.Key(connector, partition.Fields))] = keys.Value(offset is ILiveSourceOffset ? offset.ToDictionary() : offset);
             }
             catch (DataException error)
             {

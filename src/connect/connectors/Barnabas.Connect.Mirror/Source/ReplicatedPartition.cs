@@ -48,6 +48,12 @@ internal sealed class ReplicatedPartition(FlowConfig config, TopicPartition sour
     /// <summary>The offsets that other producers took between the task's records in the remote log.</summary>
     public long ForeignOffsets { get; set; }
 
+    /// <summary>The last source offset that a poll returned, or null. Belongs to the task's loop.</summary>
+    public SourcePosition? LastPolled { get; set; }
+
+    /// <summary>The sum of <see cref="TargetResets"/> and <see cref="ForeignOffsets"/> that a polled offset is known to include.</summary>
+    public long PolledTargetProblems { get; set; }
+
     public long RecordAgeMs { get; set; }
 
     public long LatencyMs { get; set; }

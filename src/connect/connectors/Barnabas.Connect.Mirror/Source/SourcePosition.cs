@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using Barnabas.Connect.Records;
 using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Mirror.Source;
@@ -9,7 +10,7 @@ namespace Barnabas.Connect.Mirror.Source;
 /// truncated while the task was stopped. It also carries the <see cref="LossHistory"/>. Apache Kafka ignores the additional fields.
 /// It is a view instead of a dictionary, because every record has one.
 /// </summary>
-internal sealed class SourcePosition(LogPass pass, long offset, int leaderEpoch) : IReadOnlyDictionary<string, object?>
+internal sealed class SourcePosition(LogPass pass, long offset, int leaderEpoch) : ILiveSourceOffset
 {
     private const string OffsetField = "offset";
     private const string TopicIdField = "topic_id";

@@ -95,6 +95,7 @@ internal sealed class SourceReader : IAsyncDisposable
                 throw new RetriableException($"Failed to read from cluster {_session.Source.Alias}: {error.Message}", error);
         }
 
+        AddOffsetsWithNewProblems();
         return _records;
     }
 
@@ -126,12 +127,14 @@ internal sealed class SourceReader : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _consumer.DisposeAsync();
 
-    private static SourceRecord OffsetOnly(LogPass pass, long? position = null, int leaderEpoch = -1) =>
+    private static SourceRecord OffsetOnly(LogPass pass, long? position = null) => OffsetOnly(new SourcePosition(pass, (position ?? pass.Position) - 1, -1));
+
+    private static SourceRecord OffsetOnly(SourcePosition position) =>
         new()
         {
-            Topic = pass.Partition.Target.Topic,
-            SourcePartition = pass.Partition.SourcePartition,
-            SourceOffset = new SourcePosition(pass, (position ?? pass.Position) - 1, leaderEpoch),
+            Topic = position.Pass.Partition.Target.Topic,
+            SourcePartition = position.Pass.Partition.SourcePartition,
+            SourceOffset = position,
             IsOffsetOnly = true,
         };
 
@@ -248,6 +251,7 @@ internal sealed class SourceReader : IAsyncDisposable
 
         if (last is not null)
         {
+            partition.LastPolled = last;
             partition.Polled += fetched.Count;
             pass.Position = pass.PolledEnd = last.Offset + 1;
             if (_records[^1].Timestamp is { } timestamp)
@@ -259,10 +263,29 @@ internal sealed class SourceReader : IAsyncDisposable
         {
             pass.Position = fetched.NextOffset;
             _journal.OnGap(pass, pass.PolledEnd, pass.Position);
-            _records.Add(OffsetOnly(pass, leaderEpoch: fetched.LeaderEpoch));
+            AddOffset(pass, fetched.LeaderEpoch);
         }
 
         return bytes;
+    }
+
+    private void AddOffset(LogPass pass, int leaderEpoch)
+    {
+        pass.Partition.LastPolled = new SourcePosition(pass, pass.Position - 1, leaderEpoch);
+        _records.Add(OffsetOnly(pass.Partition.LastPolled));
+    }
+
+    // The journal can find a problem after the offset of its records was stored, and an idle partition has no later offset for the counter.
+    private void AddOffsetsWithNewProblems()
+    {
+        foreach (var partition in _partitions.Values)
+        {
+            var problems = partition.TargetResets + partition.ForeignOffsets;
+            if (problems == partition.PolledTargetProblems || partition.LastPolled is not { } last)
+                continue;
+            partition.PolledTargetProblems = problems;
+            _records.Add(OffsetOnly(last));
+        }
     }
 
     private void Invalidate(TopicPartition partition, InvalidPosition position)
@@ -288,7 +311,7 @@ internal sealed class SourceReader : IAsyncDisposable
             if (LogBreak.Diagnose(key, position, partition.Pass.TopicId, topicId, starts[key], ends[key]) is { } logBreak)
             {
                 Apply(partition, logBreak, topicId);
-                _records.Add(OffsetOnly(partition.Pass));
+                AddOffset(partition.Pass, leaderEpoch: -1);
             }
             else
             {
