@@ -118,8 +118,33 @@ public sealed class MirrorVerbTests : IAsyncLifetime
         Assert.Contains("retention.ms=123456789", await RunAsync(_target, "topics", "--describe", "--topic", "orders"), StringComparison.Ordinal);
 
         await WriteAsync(_source, "other", "y");
-        await MirrorAsync([.. Forward, "--exclude-topics", "orders"], () => AwaitFindingsAsync("config", "records-differ"));
+        await MirrorAsync([.. Forward, "--exclude-topics", "orders"], async () =>
+        {
+            await AwaitFindingsAsync("config", "records-differ");
+
+            // A rejected command leaves the running mirror alone.
+            await AssertFailsAsync(Forward, Refusal);
+            await WriteAsync(_source, "other", "z");
+            await AwaitFindingsAsync("config", "records-differ");
+        });
         Assert.Equal("new\n", await RunAsync(_target, "console-consumer", "--topic", "orders", "--group", "billing", "--max-messages", "1"));
+    }
+
+    [Fact]
+    public async Task A_second_run_does_not_shorten_the_retention_of_a_copied_topic()
+    {
+        await WriteAsync(_source, "orders", "a");
+        await MirrorAsync(Forward, () => AwaitFindingsAsync());
+        foreach (var configs in (string[])["retention.bytes=1000000", "retention.bytes=-1,retention.ms=3600000"])
+        {
+            await RunAsync(_source, "configs", "--alter", "--topic", "orders", "--add-config", configs);
+            await AwaitFindingsAsync("config");
+            await AssertFailsAsync(Forward, "would shorten the retention of 1 topic on the target: orders.");
+        }
+
+        await WriteAsync(_source, "orders", "b");
+        await MirrorAsync([.. Forward, "--exclude-configs", "retention.ms"], () => AwaitFindingsAsync("config"));
+        Assert.Contains("retention.ms=-1", await RunAsync(_target, "topics", "--describe", "--topic", "orders"), StringComparison.Ordinal);
     }
 
     [Fact]

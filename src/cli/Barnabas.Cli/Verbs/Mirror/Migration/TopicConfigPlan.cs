@@ -57,6 +57,17 @@ internal static class TopicConfigPlan
         return changes;
     }
 
+    /// <summary>Whether <see cref="Changes"/> would make retention delete the target's records earlier.</summary>
+    public static bool ShortensRetention(TopicSnapshot source, TopicSnapshot target, MigrationScope scope)
+    {
+        var changes = Changes(source, target, scope, isCopying: true);
+        return Shortens("retention.ms") || Shortens("retention.bytes");
+
+        bool Shortens(string key) => RetentionLimit(Planned, key) < RetentionLimit(Current, key);
+        string? Current(string key) => target.Configs.GetValueOrDefault(key)?.Value;
+        string? Planned(string key) => changes.GetValueOrDefault(key) ?? Current(key);
+    }
+
     /// <summary>Returns the keys that are set on the source topic and are not copied.</summary>
     public static IEnumerable<string> Omitted(TopicSnapshot source, TopicSnapshot target) =>
         source
@@ -93,6 +104,12 @@ internal static class TopicConfigPlan
             _ => false,
         };
         return mayBeHigher && NumberOf(current) >= wanted ? null : wanted.ToString(CultureInfo.InvariantCulture);
+    }
+
+    private static long RetentionLimit(Func<string, string?> valueOf, string key)
+    {
+        var deletes = valueOf("cleanup.policy")?.Contains("delete", StringComparison.Ordinal) == true;
+        return deletes && long.TryParse(valueOf(key), CultureInfo.InvariantCulture, out var limit) && limit >= 0 ? limit : long.MaxValue;
     }
 
     // Throttles name brokers, and tiered storage needs a remote store.

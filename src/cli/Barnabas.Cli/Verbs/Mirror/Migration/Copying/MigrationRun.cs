@@ -36,6 +36,8 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
             throw new VerbException($"No topic on {source.Address} matches --topics.");
         var settings = new FlowSettings(ledger.Alias, source.Properties, target.Properties, await target.CountBrokersAsync(stop), options.Tasks);
         await using var moved = new MovedTopics(target, settings);
+        await moved.CheckBeforeFencingAsync(plan, stop);
+        MovedTopics.RequireRetentionKept(plan, options.Scope);
         await TakeOverAsync(ledger, settings, stop);
         var isAdmitted = false;
         var isFinished = false;
@@ -44,7 +46,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
             // The opposite direction may have started at the same moment.
             await RequireNoReverseRunAsync(reverse, stop);
 
-            // The check waits for open transactions, so it follows the fencing of the previous run.
+            // The check waits for open transactions, so it is conclusive only after the fencing of the previous run.
             await moved.RequireNoneAsync(plan, stop);
             isAdmitted = true;
             await using var flow = await MigrationFlow.StartAsync(settings, options.Scope, target.Environment, stop);

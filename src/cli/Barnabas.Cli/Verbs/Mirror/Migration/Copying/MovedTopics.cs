@@ -13,6 +13,8 @@ namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 /// </summary>
 internal sealed class MovedTopics : IAsyncDisposable
 {
+    private static readonly TimeSpan UnfencedTimeout = TimeSpan.FromSeconds(10);
+
     private readonly FlowSession _session;
     private readonly ExclusiveTarget _target;
 
@@ -20,6 +22,36 @@ internal sealed class MovedTopics : IAsyncDisposable
     {
         _session = new FlowSession(new FlowConfig(MirrorKeys.Source, settings.Source([], long.MaxValue)), target.Environment, _ => { }, NullLogger.Instance);
         _target = _session.Own(new ExclusiveTarget(_session));
+    }
+
+    /// <summary>Protects a topic that was cut over but shows no records of other producers. The target may have the only copy of its records.</summary>
+    /// <exception cref="VerbException">Resuming would shorten a topic's retention.</exception>
+    public static void RequireRetentionKept(TopicPlan plan, MigrationScope scope)
+    {
+        var shortened = plan.Pairs.Where(pair => TopicConfigPlan.ShortensRetention(pair.Source, pair.Target, scope)).Select(pair => pair.Source.Name);
+        if (shortened.Except(plan.New.Select(topic => topic.Name)).ToList() is { Count: > 0 } names)
+        {
+            throw new VerbException(
+                $"Resuming would shorten the retention of {Summaries.Count(names.Count, "topic")} on the target: {Summaries.Of(names)}. "
+                    + "If such a topic has been cut over, leave it out with --exclude-topics. Otherwise, set the same retention.ms, retention.bytes and "
+                    + "cleanup.policy on both clusters, or keep the target's values with --exclude-configs."
+            );
+        }
+    }
+
+    /// <summary>Runs <see cref="RequireNoneAsync"/> with a timeout, so that a rejected command does not fence a mirror that is running.</summary>
+    public async Task CheckBeforeFencingAsync(TopicPlan plan, CancellationToken stop)
+    {
+        using var timeout = new CancellationTokenSource(UnfencedTimeout, _session.Time);
+        using var limited = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
+        try
+        {
+            await RequireNoneAsync(plan, limited.Token);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            // A killed run can leave a transaction open. The caller repeats the check after fencing has aborted it.
+        }
     }
 
     /// <summary>Checks the topics that a plan resumes. <see cref="TopicReconciler"/> requires the others to be empty.</summary>
