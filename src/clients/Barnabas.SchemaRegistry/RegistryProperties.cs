@@ -30,10 +30,30 @@ internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> pro
         "max.schemas.per.subject",
         "proxy.host",
         "proxy.port",
+        "ssl.cipher.suites",
+        "ssl.client.auth",
+        "ssl.enabled.protocols",
+        "ssl.endpoint.identification.algorithm",
+        "ssl.engine.factory.class",
+        "ssl.key.password",
+        "ssl.keymanager.algorithm",
+        "ssl.keystore.certificate.chain",
+        "ssl.keystore.key",
+        "ssl.keystore.location",
+        "ssl.keystore.password",
+        "ssl.keystore.type",
+        "ssl.protocol",
+        "ssl.provider",
+        "ssl.secure.random.implementation",
+        "ssl.trustmanager.algorithm",
+        "ssl.truststore.certificates",
+        "ssl.truststore.location",
+        "ssl.truststore.password",
+        "ssl.truststore.type",
     ];
 
     /// <summary>Whether <see cref="Parse"/> reads the key.</summary>
-    public static bool IsKnown(string key) => key == Prefix + "url" || IsTlsKey(key) || s_keys.Contains(WithoutPrefix(key));
+    public static bool IsKnown(string key) => key == Prefix + "url" || s_keys.Contains(WithoutPrefix(key));
 
     /// <exception cref="ArgumentException">A property is missing or invalid. The message contains no secret.</exception>
     public static SchemaRegistryOptions Parse(IReadOnlyDictionary<string, string> properties) => new RegistryProperties(properties).ToOptions();

@@ -76,6 +76,42 @@ public sealed class RegistryPropertiesTests
         await Assert.ThrowsAsync<SchemaRegistryException>(() => ListSubjectsAsync(url, [.. ca.TrustStore, anyHost]));
     }
 
+    [Fact]
+    public void Every_TLS_setting_is_known()
+    {
+        var keys = new List<string>();
+        _ = new TlsSettings(key =>
+        {
+            keys.Add(key);
+            return null;
+        });
+        Assert.NotEmpty(keys);
+        Assert.All(keys.Where(key => key.StartsWith("ssl.", StringComparison.Ordinal)), key => Assert.True(RegistryProperties.IsKnown(key), key));
+    }
+
+    [Fact]
+    public async Task A_connection_failure_reports_its_innermost_cause()
+    {
+        using var handler = new SocketsHttpHandler { ConnectCallback = (_, _) => throw new IOException("Failed.", new IOException("certificate required")) };
+        using var client = new SchemaRegistryClient(
+            new SchemaRegistryOptions
+            {
+                Url = "http://127.0.0.1",
+                Handler = handler,
+                MaxRetries = 0,
+            }
+        );
+        Assert.Contains("Failed. certificate required", (await Assert.ThrowsAsync<SchemaRegistryException>(() => client.GetSubjectsAsync())).Message);
+    }
+
+    [Fact]
+    public async Task A_URL_with_an_unescaped_password_gets_a_hint()
+    {
+        var error = await Assert.ThrowsAsync<ArgumentException>(() => ListSubjectsAsync("http://app:hunter2/x@registry.invalid", []));
+        Assert.Contains("percent-encoded", error.Message);
+        Assert.DoesNotContain("hunter2", error.Message);
+    }
+
     private static (string, string)[] Split(string properties) =>
         [.. properties.Split(' ').Select(pair => pair.Split('=', 2)).Select(pair => (pair[0], pair[1]))];
 

@@ -1,6 +1,8 @@
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Records;
+using Barnabas.Connect.Schemas.Avro;
 using Barnabas.Connect.Schemas.Tests.Support;
+using Barnabas.Testing;
 using Barnabas.Tests.Support.Processes;
 
 namespace Barnabas.Connect.Schemas.Tests;
@@ -80,7 +82,42 @@ public sealed class AvroConverterTests() : ConverterTest("AvroConverter", Schema
             $"ignore.default.for.nullables={writer}"
         );
         var row = await ReadRowAsync(bytes, $"ignore.default.for.nullables={reader}");
-        Assert.Equal(expected, row.GetWithoutDefault(row.Schema.Fields[0]));
+        Assert.Equal(expected, row.Get("s"));
+    }
+
+    [Fact]
+    public async Task A_latest_schema_without_any_of_the_records_fields_is_rejected()
+    {
+        await FrameAsync("{'type':'record','name':'r','fields':[{'name':'ID','type':['null','int'],'default':null}]}", []);
+        var error = await Assert.ThrowsAsync<DataException>(() => WriteAsync(Row("r", ("id", Schema.Int32, 1)), Latest));
+        Assert.Contains("none of the record's fields", error.Message);
+    }
+
+    [Fact]
+    public async Task A_decimal_that_exceeds_the_registered_precision_is_rejected()
+    {
+        await FrameAsync("{'type':'bytes','logicalType':'decimal','precision':4,'scale':2}", []);
+        Assert.Equal(BigDecimal.Parse("99.99"), (await ReadAsync(await WriteDecimalAsync("99.99"))).Value);
+        Assert.Contains("precision 4", (await Assert.ThrowsAsync<DataException>(() => WriteDecimalAsync("-100.00"))).Message);
+
+        Task<byte[]> WriteDecimalAsync(string text) =>
+            WriteAsync(new SchemaAndValue(LogicalTypes.DecimalBuilder(2).Build(), BigDecimal.Parse(text)), [.. Latest, "latest.compatibility.strict=false"]);
+    }
+
+    [Theory]
+    [InlineData(-1, 1)]
+    [InlineData(61, 1)]
+    [InlineData(60, 2)]
+    public async Task The_latest_schema_is_fetched_again_after_its_TTL(int ttl, int expectedId)
+    {
+        var time = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
+        using var converter = new AvroConverter { Time = time };
+        converter.Configure(Settings([$"schema.registry.url={Registry.Url}", $"latest.cache.ttl.sec={ttl}", .. Latest]), isKey: false);
+        await FrameAsync("'int'", []);
+        await converter.FromConnectDataAsync("t", ConnectHeaders.Empty, Schema.Int32, 1, default);
+        await FrameAsync("'long'", []);
+        time.Advance(TimeSpan.FromSeconds(60));
+        Assert.Equal(expectedId, (await converter.FromConnectDataAsync("t", ConnectHeaders.Empty, Schema.Int32, 1, default))![4]);
     }
 
     [Fact]

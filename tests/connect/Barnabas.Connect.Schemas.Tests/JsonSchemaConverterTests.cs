@@ -56,6 +56,28 @@ public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConver
         Assert.Equal($"Struct{{v={expected}}}", $"{row}".Replace("io.confluent.connect.json.OneOf.field.", "", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("'if':true,'then':B")]
+    [InlineData("'allOf':[{'if':false,'else':{'if':true,'then':B}}]")]
+    [InlineData("'dependencies':{'b':['a'],'a':{'oneOf':[B]}}")]
+    [InlineData("'dependentSchemas':{'a':B}")]
+    [InlineData("'anyOf':[{'oneOf':[B]}]")]
+    public async Task A_conditional_property_is_retained(string keywords)
+    {
+        var schema = "{'properties':{'a':{'type':'integer'}}," + keywords.Replace("B", "{'properties':{'b':{'type':'string'}}}") + "}";
+        Assert.Equal("Struct{a=1,b=x}", $"{await ReadRowAsync(await FrameAsync(schema, Utf8("{'a':1,'b':'x'}")))}");
+    }
+
+    [Theory]
+    [InlineData(false, "{'s':null}", "new")]
+    [InlineData(true, "{'s':null}", null)]
+    [InlineData(true, "{}", "new")]
+    public async Task Ignoring_defaults_preserves_only_an_explicit_null(bool ignores, string json, string? expected)
+    {
+        var bytes = await FrameAsync("{'properties':{'s':{'type':['string','null'],'default':'new'}}}", Utf8(json));
+        Assert.Equal(expected, (await ReadRowAsync(bytes, $"ignore.default.for.nullables={ignores}")).Get("s"));
+    }
+
     [Fact]
     public async Task Unions_and_enums_are_written_back()
     {

@@ -84,6 +84,16 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
         Assert.Equal((2, "Struct{id=1,note=a}"), (read.Schema.Version, read.ToString()));
     }
 
+    [Theory]
+    [InlineData("optional.for.nullables=true")]
+    [InlineData("wrapper.for.nullables=true")]
+    public async Task A_field_without_presence_is_optional_so_that_sinks_can_add_its_column(string setting)
+    {
+        var row = await ReadRowAsync(await EncodeAsync("message M { int32 n = 1; }", "{}"), setting);
+        Assert.True(row.Schema.Fields[0].Schema.IsOptional);
+        Assert.Equal(0, row.Get("n"));
+    }
+
     [Fact]
     public async Task Primitives_are_written_as_wrapper_messages()
     {

@@ -16,6 +16,7 @@ public sealed class RegistryConverterTests() : ConverterTest("AvroConverter", Sc
     [InlineData("auto.register.schema=false", "Did you mean auto.register.schemas?")]
     [InlineData("basic.auth.userinfo=app:hunter2", "basic.auth.userinfo is not supported")]
     [InlineData("basic.auth.user.info=hunter2", "USER:PASSWORD")]
+    [InlineData("schema.registry.ssl.trustore.location=ca.jks", "trustore.location is not supported")]
     [InlineData("rule.executors=encrypt", "rule.executors is not supported")]
     [InlineData("generalized.sum.type.support=true", "generalized.sum.type.support")]
     [InlineData("value.subject.name.strategy=com.example.TopicNameStrategy", "RecordNameStrategy")]

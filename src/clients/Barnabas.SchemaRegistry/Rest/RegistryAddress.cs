@@ -9,7 +9,8 @@ internal sealed class RegistryAddress
         if (!Uri.TryCreate(url, UriKind.Absolute, out var uri) || (uri.Scheme != Uri.UriSchemeHttp && uri.Scheme != Uri.UriSchemeHttps))
         {
             var shown = url[(url.LastIndexOf('@') + 1)..];
-            throw new ArgumentException($"Invalid schema registry URL (expected a URL such as http://localhost:8081): {shown}", nameof(url));
+            var hint = shown == url ? "" : ", with percent-encoded credentials";
+            throw new ArgumentException($"Invalid schema registry URL (expected a URL such as http://localhost:8081{hint}): {shown}", nameof(url));
         }
         Root = uri.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped).TrimEnd('/');
         Credentials = credentials;

@@ -88,7 +88,7 @@ internal sealed class RegistryConnection : IDisposable
                 }
                 catch (HttpRequestException e)
                 {
-                    failures.Add($"{address} cannot be reached ({(e.InnerException ?? e).Message})");
+                    failures.Add($"{address} cannot be reached ({DescribeFailure(e)})");
                     cause = e;
                 }
                 catch (SaslException e)
@@ -162,6 +162,13 @@ internal sealed class RegistryConnection : IDisposable
             var message = $"{failed} returned an invalid schema registry response: {SchemaRegistryException.Quote(Encoding.UTF8.GetString(responseBody))}";
             throw new SchemaRegistryException(message, response.StatusCode, 0, e);
         }
+    }
+
+    // A TLS alert, such as "certificate required", is in the innermost exception.
+    private static string DescribeFailure(HttpRequestException error)
+    {
+        var (message, cause) = ((error.InnerException ?? error).Message, error.GetBaseException().Message);
+        return message.Contains(cause, StringComparison.Ordinal) ? message : $"{message} {cause}";
     }
 
     // A retry on the same or another URL may succeed.

@@ -28,7 +28,12 @@ internal static class ConverterKeys
             .Add("schemas.cache.config", ConfigType.Int, "1000", "The maximum number of converted schemas to cache.")
             .Add("schemas.cache.size", ConfigType.Int, null, "Another name for schemas.cache.config, which it overrides.")
             .Flag("schemas.enable", true, "Has no effect, as in Confluent's converters. Accepted because most worker files set it for JsonConverter.")
-            .Unsupported("latest.cache.ttl.sec", "-1");
+            .Add(
+                "latest.cache.ttl.sec",
+                ConfigType.Int,
+                "-1",
+                "The number of seconds after which use.latest.version fetches the schema again, or -1 for never."
+            );
 
     public static ConfigDef Flag(this ConfigDef definition, string name, bool defaultValue, string documentation) =>
         definition.Add(name, ConfigType.Boolean, defaultValue ? "true" : "false", documentation);

@@ -22,13 +22,16 @@ internal delegate SchemaAndValue PayloadReader(ReadOnlyMemory<byte> payload);
 /// </summary>
 internal abstract class RegistryConverter(SchemaType type, ConfigDef definition) : IAsyncConverter, IDescribedConverter, IDisposable
 {
-    private readonly Dictionary<(string Topic, Schema? Schema), (SchemaId Id, PayloadWriter Write)> _writers = [];
+    private readonly Dictionary<(string Topic, Schema? Schema), (SchemaId Id, PayloadWriter Write, long CreatedAt)> _writers = [];
     private readonly Dictionary<(string Topic, SchemaId Id), PayloadReader> _readers = [];
     private readonly ArrayBufferWriter<byte> _payload = new();
     private SchemaSelector _selector = null!;
     private int _cacheSize;
+    private TimeSpan? _latestTtl;
 
     public ConfigDef Config => definition;
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     protected ConfigValues Settings { get; private set; } = null!;
 
@@ -49,6 +52,8 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
             Id = id < 0 ? null : id,
             IsStrict = Settings.GetBoolean(id < 0 ? "latest.compatibility.strict" : "id.compatibility.strict"),
         };
+        if (_selector is { UsesOwnSchema: false, Id: null } && Settings.GetInt("latest.cache.ttl.sec") is >= 0 and var seconds)
+            _latestTtl = TimeSpan.FromSeconds(seconds);
     }
 
     public async ValueTask<byte[]?> FromConnectDataAsync(
@@ -65,10 +70,10 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
             ConnectValues.Validate(schema, value, null);
         try
         {
-            if (!_writers.TryGetValue((topic, schema), out var writer))
+            if (!_writers.TryGetValue((topic, schema), out var writer) || (_latestTtl is { } ttl && Time.GetElapsedTime(writer.CreatedAt) >= ttl))
             {
                 var target = await SelectAsync(topic, schema, cancellationToken);
-                Cache(_writers, (topic, schema), writer = (target.Id, CreateWriter(schema, target.Schema)));
+                Cache(_writers, (topic, schema), writer = (target.Id, CreateWriter(schema, target.Schema), Time.GetTimestamp()));
             }
 
             _payload.ResetWrittenCount();

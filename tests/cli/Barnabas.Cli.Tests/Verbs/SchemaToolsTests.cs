@@ -24,10 +24,11 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
 
     [Theory]
     [InlineData("avro-keys", "key.schema=\"long\"", "io.confluent.kafka.serializers.KafkaAvroDeserializer", "^7@[0-9]+\t1@[0-9]+\n$")]
+    [InlineData("named-keys", "key.schema=\"long\" key.serializer=KafkaAvroSerializer", "io.confluent.kafka.serializers.KafkaAvroDeserializer", "^7@")]
     [InlineData("plain-keys", "key.serializer=org.apache.kafka.common.serialization.LongSerializer", "LongDeserializer", "^7\t1@[0-9]+\n$")]
     public async Task Keys_and_schema_IDs_are_printed(string topic, string key, string deserializer, string expected)
     {
-        Assert.Equal(new(0, "", ""), await ProduceAsync("avro", topic, "7\t1", Numbers, "parse.key=true", key));
+        Assert.Equal(new(0, "", ""), await ProduceAsync("avro", topic, "7\t1", [Numbers, "parse.key=true", .. key.Split(' ')]));
         var options = $"--property print.key=true --property print.schema.ids=true --property schema.id.separator=@ --key-deserializer {deserializer}";
         Assert.Matches(expected, (await ConsumeAsync("avro", topic, 1, options.Split(' '))).Out);
     }

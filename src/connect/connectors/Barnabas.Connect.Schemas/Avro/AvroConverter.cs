@@ -36,7 +36,7 @@ internal sealed class AvroConverter() : RegistryConverter(SchemaRegistry.SchemaT
     {
         var root = ((AvroSchema)target).Root;
         var write =
-            schema is not null ? new AvroValueWriters(Dialect, ReplacesNullWithDefault).Create(schema, root)
+            schema is not null ? new AvroValueWriters(schema, Dialect, ReplacesNullWithDefault).Create(root)
             : SchemalessAvro.Matches(root) ? SchemalessAvro.Write
             : throw new DataException($"A value without a Connect schema cannot be written as {root.FullName}.");
         var writer = new AvroWriter();
@@ -54,7 +54,7 @@ internal sealed class AvroConverter() : RegistryConverter(SchemaRegistry.SchemaT
         var root = ((AvroSchema)schema).Root;
         if (SchemalessAvro.Matches(root))
             return payload => new(null, SchemalessAvro.Read(payload.Span));
-        var connect = AvroToConnectSchema.Translate(root, version, Dialect);
+        var connect = AvroToConnectSchema.Translate(root, version, Dialect, ReplacesNullWithDefault);
         if (root.Kind == AvroKind.Bytes)
             return payload => new(connect, AvroValueReader.FromBytes(payload.Span, connect));
         var replacesNull = ReplacesNullWithDefault;

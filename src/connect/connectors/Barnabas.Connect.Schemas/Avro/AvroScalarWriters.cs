@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using Barnabas.Connect.Data;
 using Barnabas.Schemas.Avro;
 
@@ -8,6 +9,7 @@ namespace Barnabas.Connect.Schemas.Avro;
 internal static class AvroScalarWriters
 {
     private const int MaxFixedDecimalBytes = 1024;
+    private const int MaxCheckedPrecision = 1000;
 
     public static AvroValueWriter Create(Schema schema, AvroType type) =>
         type.Kind switch
@@ -48,9 +50,14 @@ internal static class AvroScalarWriters
         var size = type.Kind == AvroKind.Fixed ? type.Size : 0;
         if (Math.Abs((long)scale) > BigDecimal.MaxScale || size > MaxFixedDecimalBytes)
             throw new DataException("The scale or size of the Avro decimal is too large.");
+        // Some readers silently round to the declared precision. The default precision is only a placeholder for an unknown one.
+        var precision = type.Properties.GetValueOrDefault("precision").AsInt() ?? 0;
+        BigInteger? limit = precision is > 0 and <= MaxCheckedPrecision and not ConfluentDialect.DefaultPrecision ? BigInteger.Pow(10, precision) : null;
         return (writer, value) =>
         {
             var unscaled = ((BigDecimal)value!).WithScale(scale).Unscaled;
+            if (BigInteger.Abs(unscaled) >= limit)
+                throw new DataException($"The value does not fit the Avro decimal with precision {precision} and scale {scale}.");
             var length = unscaled.GetByteCount();
             var bytes = new byte[Math.Max(size, length)];
             Array.Fill(bytes, unscaled.Sign < 0 ? byte.MaxValue : byte.MinValue);

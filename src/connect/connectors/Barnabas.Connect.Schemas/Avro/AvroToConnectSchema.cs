@@ -8,15 +8,15 @@ using static Barnabas.Connect.Schemas.Avro.ConfluentDialect;
 namespace Barnabas.Connect.Schemas.Avro;
 
 /// <summary>Translates one Avro schema to a Connect schema.</summary>
-internal sealed class AvroToConnectSchema(ConfluentDialect dialect)
+internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replacesNull)
 {
     private readonly HashSet<AvroType> _enclosing = new(ReferenceEqualityComparer.Instance);
     private readonly MappingBudget _budget = new();
 
     /// <exception cref="DataException">Connect cannot represent the schema.</exception>
-    public static Schema Translate(AvroType root, int? version, ConfluentDialect dialect)
+    public static Schema Translate(AvroType root, int? version, ConfluentDialect dialect, bool replacesNull)
     {
-        var builder = new AvroToConnectSchema(dialect).Translate(root);
+        var builder = new AvroToConnectSchema(dialect, replacesNull).Translate(root);
         return builder.OfVersion(builder.Version ?? version).Build();
     }
 
@@ -124,6 +124,9 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect)
     private Schema Field(AvroField field)
     {
         var builder = Translate(field.Type);
+        // Struct.Get replaces a null with the default, so transformations and sinks see the null only if the schema has no default.
+        if (!replacesNull && builder.IsOptional)
+            return builder.Default(null).Build();
         if (field.Default is not { } json)
             return builder.Build();
         _budget.AddJson(json);

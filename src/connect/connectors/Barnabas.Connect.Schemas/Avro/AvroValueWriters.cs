@@ -7,10 +7,12 @@ namespace Barnabas.Connect.Schemas.Avro;
 internal delegate void AvroValueWriter(AvroWriter writer, object? value);
 
 /// <summary>Matches a Connect schema with an Avro type once, so that writing a record needs no lookups. Fields are matched by name.</summary>
-internal sealed class AvroValueWriters(ConfluentDialect dialect, bool replacesNull)
+internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bool replacesNull)
 {
     /// <exception cref="DataException">The Avro type cannot hold the values of the schema.</exception>
-    public AvroValueWriter Create(Schema? schema, AvroType type)
+    public AvroValueWriter Create(AvroType type) => Create(root, type);
+
+    private AvroValueWriter Create(Schema? schema, AvroType type)
     {
         if (schema is null)
             throw new DataException("The elements of an array or map have no schema.");
@@ -126,6 +128,8 @@ internal sealed class AvroValueWriters(ConfluentDialect dialect, bool replacesNu
     {
         var sources = dialect.FieldNamesOf(schema).Zip(schema.Fields).ToDictionary();
         var fields = type.Fields.Select(field => Field(field, sources)).ToArray();
+        if (ReferenceEquals(schema, root) && sources.Count > 0 && Array.TrueForAll(fields, field => field.Source is null))
+            throw new DataException($"The Avro type {type.FullName} has none of the record's fields. Field names are case-sensitive.");
         return (writer, value) =>
         {
             foreach (var (name, source, write) in fields)

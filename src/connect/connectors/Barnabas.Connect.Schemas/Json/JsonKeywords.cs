@@ -45,6 +45,15 @@ internal sealed class JsonKeywords
         group property.Value by property.Key into declarations
         select (Counted(declarations.Key), Nested(declarations));
 
+    /// <summary>The properties of the subschemas that apply to only some values, at any depth. A name can occur more than once.</summary>
+    public IEnumerable<(string Name, JsonKeywords Keywords)> ConditionalProperties()
+    {
+        var dependent = Find("dependentSchemas").Concat(Find("dependencies")).SelectMany(part => part.Members).Select(member => member.Value);
+        return Branches()
+            .Concat(Find("then").Concat(Find("else")).Concat(dependent).Select(part => Nested([part])))
+            .SelectMany(branch => branch.IsRecursive ? branch.Properties() : branch.Properties().Concat(branch.ConditionalProperties()));
+    }
+
     private static JsonElement[] Elements(JsonElement json) => json.ValueKind == JsonValueKind.Array ? [.. json.EnumerateArray()] : [json];
 
     private JsonElement Counted(JsonElement json)

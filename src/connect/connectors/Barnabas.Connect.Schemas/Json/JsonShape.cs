@@ -21,6 +21,13 @@ internal sealed record JsonShape(Schema Schema, IReadOnlyList<JsonShape> Parts)
     /// <summary>The values of <c>enum</c> or <c>const</c>, which distinguish the branches of a union.</summary>
     public IReadOnlyList<JsonElement> Constants { get; init; } = [];
 
+    /// <summary>The value of a missing property whose default is omitted from the Connect schema.</summary>
+    public object? HiddenDefault { get; private init; }
+
+    /// <summary>Removes an optional field's default from the Connect schema, because <c>Struct.Get</c> would substitute it for an explicit null.</summary>
+    public JsonShape PreserveNull() =>
+        Schema is { IsOptional: true, DefaultValue: { } value } ? Change(builder => builder.Default(null)) with { HiddenDefault = value } : this;
+
     public JsonShape Change(Func<SchemaBuilder, SchemaBuilder> change) =>
         this with
         {

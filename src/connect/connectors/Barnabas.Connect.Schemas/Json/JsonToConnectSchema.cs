@@ -129,20 +129,21 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
         foreach (var (name, property) in properties)
         {
             var isRequired = required.Contains(name);
-            parts.Add(Translate(property).OptionalIf(options.IsOptionalUnlessRequired && !isRequired) with { IsRequired = isRequired });
-            record.Field(name, parts[^1].Schema);
+            AddField(name, Translate(property).OptionalIf(options.IsOptionalUnlessRequired && !isRequired) with { IsRequired = isRequired });
         }
 
         // A property that only some branches declare is optional. If several declare it, their types may differ.
         var names = properties.Select(property => property.Name).ToHashSet();
-        var conditional = keywords.Branches().SelectMany(branch => branch.Properties()).Where(property => !names.Contains(property.Name));
+        var conditional = keywords.ConditionalProperties().Where(property => !names.Contains(property.Name));
         foreach (var declarations in conditional.GroupBy(property => property.Name, property => Translate(property.Keywords) with { Constants = [] }))
-        {
-            parts.Add(Union([.. declarations.DistinctBy(shape => shape.Schema)]).OptionalIf(true));
-            record.Field(declarations.Key, parts[^1].Schema);
-        }
-
+            AddField(declarations.Key, Union([.. declarations.DistinctBy(shape => shape.Schema)]).OptionalIf(true));
         return new(record.Build(), parts);
+
+        void AddField(string name, JsonShape shape)
+        {
+            parts.Add(options.ReplacesNull ? shape : shape.PreserveNull());
+            record.Field(name, parts[^1].Schema);
+        }
     }
 
     private JsonShape Annotate(JsonShape shape, JsonKeywords keywords)

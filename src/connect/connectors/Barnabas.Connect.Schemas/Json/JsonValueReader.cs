@@ -29,7 +29,7 @@ internal sealed class JsonValueReader(bool replacesNull)
         var schema = shape.Schema;
         return (schema.Type, json.ValueKind) switch
         {
-            (_, JsonValueKind.Undefined) => schema.IsOptional || schema.DefaultValue is not null ? schema.DefaultValue : throw Missing(shape),
+            (_, JsonValueKind.Undefined) => schema.DefaultValue ?? (schema.IsOptional ? shape.HiddenDefault : throw Missing(shape)),
             (_, JsonValueKind.Null) => _scalars.Read(schema, json),
             _ when shape.IsUntyped => json.GetRawText(),
             _ when shape.IsUnion => ReadUnion(shape, json),

@@ -77,7 +77,8 @@ internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMappin
         _budget.AddType(_enclosing.Count);
         var reader = field.IsRepeated ? ForRepeated(field) : ForValue(field);
         var isNullable = field.HasPresence && field.Parent is not ProtoMessage { IsMapEntry: true };
-        reader.Builder.Optional(isNullable || !(mapping.UsesOptional || mapping.UsesWrappers)).Parameter(ProtobufMapping.TagParameter, $"{field.Number}");
+        // Any field may be absent from another version of the message, and sinks cannot add a required column.
+        reader.Builder.Optional().Parameter(ProtobufMapping.TagParameter, $"{field.Number}");
         if (!isNullable || field is { DeclaredDefault: not null, Oneof: null })
             return reader with { Read = (message, budget) => reader.Read(((DynamicMessage)message).Get(field), budget) };
         return reader with { Read = (message, budget) => ((DynamicMessage)message).Find(field) is { } value ? reader.Read(value, budget) : null };

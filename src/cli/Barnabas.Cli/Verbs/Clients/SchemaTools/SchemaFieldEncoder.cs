@@ -85,9 +85,11 @@ internal sealed class SchemaFieldEncoder
     private static bool IsUserError(Exception error) =>
         error is InvalidDataException or InvalidSchemaException or SchemaRegistryException or NotSupportedException or DecoderFallbackException;
 
-    private static Func<string, byte[]> FindSerializer(string className) =>
+    // Returns null for the serializers that use the key's schema.
+    private static Func<string, byte[]>? FindSerializer(string className) =>
         className[(className.LastIndexOf('.') + 1)..] switch
         {
+            "KafkaAvroSerializer" or "KafkaProtobufSerializer" or "KafkaJsonSchemaSerializer" => null,
             "StringSerializer" => Encoding.UTF8.GetBytes,
             "ShortSerializer" => SerializeInteger<short>,
             "IntegerSerializer" => SerializeInteger<int>,
