@@ -29,6 +29,18 @@ internal static partial class RegistryLogMessages
     )]
     public static partial void WriteRetried(ILogger logger, string topic, string reason);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Created the topic {Topic} with one replica, because the cluster has one broker. Reassign its partitions if you add brokers."
+    )]
+    public static partial void TransactionLogCreated(ILogger logger, string topic);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Failed to create the topic {Topic}: {Reason} If writes time out, set transaction.state.log.replication.factor=1 on the broker."
+    )]
+    public static partial void TransactionLogNotCreated(ILogger logger, string topic, string reason);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Method} {Path} failed: {Reason}")]
     public static partial void RequestFailed(ILogger logger, string method, string path, string reason);
 }

@@ -126,5 +126,24 @@ public sealed class TopicTests
         Assert.Equal(["50002", "50002"], await Task.WhenAll(api.CallAsync("GET /schemas/ids/2"), api.CallAsync("DELETE /subjects/s")));
     }
 
+    [Fact]
+    public async Task A_duplicate_id_resolves_to_the_first_live_schema_even_after_its_soft_delete()
+    {
+        await using var broker = await SchemasTopic.StartBrokerAsync([
+            Schema("gone", """{"id":5,"schema":"\"int\"","deleted":true}"""),
+            Schema("first", """{"id":5,"schema":"\"long\""}"""),
+            Schema("second", """{"id":5,"schema":"\"bytes\""}"""),
+        ]);
+        await using var api = await StartAsync(broker);
+        await api.ExpectAsync(
+            """
+            GET /schemas/ids/5/schema => "long"
+            DELETE /subjects/first => [1]
+            GET /schemas/ids/5/schema => "long"
+            GET /schemas/ids/5/schema?subject=second => "bytes"
+            """
+        );
+    }
+
     private static TopicRecord Schema(string subject, string value) => new($$"""{"keytype":"SCHEMA","subject":"{{subject}}","version":1,"magic":1}""", value);
 }

@@ -30,6 +30,8 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
         request.Response.Body = JsonText.Object(json =>
         {
             json.WriteNumber("id", version.Id);
+            if (request.RejectsNewFields() && version.Content.Contract == default)
+                return;
             json.WriteNumber("version", version.Version);
             json.WriteString("guid", version.Guid);
             request.Format(_table, version).Write(json);
@@ -66,12 +68,18 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
         });
     }
 
+    private static Guid? ReadGuid(JsonElement body) =>
+        body.FindString("guid") is not { Length: > 0 } text ? null
+        : Guid.TryParse(text, out var guid) ? guid
+        : throw new JsonException("The field 'guid' must be a UUID.");
+
     private SchemaRequest Read(RestContext request) =>
         request.ReadBody(body =>
         {
             var (subject, content) = (request.Subject(_state), SchemaContent.Read(body));
             if (content.Size > options.MaxSchemaBytes)
                 throw RegistryException.TooLarge($"The schema is larger than {options.MaxSchemaBytes} bytes ({RegistryOptions.MaxSchemaBytesKey}).");
+            content.Contract.Validate();
             foreach (var field in (string[])["schemaTagsToAdd", "schemaTagsToRemove"])
                 if (body.Find(field, JsonValueKind.Array)?.GetArrayLength() > 0)
                     throw RegistryException.InvalidRequest($"The field '{field}' is not supported. Put the tags in the schema or its metadata.");
@@ -91,6 +99,8 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
             )
             {
                 ValidateDefaults = options.ValidatesDefaults,
+                Guid = ReadGuid(body),
+                IsDeleted = body.FindBoolean("deleted") == true,
             };
         });
 }

@@ -44,9 +44,10 @@ internal static class Responses
             json.WriteString("subject", version.Subject);
             json.WriteNumber("version", version.Version);
             json.WriteNumber("id", version.Id);
-            json.WriteString("guid", version.Guid);
+            if (!request.RejectsNewFields())
+                json.WriteString("guid", version.Guid);
             request.Format(table, version).Write(json);
-            if (version.IsDeleted)
+            if (version.IsDeleted && !request.RejectsNewFields())
                 json.WriteBoolean("deleted", true);
         });
 

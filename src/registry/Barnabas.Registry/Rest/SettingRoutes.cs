@@ -44,7 +44,10 @@ internal sealed class SettingRoutes(SchemaStore store, RegistryOptions options)
         foreach (var field in (string[])["validateFields", "validateRules"])
             if (body.FindBoolean(field) == true)
                 throw RegistryException.InvalidConfig($"The setting '{field}' is not supported.");
-        return SubjectConfig.Read(body, body.Find(RequestLevelField) is null ? SubjectConfig.StoredLevelField : RequestLevelField);
+        var config = SubjectConfig.Read(body, body.Find(RequestLevelField) is null ? SubjectConfig.StoredLevelField : RequestLevelField);
+        config.Defaults.Validate();
+        config.Overrides.Validate();
+        return config;
     }
 
     private byte[] GetConfig(RestContext request)

@@ -41,12 +41,12 @@ internal static class Registration
         if (request.Id is not null)
             throw RegistryException.NotPermitted($"Subject {request.Subject} is not in import mode");
         var number = NextVersion(versions);
-        if ((request.Version ?? number) != number)
-            throw RegistryException.InvalidSchema($"The next version of '{request.Subject}' is {number}, not {request.Version}.");
+        if ((request.Version ?? request.Content.Contract.Version) is { } wanted && wanted != number)
+            throw RegistryException.InvalidSchema($"The next version of '{request.Subject}' is {number}, not {wanted}.");
         candidate.Validate();
         if (CompatibilityCheck.Run(state.Schemas, candidate, versions.Where(version => !version.IsDeleted)) is { Count: > 0 } reasons)
             throw RegistryException.Incompatible(request.Subject, reasons);
-        var content = candidate.ToContent();
+        var content = candidate.ToContent() with { Contract = candidate.Contract.WithVersion(number) };
 
         // In a topic that another registry damaged, the ID of an equal schema may resolve to a different one.
         return state.Schemas.FindByContent(candidate.Context, content) is { } same && state.Schemas.FindById(same.Context, same.Id)?.Content == content
@@ -60,11 +60,17 @@ internal static class Registration
         var number = request.Version ?? NextVersion(versions);
         if (versions.Find(version => version.Version == number && version.Id != id) is { } taken)
             throw RegistryException.NotPermitted($"Version {number} of subject {request.Subject} already exists with id {taken.Id}");
+        if (request.Guid is { } guid && state.Schemas.WithGuid(guid) is [var first, ..] && candidate.FindSame([first]) is null)
+            throw RegistryException.NotPermitted($"The GUID {guid} belongs to a different schema in subject {first.Subject}.");
         if (state.Schemas.FindById(candidate.Context, id) is not { } owner)
-            return new SchemaVersion(request.Subject, number, id, candidate.ToContent());
+            return new SchemaVersion(request.Subject, number, id, candidate.ToContent()) { StoredGuid = request.Guid, IsDeleted = request.IsDeleted };
         return candidate.FindSame([owner]) is null
             ? throw RegistryException.NotPermitted($"Overwrite new schema with id {id} is not permitted.")
-            : Reuse(owner, request.Subject, number);
+            : Reuse(owner, request.Subject, number) with
+            {
+                StoredGuid = request.Guid ?? owner.StoredGuid,
+                IsDeleted = request.IsDeleted,
+            };
     }
 
     private static SchemaVersion Reuse(SchemaVersion same, string subject, int number) => same with { Subject = subject, Version = number, IsDeleted = false };

@@ -12,6 +12,12 @@ internal sealed record SchemaRequest(string Subject, SchemaContent Content, bool
 {
     /// <summary>Whether Avro defaults must match their types. Many schemas in use have defaults that do not.</summary>
     public bool ValidateDefaults { get; init; }
+
+    /// <summary>The GUID of an imported version, by which record headers may refer to it.</summary>
+    public Guid? Guid { get; init; }
+
+    /// <summary>Whether an imported version is soft-deleted.</summary>
+    public bool IsDeleted { get; init; }
 }
 
 /// <summary>A request's schema, interpreted against the current state. It is parsed only if necessary. Not thread-safe.</summary>
@@ -77,7 +83,7 @@ internal sealed class SchemaCandidate
 
     /// <summary>Finds the newest version that makes a registration unnecessary.</summary>
     public SchemaVersion? FindSame(List<SchemaVersion> versions) =>
-        Find(versions.FindAll(version => version.Content.Contract == _given.Contract || version.Content.Contract == Contract), _normalize || IsDescriptor);
+        Find(versions.FindAll(version => HasContract(version.Content.Contract)), _normalize || IsDescriptor);
 
     /// <summary>Like <see cref="FindSame"/>, but also accepts other spellings, and any metadata or rules that the request omits.</summary>
     public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
@@ -85,6 +91,12 @@ internal sealed class SchemaCandidate
 
     private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
         references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
+
+    // The version property differs in each version, so it is compared only if the request specifies a number.
+    private bool HasContract(DataContract stored) =>
+        (_given.Contract.Version is not { } number || number == stored.Version)
+        && stored.WithVersion(null) is var rest
+        && (rest == _given.Contract.WithVersion(null) || rest == Contract.WithVersion(null));
 
     private SchemaVersion? Find(List<SchemaVersion> versions, bool anySpelling)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -7,6 +8,11 @@ namespace Barnabas.Registry.State;
 /// <summary>A schema's metadata and rules, as JSON with sorted keys. The registry stores and merges them; clients execute the rules.</summary>
 internal readonly record struct DataContract(string? Metadata, string? RuleSet)
 {
+    private const string VersionProperty = "confluent:version";
+
+    /// <summary>The version that the metadata specifies. The value 0 requests the next version, and is returned as null.</summary>
+    public int? Version => int.TryParse(FindProperty(VersionProperty), CultureInfo.InvariantCulture, out var number) && number > 0 ? number : null;
+
     public int Size => (Metadata?.Length ?? 0) + (RuleSet?.Length ?? 0);
 
     public static DataContract Read(JsonElement json, string metadataField, string ruleSetField)
@@ -23,6 +29,16 @@ internal readonly record struct DataContract(string? Metadata, string? RuleSet)
     }
 
     public string? FindProperty(string name) => Metadata is null ? null : JsonElement.Parse(Metadata).Find("properties")?.Find(name)?.ToString();
+
+    /// <summary>Updates the version property if the metadata has one. Null removes it.</summary>
+    public DataContract WithVersion(int? number)
+    {
+        if (FindProperty(VersionProperty) is null)
+            return this;
+        var metadata = JsonNode.Parse(Metadata!)!;
+        metadata["properties"]![VersionProperty] = number?.ToString(CultureInfo.InvariantCulture);
+        return this with { Metadata = Canonicalize(JsonElement.Parse(metadata.ToJsonString())) is var text and not "{}" ? text : null };
+    }
 
     /// <summary>Takes the metadata or the rules from another contract if this one omits them.</summary>
     public DataContract Or(DataContract fallback) => new(Metadata ?? fallback.Metadata, RuleSet ?? fallback.RuleSet);

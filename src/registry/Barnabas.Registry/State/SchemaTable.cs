@@ -27,6 +27,7 @@ internal sealed class SchemaTable
         lock (_gate)
         {
             var versions = CollectionsMarshal.GetValueRefOrAddDefault(_subjects, subject, out _) ??= new(1);
+            var owner = version is null ? null : FindById(version.Context, version.Id);
             if (versions.TryGetValue(number, out var replaced))
                 UpdateIndexes(replaced, isAdded: false);
             if (version is not null)
@@ -35,6 +36,10 @@ internal sealed class SchemaTable
                 versions.Remove(number);
             if (versions.Count == 0)
                 _subjects.Remove(subject);
+
+            // Another registry may have given an ID to two schemas. The first one keeps it, unless it was deleted before the ID was reused.
+            if (version is not null && owner is not null && (ReferenceEquals(owner, replaced) || IsOnlyLiveUse(version)))
+                _byId.MoveLastToFront((version.Context, version.Id));
         }
     }
 
@@ -118,6 +123,8 @@ internal sealed class SchemaTable
     private static SchemaVersion? Latest(SortedList<int, SchemaVersion> versions, bool includeDeleted) =>
         versions.Values.LastOrDefault(version => includeDeleted || !version.IsDeleted);
 
+    private bool IsOnlyLiveUse(SchemaVersion version) => ReferenceEquals(version, _byId[(version.Context, version.Id)].FirstOrDefault(use => !use.IsDeleted));
+
     private Index<TKey> BuildIndex<TKey>(Func<SchemaVersion, TKey> keyOf)
         where TKey : notnull
     {
@@ -144,6 +151,13 @@ internal sealed class SchemaTable
         private readonly Dictionary<TKey, List<SchemaVersion>> _entries = [];
 
         public IEnumerable<SchemaVersion> this[TKey key] => _entries.GetValueOrDefault(key) ?? [];
+
+        public void MoveLastToFront(TKey key)
+        {
+            var versions = _entries[key];
+            versions.Insert(0, versions[^1]);
+            versions.RemoveAt(versions.Count - 1);
+        }
 
         public void Update(TKey key, SchemaVersion version, bool isAdded)
         {

@@ -28,6 +28,7 @@ internal sealed class SchemaStore : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly AsyncFifoLock _writes = new();
     private readonly CancellationTokenSource _stopping = new();
+    private bool _mayLackTransactionLog;
 
     private SchemaStore(StoreOptions options, RegistryState state, AdminClient admin, TimeSpan retention, ClientEnvironment environment, ILogger logger)
     {
@@ -68,6 +69,7 @@ internal sealed class SchemaStore : IAsyncDisposable
             var cluster = await admin.DescribeClusterAsync(cancellationToken: cancellationToken);
             var retention = await InternalTopic.EnsureAsync(admin, options.Log, logger, cancellationToken);
             store = new SchemaStore(options, state, admin, retention, environment, logger) { ClusterId = cluster.ClusterId };
+            store._mayLackTransactionLog = cluster.Nodes.Count == 1 && options.Producer.TransactionalId is not null;
             if (await store._reader.StartAsync(cancellationToken) is not 1 and var count)
                 throw RegistryException.StoreFailed($"The topic '{options.Topic}', named by kafkastore.topic, must have 1 partition, but has {count}.");
             await store._reader.ReadAvailableAsync(cancellationToken);
@@ -123,7 +125,8 @@ internal sealed class SchemaStore : IAsyncDisposable
                 await Task.Delay(_backoff.After(failures), _time, linked.Token);
             }
         }
-        catch (Exception error) when (linked.IsCancellationRequested && error is OperationCanceledException or KafkaException)
+        catch (Exception error)
+            when (linked.IsCancellationRequested && error is OperationCanceledException or KafkaException or { InnerException: KafkaException })
         {
             throw RegistryException.TimedOut(
                 $"The write to the topic {_options.Topic} timed out, and may still be applied. Check that the brokers are reachable, and that there are "
@@ -154,7 +157,10 @@ internal sealed class SchemaStore : IAsyncDisposable
         await _guard.CheckAsync(write.Change.Records, cancellationToken);
         if (!_writer.HasClaim)
         {
+            if (_mayLackTransactionLog)
+                await TransactionLogSetup.EnsureAsync(_admin, _logger, cancellationToken);
             await _writer.ClaimAsync(cancellationToken);
+            _mayLackTransactionLog = false;
             if (write.Receipt.IsCommitted)
                 return write.Change.Result;
             write.Change = write.Decide();

@@ -1,0 +1,73 @@
+using static Barnabas.Registry.Tests.RegistryApi;
+
+namespace Barnabas.Registry.Tests;
+
+public sealed class RegistrationTests
+{
+    [Fact]
+    public async Task Java_clients_receive_newer_fields_only_if_they_opt_in()
+    {
+        await using var api = await StartAsync();
+        api.Http.DefaultRequestHeaders.Add("User-Agent", "Java/1.8.0_402");
+        await api.ExpectAsync(
+            """
+            POST /subjects/s/versions {"schema":"\"int\""} => {"id":1}
+            GET /subjects/s/versions/latest => {"subject":"s","version":1,"id":1,"schema":"\"int\""}
+            """
+        );
+        Assert.NotNull((await api.JsonAsync("POST /subjects/s?normalize=false", new { schema = "\"int\"" }))["guid"]);
+        api.Http.DefaultRequestHeaders.Add("Confluent-Accept-Unknown-Properties", "true");
+        Assert.NotNull((await api.JsonAsync("POST /subjects/s/versions", new { schema = "\"int\"" }))["guid"]);
+    }
+
+    [Fact]
+    public async Task An_import_keeps_the_guid_and_the_soft_delete()
+    {
+        const string Id = "11111111-2222-3333-4444-555555555555";
+        const string Exported = $$"""{"subject":"s","version":2,"id":7,"guid":"{{Id}}","schema":"\"int\"","deleted":true}""";
+        await using var api = await StartAsync();
+        await api.JsonAsync("PUT /mode", new { mode = "IMPORT" });
+        await api.JsonAsync("POST /subjects/s/versions", Exported);
+        await api.JsonAsync("POST /subjects/s/versions", Exported);
+        await api.ExpectAsync(
+            $$"""
+            GET /schemas?deleted=true => [{{Exported}}]
+            GET /subjects => []
+            GET /schemas/guids/{{Id}} => {"schema":"\"int\""}
+            POST /subjects/t/versions {"id":8,"guid":"{{Id}}","schema":"\"long\""} => 42205
+            """
+        );
+    }
+
+    [Fact]
+    public async Task The_version_property_follows_the_version_and_does_not_cause_duplicates()
+    {
+        await using var api = await StartAsync();
+        Assert.Equal(1, await api.RegisterAsync("s", Versioned("0")));
+        Assert.Equal(2, await api.RegisterAsync("s", AvroRecord("a?")));
+        Assert.Equal(2, (int)(await api.JsonAsync("GET /subjects/s/metadata?key=confluent:version&value=2"))["id"]!);
+        Assert.Equal(1, await api.RegisterAsync("s", AvroRecord()));
+        Assert.Equal(1, await api.RegisterAsync("s", Versioned("0")));
+        Assert.Equal("42201", await api.CallAsync("POST /subjects/s/versions", Versioned("9")));
+        Assert.Equal(3, await api.RegisterAsync("s", Versioned("3")));
+
+        static object Versioned(string number) => new { schema = AvroRecord(), metadata = new { properties = Properties($"confluent:version={number}") } };
+    }
+
+    [Fact]
+    public async Task Metadata_and_rules_that_clients_cannot_parse_are_rejected()
+    {
+        await using var api = await StartAsync();
+        await api.ExpectAsync(
+            """
+            POST /subjects/s/versions {"schema":"\"int\"","metadata":{"tags":["PII"]}} => 422
+            POST /subjects/s/versions {"schema":"\"int\"","metadata":{"tags":{"a":"PII"}}} => 422
+            POST /subjects/s/versions {"schema":"\"int\"","ruleSet":{"domainRules":{"name":"r"}}} => 422
+            PUT /config {"defaultRuleSet":{"domainRules":[{"name":"r","mode":"READWRITE"}]}} => 422
+            PUT /config {"overrideMetadata":{"properties":{"owners":["a"]}}} => 422
+            """
+        );
+        const string Valid = """{"defaultRuleSet":{"domainRules":[{"kind":"TRANSFORM","mode":"WRITEREAD","name":"r","params":{"a":"b"},"tags":["PII"]}]}}""";
+        Assert.Equal(Valid, await api.CallAsync("PUT /config", Valid));
+    }
+}
