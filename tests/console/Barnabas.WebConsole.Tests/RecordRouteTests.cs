@@ -11,6 +11,27 @@ namespace Barnabas.WebConsole.Tests;
 
 public sealed class RecordRouteTests
 {
+    [Theory]
+    [InlineData("enable.auto.commit", "true")]
+    [InlineData("transactional.id", "billing")]
+    [InlineData("acks", "0")]
+    [InlineData("request.timeout.ms", "60000")]
+    [InlineData("default.api.timeout.ms", "9000")]
+    public async Task The_properties_of_an_application_work_and_do_not_commit_its_offsets(string name, string value)
+    {
+        await using var broker = await TestBroker.StartAsync();
+        var properties = new Dictionary<string, string>
+        {
+            ["bootstrap.servers"] = broker.BootstrapServers,
+            ["group.id"] = "billing",
+            [name] = value,
+        };
+        await using var clients = new SessionClients(null, properties, ClientEnvironment.ForProgram());
+        Assert.Equal(0, (await clients.Writer.WriteAsync("orders", new(0, null, null, RecordForm.Text, null), null, [1], default)).Offset);
+        Assert.Single((await clients.Search.CollectAsync(new() { Topic = "orders" }, null, default)).Records);
+        Assert.DoesNotContain("billing", (await clients.Watch.GetViewAsync(default)).ReadersOf("orders"));
+    }
+
     [Fact]
     public async Task A_search_skips_an_offline_partition_and_the_tail_catches_up_when_it_returns()
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
@@ -11,10 +12,23 @@ namespace Barnabas.WebConsole.Sessions;
 /// <summary>The Kafka clients and cluster views of one Kafka identity, shared by all requests of its session. Thread-safe.</summary>
 internal sealed class SessionClients : IAsyncDisposable
 {
-    private const string TimeoutMs = "10000";
+    private const int TimeoutMs = 10_000;
 
     // The default of socket.request.max.bytes, so that the topic's limit decides whether a record can be resent.
     private const string MaxRequestBytes = "104857600";
+
+    // The properties may be an application's file. With these, browsing would commit the offsets of its group, and producing would need its transactions.
+    private static readonly string[] ApplicationKeys =
+    [
+        "group.id",
+        "group.instance.id",
+        "group.protocol",
+        "group.remote.assignor",
+        "enable.auto.commit",
+        "transactional.id",
+        "transaction.two.phase.commit.enable",
+        "acks",
+    ];
 
     private readonly AdminClient _admin;
 
@@ -25,10 +39,12 @@ internal sealed class SessionClients : IAsyncDisposable
     public SessionClients(string? user, IReadOnlyDictionary<string, string> properties, ClientEnvironment environment)
     {
         (User, Time) = (user, environment.Time);
+        var quick = properties.ExceptBy(ApplicationKeys, property => property.Key).ToDictionary();
         // Use short timeouts, so that a user does not wait a minute to learn that the cluster is unreachable.
-        var quick = new Dictionary<string, string>(properties);
-        foreach (var name in (string[])["request.timeout.ms", "default.api.timeout.ms"])
-            quick.TryAdd(name, TimeoutMs);
+        var request = ReadTimeout(quick, "request.timeout.ms") ?? Math.Min(TimeoutMs, ReadTimeout(quick, "default.api.timeout.ms") ?? TimeoutMs);
+        var total = Math.Max(TimeoutMs, request).ToString(CultureInfo.InvariantCulture);
+        quick.TryAdd("request.timeout.ms", request.ToString(CultureInfo.InvariantCulture));
+        quick.TryAdd("default.api.timeout.ms", total);
         _admin = new AdminClient(AdminClientOptions.Parse(quick), environment);
         Watch = new ClusterMonitor(_admin, new AdminClient(AdminClientOptions.Parse(quick), environment), environment.Time);
         Flow = new FlowMonitor(_admin, environment.Time);
@@ -49,8 +65,8 @@ internal sealed class SessionClients : IAsyncDisposable
                     ["linger.ms"] = "0",
                     ["max.request.size"] = quick.GetValueOrDefault("max.request.size", MaxRequestBytes),
                     ["buffer.memory"] = quick.GetValueOrDefault("buffer.memory", MaxRequestBytes),
-                    ["delivery.timeout.ms"] = TimeoutMs,
-                    ["max.block.ms"] = TimeoutMs,
+                    ["delivery.timeout.ms"] = total,
+                    ["max.block.ms"] = total,
                 }
             ),
             environment
@@ -84,4 +100,8 @@ internal sealed class SessionClients : IAsyncDisposable
         await Watch.DisposeAsync();
         await _admin.DisposeAsync();
     }
+
+    // The clients report a value that is not a number.
+    private static int? ReadTimeout(Dictionary<string, string> properties, string name) =>
+        int.TryParse(properties.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var milliseconds) ? milliseconds : null;
 }
