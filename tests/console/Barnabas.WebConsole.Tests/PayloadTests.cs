@@ -59,6 +59,9 @@ public sealed class PayloadTests
     [InlineData("""{"a":1,"a":9}""", "", "$.a > 5", true)]
     [InlineData("""{"a":"\ud83d"}""", "", "$.a == 'x'", false)]
     [InlineData("""{"a":1e999}""", "", "$.a < 5", false)]
+    [InlineData("""{"url":"https:\/\/x"}""", "https://x", "", true)]
+    [InlineData("""{"file":"C:\\tmp"}""", @"C:\tmp", "", true)]
+    [InlineData("""{"a":1}""", "\"a\": 1", "", true)]
     public void RecordFilter_handles_unusual_payloads(string value, string text, string path, bool matches) =>
         Assert.Equal(matches, new RecordFilter(text, "", path).Matches(Create(value)));
 

@@ -40,6 +40,7 @@ internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, Ti
 
     public async ValueTask<DecodedRecord> DecodeAsync(ConsumeResult<byte[]?, byte[]?> record, CancellationToken stop)
     {
+        stop.ThrowIfCancellationRequested();
         record = Mask(record);
         var (key, value) = (await DecodeAsync(record, isKey: true, stop), await DecodeAsync(record, isKey: false, stop));
         if (key.Error is not null || value.Error is not null)

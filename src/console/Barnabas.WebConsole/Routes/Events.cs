@@ -31,7 +31,7 @@ internal static class Events
                 // Closing a session cancels its streams and then disposes its clients, which fails the requests in flight.
                 throw new OperationCanceledException(error.Message, error, stop);
             }
-            catch (KafkaException error)
+            catch (Exception error) when (error is KafkaException or FormatException)
             {
                 await WriteFailureAsync(output, error.Message, stop);
             }
