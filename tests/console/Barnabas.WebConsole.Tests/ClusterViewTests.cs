@@ -77,7 +77,10 @@ public sealed class ClusterViewTests
             [2] = new Dictionary<string, LogDirectory> { ["/a"] = huge with { Error = new KafkaException(ErrorCode.KafkaStorageError, "failed") } },
         };
         var cluster = new ClusterView(CreateSample(written: 1, inSync: [One, Two]) with { Disks = disks }, DateTimeOffset.UnixEpoch, null).Cluster();
-        Assert.Equal([new(ProblemKind.DirectoryOffline, null, null, 2), new Problem(ProblemKind.DiskNearlyFull, null, null, 1)], cluster.Problems);
+        Assert.Equal(
+            [new(ProblemKind.DirectoryOffline, null, null, 1) { Broker = 2 }, new Problem(ProblemKind.DiskNearlyFull, null, null, 1)],
+            cluster.Problems
+        );
         Assert.Equal(long.MaxValue, cluster.Nodes[0].TotalBytes);
     }
 

@@ -39,7 +39,7 @@ internal static class ClusterHealth
             "no-quorum" => [new(ProblemKind.NoQuorum, null, null, 1)],
             "broker-down" => ForNodes(ProblemKind.NodeSilent),
             "voter-down" => ForNodes(ProblemKind.VoterDown),
-            "log-dir-offline" => ForNodes(ProblemKind.DirectoryOffline),
+            "log-dir-offline" => finding.Nodes.Select(node => new Problem(ProblemKind.DirectoryOffline, null, null, 1) { Broker = node }),
             "disk-almost-full" => ForNodes(ProblemKind.DiskNearlyFull),
             "partition-offline" => ForPartitions(ProblemKind.NoLeader),
             "under-min-isr" => ForPartitions(ProblemKind.UnderMinIsr),

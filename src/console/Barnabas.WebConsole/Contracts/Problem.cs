@@ -5,7 +5,11 @@ namespace Barnabas.WebConsole.Contracts;
 /// <param name="Subject">The affected topic, group or connector, or null if there are several.</param>
 /// <param name="Topic">The topic on which a group's lag is growing, or null for other problems.</param>
 /// <param name="Figure">A count, a node ID or a rate in records per second, depending on the kind.</param>
-public sealed record Problem(ProblemKind Kind, string? Subject, string? Topic, double Figure);
+public sealed record Problem(ProblemKind Kind, string? Subject, string? Topic, double Figure)
+{
+    /// <summary>The broker of an offline log directory, or null for other problems.</summary>
+    public int? Broker { get; init; }
+}
 
 /// <summary>The kinds of cluster problems, the most severe first.</summary>
 public enum ProblemKind

@@ -26,9 +26,8 @@ internal static class Wording
             (ProblemKind.InternalSingleReplica, true) => "내부 토픽의 복제본이 하나뿐입니다. barnabas topics set-replication --internal로 복제본을 늘리세요.",
             (ProblemKind.NoQuorum, false) => "No active controller responds, so partition states may be stale. Start a majority of the controllers.",
             (ProblemKind.NoQuorum, true) => "활성 컨트롤러가 응답하지 않아 파티션 상태가 최신이 아닐 수 있습니다. 과반수의 컨트롤러를 시작하세요.",
-            (ProblemKind.DirectoryOffline, false) => $"A log directory of broker {problem.Figure:0} is offline. Repair the disk and restart the broker.",
-            (ProblemKind.DirectoryOffline, true) =>
-                $"{problem.Figure:0}번 브로커의 로그 디렉터리가 오프라인입니다. 디스크를 복구하고 브로커를 다시 시작하세요.",
+            (ProblemKind.DirectoryOffline, false) => $"A log directory of broker {problem.Broker} is offline. Repair the disk and restart the broker.",
+            (ProblemKind.DirectoryOffline, true) => $"{problem.Broker}번 브로커의 로그 디렉터리가 오프라인입니다. 디스크를 복구하고 브로커를 다시 시작하세요.",
             (ProblemKind.NodeSilent, false) => $"Broker {problem.Figure:0} is fenced or unreachable. Start it, or decommission it if it is permanently lost.",
             (ProblemKind.NodeSilent, true) =>
                 $"{problem.Figure:0}번 브로커가 펜싱되었거나 응답하지 않습니다. 다시 시작하거나, 복구할 수 없으면 클러스터에서 제거하세요.",
