@@ -40,6 +40,26 @@ public sealed class SchemaRouteTests
     }
 
     [Fact]
+    public async Task Producing_with_a_version_of_a_recreated_subject_uses_the_new_schema()
+    {
+        await using var registry = await TestSchemaRegistry.StartAsync();
+        using var client = new SchemaRegistryClient(new() { Url = registry.Url });
+        using var http = new HttpClient { BaseAddress = new Uri($"{registry.Url}") };
+        await using var console = await TestConsole.StartAsync(registry: client);
+        await console.ChangeAsync(HttpMethod.Post, "topics", new() { ["name"] = "orders" }, ConsoleJson.Default.Texts);
+        var record = new NewRecordForm(0, null, "1", RecordForm.Text, null) { ValueSchema = new("orders-value", 1, null) };
+        foreach (var type in (string[])["int", "long"])
+        {
+            await client.RegisterAsync("orders-value", new($"\"{type}\"", SchemaType.Avro));
+            await console.ChangeAsync(HttpMethod.Post, "topics/orders/records", record, ConsoleJson.Default.NewRecordForm);
+            foreach (var query in (string[])["", "?permanent=true"])
+                (await http.DeleteAsync(new Uri("subjects/orders-value" + query, UriKind.Relative))).EnsureSuccessStatusCode();
+        }
+        var found = await console.AskAsync("topics/orders/records?from=oldest&valueFormat=hex", ConsoleJson.Default.FoundRecords);
+        Assert.Equal(["000000000102", "000000000202"], found.Records.Select(row => row.Value.Text));
+    }
+
+    [Fact]
     public async Task A_subject_with_special_characters_is_checked_evolved_compared_and_deleted()
     {
         const string subject = "shop/주문 %2F.avsc";

@@ -41,6 +41,23 @@ public sealed class SchemaTests
         await visit.ChooseAsync("Value deserializer", "Hex");
         await visit.Row("0x00000000020E").WaitForAsync();
 
+        // A subject that is registered later is preselected too.
+        await visit.Page.APIRequest.PostAsync("/api/schemas/orders-key/versions", new() { DataObject = new { schema = "\"int\"", schemaType = "AVRO" } });
+        await visit.Button("Produce record").ClickAsync();
+        await visit.Button("Produce").ClickAsync(new() { Trial = true });
+        Assert.Equal("orders-key", await visit.Field("Key subject").InputValueAsync());
+        await visit.Page.Keyboard.PressAsync("Escape");
+
+        // If the subjects are unknown, plain text needs a confirmation.
+        await visit.OpenAsync("/schemas", "Schemas");
+        await visit.Page.RouteAsync("**/subjects", route => route.FulfillAsync(new() { Body = "not JSON" }));
+        await visit.MoveAsync("/topics/orders");
+        await visit.Button("Produce record").ClickAsync();
+        await visit.WaitForTextAsync("Produce without a schema");
+        Assert.True(await visit.Button("Produce").IsDisabledAsync());
+        await visit.Page.GetByText("Produce without a schema").ClickAsync();
+        await visit.Button("Produce").ClickAsync(new() { Trial = true });
+
         Task EnterSchemaAsync(string type) =>
             visit.Field("Schema").FillAsync($$"""{"type":"record","name":"Order","fields":[{"name":"price","type":"{{type}}"}]}""");
     }

@@ -24,7 +24,18 @@ globalThis.barnabas = {
     document.documentElement.dataset.theme = isDark ? 'dark' : 'light';
   },
   save: address => Object.assign(document.createElement('a'), { href: address, download: '' }).click(),
-  copy: text => navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard')),
+  copy: async text => {
+    if (navigator.clipboard) return navigator.clipboard.writeText(text);
+    // Over plain HTTP, browsers offer the Clipboard API only on localhost.
+    const write = event => {
+      event.clipboardData.setData('text/plain', text);
+      event.preventDefault();
+    };
+    document.addEventListener('copy', write);
+    const isCopied = document.execCommand('copy');
+    document.removeEventListener('copy', write);
+    if (!isCopied) throw new Error('The browser denied access to the clipboard.');
+  },
 };
 document.addEventListener('click', event => {
   const { language, shade } = event.target.closest('#first button')?.dataset ?? {};

@@ -10,6 +10,7 @@ internal static class KoreanRecords
             ["Isolation level"] = "격리 수준",
             ["Key deserializer"] = "키 역직렬화",
             ["Key subject"] = "키 서브젝트",
+            ["Produce without a schema"] = "스키마 없이 보내기",
             ["Protobuf message"] = "Protobuf 메시지",
             ["Records are missing, because these partitions are unavailable: {0}"] = "다음 파티션을 읽을 수 없어 일부 레코드가 표시되지 않습니다: {0}",
             ["Retrying."] = "다시 시도하는 중입니다.",

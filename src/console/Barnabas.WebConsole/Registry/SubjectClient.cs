@@ -44,6 +44,9 @@ internal sealed partial class SubjectClient(SchemaRegistryClient client)
         return new([.. versions.Order()], shown.Version.GetValueOrDefault(), shown.Id.GetValueOrDefault(), form, level, diff);
     }
 
+    public async Task<int> GetIdAsync(string subject, int version, CancellationToken stop) =>
+        (await GetVersionAsync(subject, version, stop)).Id ?? throw new JsonException();
+
     public async Task<CompatibilityResult> CheckAsync(string subject, SchemaForm schema, CancellationToken stop)
     {
         // Without a version, the registry applies the subject's level, which may be transitive.

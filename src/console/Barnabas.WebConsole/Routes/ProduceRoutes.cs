@@ -75,14 +75,18 @@ internal sealed class ProduceRoutes(RegistryCodec? codec)
         _ = SubjectClient.Escape(choice.Subject);
         if (!(await AuthorizeSubjectsAsync(context))(choice.Subject))
             throw new KafkaException(ErrorCode.ClusterAuthorizationFailed, $"Subject {choice.Subject} requires DESCRIBE and DESCRIBE_CONFIGS on the cluster.");
-        var schema = await codec.GetVersionAsync(choice.Subject, choice.Version, timeout);
+        // The codec caches numbered versions, whose schema changes if the subject is deleted and registered again.
+        var schema = choice.Version is { } version
+            ? await codec.GetAsync(new(await new SubjectClient(codec.Client).GetIdAsync(choice.Subject, version, timeout)), choice.Subject, timeout)
+            : await codec.GetVersionAsync(choice.Subject, null, timeout);
         try
         {
             return schema.EncodeFromJson(text, JsonStyle.Readable, string.IsNullOrWhiteSpace(choice.Message) ? null : choice.Message.Trim());
         }
         catch (InvalidDataException error)
         {
-            throw new FormatException($"The {(isValue ? "value" : "key")} does not match version {schema.Version} of {choice.Subject}: {error.Message}");
+            var part = isValue ? "value" : "key";
+            throw new FormatException($"The {part} does not match version {schema.Version ?? choice.Version} of {choice.Subject}: {error.Message}");
         }
     }
 }

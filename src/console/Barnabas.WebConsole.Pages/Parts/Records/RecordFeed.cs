@@ -14,10 +14,14 @@ namespace Barnabas.WebConsole.Pages.Parts.Records;
 internal sealed class RecordFeed(Api api, TimeProvider time, string path, bool isNewestFirst, Action changed) : IDisposable
 {
     public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    // Used unless more than a page arrives per poll. Browsers throttle the timers of hidden tabs.
+    private static readonly TimeSpan ShortPollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromSeconds(2);
 
     private CancellationTokenSource _stop = new();
     private string? _ends;
+    private bool _isTopicBusy;
 
     public RecordList List { get; } = new(isNewestFirst);
 
@@ -44,7 +48,8 @@ internal sealed class RecordFeed(Api api, TimeProvider time, string path, bool i
             await LoadPageAsync(stop);
             while (isLive)
             {
-                await Task.Delay(Failure is null ? PollInterval : RetryBackoff, time, stop);
+                var interval = _isTopicBusy ? PollInterval : ShortPollInterval;
+                await Task.Delay(Failure is null ? interval : RetryBackoff, time, stop);
                 await (IsComplete ? PollAsync(stop) : LoadPageAsync(stop));
             }
         }
@@ -99,6 +104,7 @@ internal sealed class RecordFeed(Api api, TimeProvider time, string path, bool i
         stop.ThrowIfCancellationRequested();
         var isIdle = found is null || (found.Total == 0 && found.Unstable == Status.Unstable && found.Unavailable.SequenceEqual(Status.Unavailable));
         _ends = found?.Ends ?? _ends;
+        _isTopicBusy = found?.Total > RecordList.PageSize;
         if (isIdle && failure == Failure)
             return;
         Failure = failure;
