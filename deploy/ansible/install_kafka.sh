@@ -97,11 +97,23 @@ TEXT
 }
 
 # The installer formats explicitly, so that an unmounted disk is never mistaken for a new one.
-copy_package_config() {
+copy_config() {
   install -m 640 /dev/null "$config"
-  { echo "# Copied from $package_config. Edit this file, then run install_kafka.sh again."
-    sed -E '/^#.*(kafka_install|install_kafka)/d; s/^\s*(barnabas\.format\.empty\.directories).*/\1=false/' "$package_config"; } > "$config"
-  echo "Copied the settings of the Debian package from $package_config to $config."
+  { echo "# Copied from $1. Edit this file, then run install_kafka.sh again."
+    sed -E '/^#.*(kafka_install|install_kafka)/d; s/^\s*(barnabas\.format\.empty\.directories).*/\1=false/' "$1"; } > "$config"
+  echo "Copied the settings of the earlier installation from $1 to $config."
+}
+
+initialize_config() {
+  local file found=()
+  for file in "${earlier_configs[@]}"; do
+    if [ -e "$file" ] && [ -n "$(config=$file cluster_id)" ]; then found+=("$file"); fi
+  done
+  case ${#found[@]} in
+    0) create_config ;;
+    1) copy_config "${found[0]}" ;;
+    *) fail "Both ${found[0]} and ${found[1]} have settings for existing data. Move the outdated file away." ;;
+  esac
 }
 
 format_new_node() {
@@ -123,11 +135,16 @@ archive='' host='' port='' data='' python=true
 parse_arguments "$@"
 [ $EUID = 0 ] || fail "Run this script as root."
 [ ! -e "$config" ] || check_existing_config
+requested_archive=$archive
 unpack
+if [ -z "$requested_archive" ] && [ -e "$release/.unpacked" ] && [ -h "$INSTALL_DIR" ] && [ -e "$INSTALL_DIR" ] && [ ! "$release" -ef "$INSTALL_DIR" ]; then
+  release=$(readlink -f "$INSTALL_DIR")
+  echo "Keeping the active release, $release. To return to an earlier one, pass its archive."
+fi
 if [ ! -e "$config" ]; then
   # If the checks reject the options, the next run must be able to change them.
   trap 'rm -f "$config"' EXIT
-  if [ -e "$package_config" ] && [ -n "$(config=$package_config cluster_id)" ]; then copy_package_config; else create_config; fi
+  initialize_config
   if [ -n "$(cluster_id)" ] && [ ! -e /usr/lib/barnabas/bin/barnabas ]; then
     # The user has not seen the new file yet, so neither --adopt-data nor an earlier installation on this host approves it.
     ADOPT_DATA=''

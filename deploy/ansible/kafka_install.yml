@@ -41,6 +41,7 @@
       COMMAND_CONFIG: "{{ command_config }}"
       ADOPT_DATA: "{{ 'yes' if adopt_data | default(false) | bool else '' }}"
       DROP_PROPERTIES: "{{ [drop_properties | default([])] | flatten | join(',') | replace(' ', '') }}"
+      IS_DEFAULT_ARCHIVE: "{{ '' if 'archive' in hostvars[inventory_hostname] else 'yes' }}"
       HAS_PROPERTIES: "{{ 'yes' if 'properties' in hostvars[inventory_hostname] else '' }}"
   tasks:
     - name: Check the inventory

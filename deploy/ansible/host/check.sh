@@ -47,6 +47,21 @@ check_settings() {
   if getent passwd "$SERVICE_USER" > /dev/null; then check_named_files; fi
 }
 
+# The links move to the new release, which lacks the files that the user added to the active one.
+check_release_change() {
+  local path link
+  [ -e "$INSTALL_DIR" ] && [ ! "$release" -ef "$INSTALL_DIR" ] || return 0
+  [ -z "${IS_DEFAULT_ARCHIVE-}" ] || [ ! -e "$release/.unpacked" ] ||
+    fail "The default archive would replace $(readlink "$INSTALL_DIR") with the earlier $release. Set the variable archive."
+  while read -r path; do
+    for link in "$INSTALL_DIR" /opt/kafka; do
+      if [[ $path == "$link"/* && $link -ef $INSTALL_DIR && -e $path ]] && ! diff -rq "$path" "$release/${path#"$link"/}" &> /dev/null; then
+        fail "$path is inside the active release, so the upgrade would leave it behind. Copy it out of $link, and change the setting that names it."
+      fi
+    done
+  done < <(named_paths; echo "${COMMAND_CONFIG-}"; [ ! -f "${COMMAND_CONFIG-}" ] || config=$COMMAND_CONFIG named_paths)
+}
+
 # Debian maps a host's own name to 127.0.1.1, where no other node could connect to it.
 check_address() {
   local host=${ADDRESS%:*}
@@ -174,6 +189,7 @@ check_host
 check_nested_directories
 check_mounts "${data[@]}"
 check_settings
+check_release_change
 check_address
 id=$(cluster_id)
 [ -z "$id" ] || check_node_id
@@ -184,12 +200,14 @@ fi
 [ ! -s "$started_config" ] || installed=$started_config check_removed_directories
 if previous is_managed; then
   own_id=$(previous cluster_id)
-elif [ -e "$package_config" ]; then
-  mapfile -t package_data < <(config=$package_config data_directories)
-  check_mounts "${package_data[@]}"
-  check_changes "$package_config"
-  $is_staged || [ ! "$package_config" -nt "$config" ] ||
-    fail "$package_config has changed since $config was written. Delete $config to copy the current settings."
+else
+  for earlier in "${earlier_configs[@]}"; do
+    [ -e "$earlier" ] || continue
+    mapfile -t earlier_data < <(config=$earlier data_directories)
+    check_mounts "${earlier_data[@]}"
+    check_changes "$earlier"
+    $is_staged || [ ! "$earlier" -nt "$config" ] || fail "$earlier has changed since $config was written. Delete $config to copy the current settings."
+  done
 fi
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
 [ -n "$id" ] || check_empty_directories

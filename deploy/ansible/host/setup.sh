@@ -45,6 +45,11 @@ create_directories() {
     # A new file system is readable by all users.
     [ -e "$path/meta.properties" ] || chmod o= "$path"
   done
+}
+
+restrict_config() {
+  local group
+  group=$(id -g "$SERVICE_USER")
   [ "$(stat -L -c '%u:%g %a' "$config")" != "0:$group 640" ] || return 0
   chown "0:$group" "$config"
   chmod 640 "$config"
@@ -138,6 +143,7 @@ cd /
 create_user
 create_directories
 check_access
+restrict_config
 activate_release
 link_tools
 install_service

@@ -157,6 +157,38 @@ public sealed class InstallerCheckTests
     }
 
     [Fact]
+    public async Task Upgrades_and_reinstallations_keep_the_release_the_named_files_and_the_settings()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            run() { bash ../deploy/ansible/install_kafka.sh --no-python "$@" 2>&1; }
+            mkdir ../artifacts; ln -s $packages/barnabas-*-linux-x64.tar.gz ../artifacts; ln -s $packages/barnabas-*-linux-x64.tar.gz next.tar.gz
+            run > installed || { cat installed; exit 1; }
+            install -g barnabas -m 640 /dev/null /opt/kafka/config/node.p12
+            printf '%s\n' log.retention.ms=-1 ssl.keystore.location=/opt/kafka/config/node.p12 >> /etc/barnabas.properties
+            run next.tar.gz | grep -o 'inside the active release'
+            run --user other | grep -o 'cannot read'
+            stat -c %G /etc/barnabas.properties
+            sed -i '$d' /etc/barnabas.properties
+            run next.tar.gz > upgraded; run > repeated
+            readlink /opt/barnabas | grep -o next
+
+            barnabas-service uninstall > uninstalled
+            run | grep -o 'with --adopt-data'
+            grep retention /etc/barnabas.properties
+
+            dpkg -i $packages/barnabas_*_amd64.deb > installed 2>&1
+            dpkg --unpack $packages/barnabas_*_amd64.deb > unpacked
+            echo log.retention.ms=-1 >> /etc/barnabas/server.properties
+            dpkg --configure barnabas > configured
+            tail -n 1 /etc/barnabas/server.properties
+            """
+        );
+        Assert.Equal("inside the active release\ncannot read\nbarnabas\nnext\nwith --adopt-data\nlog.retention.ms=-1\nlog.retention.ms=-1\n", output);
+    }
+
+    [Fact]
     public async Task The_checks_reject_each_change_that_would_lose_data_or_stop_a_node()
     {
         var output = await IsolatedShell.RunAsync(
