@@ -11,6 +11,7 @@ internal static class MountedFiles
 
     private static readonly string[] OtherPaths =
     [
+        "/etc/kafka/docker/server.properties",
         "/etc/kafka/kafka.properties",
         "/etc/kafka/server.properties",
         "/opt/kafka/config/server.properties",

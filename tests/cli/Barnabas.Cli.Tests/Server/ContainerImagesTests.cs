@@ -119,10 +119,12 @@ public sealed class ContainerImagesTests
         Assert.Equal(("required", Stem + "truststore.jks"), (config.GetString("ssl.client.auth"), config.GetString("ssl.truststore.location")));
     }
 
-    [Fact]
-    public void Variables_override_a_mounted_file()
+    [Theory]
+    [InlineData("/mnt/shared/config/server.properties")]
+    [InlineData("/etc/kafka/docker/server.properties")]
+    public void Variables_override_a_mounted_file(string path)
     {
-        var config = Configure(Host("KAFKA_NUM_PARTITIONS=3", ("/mnt/shared/config/server.properties", "node.id=7\r\nnum.partitions=2\r\n")));
+        var config = Configure(Host("KAFKA_NUM_PARTITIONS=3", (path, "node.id=7\r\nnum.partitions=2\r\n")));
 
         Assert.Equal((7, 3), (config.NodeId, config.NumPartitions));
     }
