@@ -40,7 +40,7 @@ internal enum JsonStyle
     /// <summary>The format's own JSON encoding, as in Confluent's console tools.</summary>
     Standard,
 
-    /// <summary>Avro unions are not wrapped, logical types are readable, and Protobuf's default values are included.</summary>
+    /// <summary>Only Avro unions of several records are wrapped, logical types are readable, and Protobuf's default values are included.</summary>
     Readable,
 }
 

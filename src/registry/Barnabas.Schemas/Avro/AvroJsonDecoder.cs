@@ -59,7 +59,7 @@ internal sealed class AvroJsonDecoder(Utf8JsonWriter writer, JsonStyle style)
                 writer.WriteStringValue(type.Symbols[reader.ReadIndex(type.Symbols.Count)]);
                 break;
             case AvroKind.Union:
-                CopyBranch(type.Branches[reader.ReadIndex(type.Branches.Count)], ref reader, depth);
+                CopyUnion(type, ref reader, depth);
                 break;
             case AvroKind.Array:
                 writer.WriteStartArray();
@@ -84,9 +84,15 @@ internal sealed class AvroJsonDecoder(Utf8JsonWriter writer, JsonStyle style)
         CheckSize(writer.BytesCommitted + writer.BytesPending);
     }
 
-    private void CopyBranch(AvroType branch, ref AvroReader reader, int depth)
+    private void CopyUnion(AvroType union, ref AvroReader reader, int depth)
     {
-        var isWrapped = style == JsonStyle.Standard && branch.Kind != AvroKind.Null;
+        var branch = union.Branches[reader.ReadIndex(union.Branches.Count)];
+
+        // Records with the same fields differ only in their names.
+        var isWrapped =
+            style == JsonStyle.Standard
+                ? branch.Kind != AvroKind.Null
+                : branch.Kind == AvroKind.Record && union.Branches.Where(other => other.Kind == AvroKind.Record).Skip(1).Any();
         if (isWrapped)
         {
             writer.WriteStartObject();

@@ -14,6 +14,7 @@ public sealed class AvroPayloadTests
     [Theory]
     [InlineData("['null','string']", "020261", "{'string':'a'}", "'a'")]
     [InlineData("['float','long']", "02FFFFFFFFFFFFFFFFFF01", "{'long':-9223372036854775808}", "-9223372036854775808")]
+    [InlineData("[{'type':'record','name':'A','fields':[]},{'type':'record','name':'B','fields':[]}]", "02", "{'B':{}}", "{'B':{}}")]
     [InlineData("'float'", "CDCCCC3D", "0.1", "0.1")]
     [InlineData("'double'", "000000000000F0FF", "'-Infinity'", "'-Infinity'")]
     [InlineData("'bytes'", "61FF", "'aÿ'", "'aÿ'")]
