@@ -72,7 +72,7 @@ unpack() {
 check_existing_config() {
   ! is_playbook_config || fail "Ansible manages this host. Run kafka_install.yml instead."
   if [[ -n $host && $(config_list listeners) != *"://$host:"* ]] || { [ -n "$port" ] && ! grep -q ":$port$" <(config_list listeners); } ||
-    [[ -n $data && $(config_list log.dirs) != "$data" ]]; then
+    [[ -n $data && $(config_list log.dirs | paste -sd ,) != "$data" ]]; then
     fail "--host, --port and --data apply only to the first installation. Edit $config instead."
   fi
 }
@@ -137,7 +137,7 @@ parse_arguments "$@"
 [ ! -e "$config" ] || check_existing_config
 requested_archive=$archive
 unpack
-if [ -z "$requested_archive" ] && [ -e "$release/.unpacked" ] && [ -h "$INSTALL_DIR" ] && [ -e "$INSTALL_DIR" ] && [ ! "$release" -ef "$INSTALL_DIR" ]; then
+if [ -z "$requested_archive" ] && is_earlier_release "$release" && [ -h "$INSTALL_DIR" ] && [ -e "$INSTALL_DIR" ] && [ ! "$release" -ef "$INSTALL_DIR" ]; then
   release=$(readlink -f "$INSTALL_DIR")
   echo "Keeping the active release, $release. To return to an earlier one, pass its archive."
 fi

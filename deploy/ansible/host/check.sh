@@ -47,19 +47,31 @@ check_settings() {
   if getent passwd "$SERVICE_USER" > /dev/null; then check_named_files; fi
 }
 
+# Earlier releases lack --check. A unit override can supply JAAS entries and secrets that are not visible here.
+check_security() {
+  local output start=("$release/bin/barnabas" kafka-server-start)
+  [[ $("${start[@]}" --help 2>&1) == *--check* ]] && ! grep -qsE '^\s*(Environment|LoadCredential)' "$unit".d/*.conf || return 0
+  output=$("${start[@]}" "$config" --check 2>&1) || fail "The configuration was rejected: $output"
+}
+
 # The links move to the new release, which lacks the files that the user added to the active one.
 check_release_change() {
   local path link
   [ -e "$INSTALL_DIR" ] && [ ! "$release" -ef "$INSTALL_DIR" ] || return 0
-  [ -z "${IS_DEFAULT_ARCHIVE-}" ] || [ ! -e "$release/.unpacked" ] ||
+  [ -z "${IS_DEFAULT_ARCHIVE-}" ] || ! is_earlier_release "$release" ||
     fail "The default archive would replace $(readlink "$INSTALL_DIR") with the earlier $release. Set the variable archive."
   while read -r path; do
     for link in "$INSTALL_DIR" /opt/kafka; do
       if [[ $path == "$link"/* && $link -ef $INSTALL_DIR && -e $path ]] && ! diff -rq "$path" "$release/${path#"$link"/}" &> /dev/null; then
-        fail "$path is inside the active release, so the upgrade would leave it behind. Copy it out of $link, and change the setting that names it."
+        fail "$path is inside the active release, so the upgrade would leave it behind. Move it out of $link, and change any setting that names it."
       fi
     done
-  done < <(named_paths; echo "${COMMAND_CONFIG-}"; [ ! -f "${COMMAND_CONFIG-}" ] || config=$COMMAND_CONFIG named_paths)
+  done < <(
+    named_paths
+    [ ! -f "${COMMAND_CONFIG-}" ] || { echo "$COMMAND_CONFIG"; config=$COMMAND_CONFIG named_paths; }
+    # Dynamic settings can name these.
+    find "$INSTALL_DIR/" -regextype posix-extended -regex '.*\.(jks|p12|pfx|pem|keytab|keystore|truststore)'
+  )
 }
 
 # Debian maps a host's own name to 127.0.1.1, where no other node could connect to it.
@@ -209,6 +221,7 @@ else
     $is_staged || [ ! "$earlier" -nt "$config" ] || fail "$earlier has changed since $config was written. Delete $config to copy the current settings."
   done
 fi
+check_security
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
 [ -n "$id" ] || check_empty_directories
 if [ -n "$id" ]; then

@@ -30,6 +30,9 @@ is_playbook_config() { grep -qs '^#.*kafka_install\.yml' "$config"; }
 # Whether an installer has accepted the configuration. A rejected run of install_kafka.sh also leaves the file.
 is_managed() { [ -e "$config" ] && { [ -e "$settings" ] || is_playbook_config; }; }
 
+# Whether a release has been active before, or was built before the active one.
+is_earlier_release() { [ -e "$1/.unpacked" ] || [ "$1/libexec/barnabas" -ot "$INSTALL_DIR/libexec/barnabas" ]; }
+
 has_systemd() { [ -d /run/systemd/system ]; }
 
 as_service_user() { setpriv --reuid "$SERVICE_USER" --regid "$(id -g "$SERVICE_USER")" --init-groups "$@"; }

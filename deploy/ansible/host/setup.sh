@@ -42,8 +42,8 @@ create_directories() {
     echo "changed: $path"
   done
   for path in "${data[@]}"; do
-    # A new file system is readable by all users.
-    [ -e "$path/meta.properties" ] || chmod o= "$path"
+    # A new file system is readable by all users. A directory that the node has used keeps its mode.
+    [ -e "$path/recovery-point-offset-checkpoint" ] || [ -e "$path/__cluster_metadata-0/quorum-state" ] || chmod o= "$path"
   done
 }
 

@@ -171,7 +171,10 @@ public sealed class InstallerCheckTests
             run --user other | grep -o 'cannot read'
             stat -c %G /etc/barnabas.properties
             sed -i '$d' /etc/barnabas.properties
+            run next.tar.gz | grep -q 'inside the active release'
+            rm /opt/kafka/config/node.p12
             run next.tar.gz > upgraded; run > repeated
+            rm -r /opt/barnabas-barnabas-*; touch /opt/barnabas/libexec/barnabas; run > repeated
             readlink /opt/barnabas | grep -o next
 
             barnabas-service uninstall > uninstalled
@@ -211,6 +214,9 @@ public sealed class InstallerCheckTests
             check '/^listeners/s|$|,OTHER://localhost:9094|; $a listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,OTHER:PLAINTEXT' |
               grep -o '^formatted'
             check '$a ssl.keystore.location=/etc/missing.p12' | grep -o 'missing.p12, which does not exist'
+            check '$a authorizer.class.name=StandardAuthoriser' | grep -o 'StandardAuthoriser could not be found'
+            check '/^listeners/s|$|,SASL_PLAINTEXT://localhost:9094|; $a sasl.enabled.mechanisms=PLAIN
+              $a listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT' | grep -o 'entry in the JAAS'
             check 's/^node.id=1/node.id=2/; s/=1@/=2@/' | grep -o 'node_id must not change'
             three='/^controller.quorum.voters/s/$/,2@second:9093,3@third:9093/'
             check "$three" | grep -o 'inventory lists 1 2 3'
@@ -244,6 +250,8 @@ public sealed class InstallerCheckTests
                 "listener CONTROLLER cannot change",
                 "formatted",
                 "missing.p12, which does not exist",
+                "StandardAuthoriser could not be found",
+                "entry in the JAAS",
                 "node_id must not change",
                 "inventory lists 1 2 3",
                 "localhost is a loopback address",

@@ -1,3 +1,4 @@
+using Barnabas.Broker.Security;
 using Barnabas.Cli.Framework;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
@@ -13,11 +14,14 @@ namespace Barnabas.Cli.Verbs.Server;
 /// <summary>kafka-server-start: runs a node from a configuration file. The launcher script handles <c>-daemon</c>.</summary>
 internal sealed class ServerStartVerb : Verb
 {
-    private const string Usage = "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*\n";
+    private const string Usage =
+        "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*\n"
+        + "  --check  Validates the settings, key stores and JAAS entries, and exits without starting the node.\n";
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
         var serverArguments = arguments.Where(argument => argument is not ("-loggc" or "-daemon")).ToList();
+        var checksOnly = serverArguments.Remove("--check");
         if (serverArguments is ["-name", _, ..])
             serverArguments.RemoveRange(0, 2);
         if (serverArguments.Count == 0 || serverArguments.Contains("--help"))
@@ -42,6 +46,11 @@ internal sealed class ServerStartVerb : Verb
         try
         {
             (config, warning) = await SingleZooKeeper.OfProcess(context, JvmOptions.Current).ResolveFileAsync(file, properties, context.Stop);
+            if (checksOnly)
+            {
+                SecurityConfigCheck.Verify(config, context.Time);
+                return 0;
+            }
         }
         catch (ConfigException error)
         {
