@@ -87,7 +87,7 @@ public sealed class SchemaRegistryClient : IDisposable
     /// <summary>Gets a specific version of a subject.</summary>
     /// <exception cref="SchemaRegistryException">There is no such version, or no registry responded.</exception>
     public Task<RegisteredSchema> GetVersionAsync(string subject, int version, CancellationToken cancellationToken = default) =>
-        GetVersionAsync(subject, $"{version}", cancellationToken);
+        _registeredSchemas.GetAsync($"{version}\n{subject}", () => FetchVersionAsync(subject, $"{version}"), cancellationToken);
 
     /// <summary>Gets the latest version of a subject. The result is not cached.</summary>
     /// <exception cref="SchemaRegistryException">There is no such subject, or no registry responded.</exception>
@@ -130,17 +130,12 @@ public sealed class SchemaRegistryClient : IDisposable
         return _connection.SendAsync(purpose, method, path, content, RegistryJson.Default.JsonElement, cancellationToken);
     }
 
-    /// <summary>Gets a referenced schema, even if its subject was soft-deleted.</summary>
+    /// <summary>Gets a referenced schema, even if it was soft-deleted. Not cached, because a permanently deleted version's number can be reused.</summary>
     internal async Task<SchemaDefinition> GetReferencedAsync(SchemaReference reference) =>
-        (await GetVersionAsync(reference.Subject, $"{reference.Version}?deleted=true", default)).Schema;
+        (await FetchVersionAsync(reference.Subject, $"{reference.Version}?deleted=true")).Schema;
 
-    private Task<RegisteredSchema> GetVersionAsync(string subject, string version, CancellationToken cancellationToken)
-    {
-        return _registeredSchemas.GetAsync($"{version}\n{subject}", FetchAsync, cancellationToken);
-
-        async Task<RegisteredSchema> FetchAsync() =>
-            ToRegisteredSchema(await SendAsync($"read a version of subject {subject}", $"{PathOf(subject)}/versions/{version}"));
-    }
+    private async Task<RegisteredSchema> FetchVersionAsync(string subject, string version) =>
+        ToRegisteredSchema(await SendAsync($"read a version of subject {subject}", $"{PathOf(subject)}/versions/{version}"));
 
     private Task<SchemaMessage> SendAsync(string purpose, string path, SchemaDefinition? schema = null, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(purpose, path, schema is null ? null : ToMessage(schema), RegistryJson.Default.SchemaMessage, cancellationToken);

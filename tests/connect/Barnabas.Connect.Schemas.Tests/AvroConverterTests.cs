@@ -12,6 +12,23 @@ public sealed class AvroConverterTests() : ConverterTest("AvroConverter", Schema
     private static readonly string[] Latest = ["auto.register.schemas=false", "use.latest.version=true"];
 
     [Fact]
+    public async Task A_decimal_is_rescaled_if_only_Connect_annotations_declare_the_scale()
+    {
+        const string Annotated = "{'type':'bytes','connect.name':'" + LogicalTypes.Decimal + "','connect.parameters':{'scale':'2'}}";
+        const string Registered = "{'type':'record','name':'r','fields':[{'name':'v','type':" + Annotated + "}]}";
+        var bytes = await WriteAsAsync(Registered, LogicalTypes.DecimalBuilder(4).Build(), BigDecimal.Parse("12.5000"));
+        Assert.Equal("Struct{v=12.50}", $"{await ReadRowAsync(bytes)}");
+    }
+
+    [Fact]
+    public async Task A_date_is_not_written_as_an_annotated_timestamp()
+    {
+        const string Registered = "{'type':'record','name':'r','fields':[{'name':'v','type':{'type':'long','connect.name':'" + LogicalTypes.Timestamp + "'}}]}";
+        var error = await Assert.ThrowsAsync<DataException>(() => WriteAsAsync(Registered, LogicalTypes.DateSchema, DateTime.UnixEpoch));
+        Assert.Contains("cannot be written as", error.Message);
+    }
+
+    [Fact]
     public async Task Every_Connect_type_survives_a_round_trip() => AssertSameFields(AllTypes(), await ReadRowAsync(await WriteAsync(AllTypes())));
 
     [Fact]

@@ -48,6 +48,8 @@ public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConver
         "{'a':1,'c':{'a':2}}",
         "Struct{c=Struct{a=2},a=1}"
     )]
+    [InlineData("{'type':['number','integer']}", "9007199254740993", "Struct{1=9007199254740993}")]
+    [InlineData("{'oneOf':[{'items':{'type':'number'}},{'items':{'type':'integer'}}]}", "[9007199254740993]", "Struct{1=[9007199254740993]}")]
     [InlineData("true", "[1]", "[1]")]
     public async Task A_handwritten_schema_is_read(string property, string value, string expected)
     {
@@ -131,6 +133,71 @@ public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConver
         var doubling = Enumerable.Range(1, 30).Select(n => $"'d{n}':" + "{'properties':{'a':R,'b':R}}".Replace("R", $"{{'$ref':'#/definitions/d{n - 1}'}}"));
         var bytes = await FrameAsync("{'$ref':'#/definitions/d30','definitions':{'d0':{}," + string.Join(',', doubling) + "}}", Utf8("{}"));
         Assert.Contains("expanded", (await Assert.ThrowsAsync<DataException>(() => ReadAsync(bytes))).Message);
+    }
+
+    [Theory]
+    [InlineData("{'properties':{'d':A},'if':true,'then':{'properties':{'d':B}}}", "{'d':V}")]
+    [InlineData("{'properties':{'d':A},'oneOf':[{'properties':{'d':{'if':true,'then':B}}},false]}", "{'d':V}")]
+    [InlineData("{'properties':{'d':{'items':A,'default':[]}},'if':true,'then':{'properties':{'d':{'items':B}}}}", "{'d':[V]}")]
+    [InlineData("{'properties':{'k':{}},'anyOf':[{'properties':{'d':A}},{'properties':{'d':B}}]}", "{'d':V}")]
+    [InlineData("{'anyOf':[A,B,{'type':'string'},{'type':'null'}]}", "V")]
+    [InlineData("{'anyOf':[{'properties':{'d':{'items':A}}},{'properties':{'d':{'items':B}}}]}", "{'d':[V]}")]
+    [InlineData("{'allOf':[{'oneOf':[A]},{'oneOf':[B]}]}", "V")]
+    [InlineData("{'oneOf':[A,{'type':'string'}],'if':true,'then':B}", "V")]
+    public async Task The_properties_of_overlapping_subschemas_are_merged(string schema, string json)
+    {
+        schema = schema.Replace("A", "{'properties':{'a':{'type':'integer'}}}").Replace("B", "{'properties':{'b':{'type':'string'}}}");
+        Assert.Contains("Struct{a=1,b=x}", $"{await ReadRowAsync(await FrameAsync(schema, Utf8(json.Replace("V", "{'a':1,'b':'x'}"))))}");
+    }
+
+    [Theory]
+    [InlineData("{'properties':{'k':{}},'if':false,'then':F}", false)]
+    [InlineData("{'properties':{'k':{}},'if':false,'then':F}", true)]
+    [InlineData("{'anyOf':[{'properties':{'k':{}}},F]}", true)]
+    public async Task A_conditional_default_is_not_applied(string schema, bool ignores)
+    {
+        var bytes = await FrameAsync(schema.Replace("F", "{'properties':{'fee':{'type':['integer','null'],'default':5}}}"), Utf8("{'k':1}"));
+        Assert.Null((await ReadRowAsync(bytes, $"ignore.default.for.nullables={ignores}")).Get("fee"));
+    }
+
+    [Theory]
+    [InlineData("D2", SchemaType.Bytes, "12.50")]
+    [InlineData("{'oneOf':[{'type':'null'},D6]}", SchemaType.Bytes, "12.500000")]
+    [InlineData("{'items':D2}", SchemaType.Array, "[12.50]")]
+    [InlineData("{'type':'object','additionalProperties':D2}", SchemaType.Map, "{k=12.50}")]
+    public async Task A_decimal_is_written_with_the_registered_scale(string property, SchemaType container, string expected)
+    {
+        var (schema, number) = (LogicalTypes.DecimalBuilder(4).Build(), BigDecimal.Parse("12.5000"));
+        var registered = WithDecimals(property);
+        var written = container switch
+        {
+            SchemaType.Array => WriteAsAsync(registered, SchemaBuilder.Array(schema).Build(), new List<object?> { number }),
+            SchemaType.Map => WriteAsAsync(registered, SchemaBuilder.Map(Schema.String, schema).Build(), new Dictionary<object, object?> { ["k"] = number }),
+            _ => WriteAsAsync(registered, schema, number),
+        };
+        Assert.Equal($"Struct{{v={expected}}}", $"{await ReadRowAsync(await written)}");
+    }
+
+    [Theory]
+    [InlineData("D0")]
+    [InlineData("{'oneOf':[D2,D6]}")]
+    [InlineData("{'type':'string'}")]
+    public Task A_decimal_that_would_be_misread_is_rejected(string property) =>
+        Assert.ThrowsAsync<DataException>(() => WriteAsAsync(WithDecimals(property), LogicalTypes.DecimalBuilder(1).Build(), BigDecimal.Parse("12.5")));
+
+    [Fact]
+    public async Task A_value_is_not_written_as_another_logical_type()
+    {
+        const string Timestamp = "{'properties':{'v':{'type':'integer','title':'" + LogicalTypes.Timestamp + "'}}}";
+        var error = await Assert.ThrowsAsync<DataException>(() => WriteAsAsync(Timestamp, LogicalTypes.DateSchema, DateTime.UnixEpoch));
+        Assert.Contains("cannot be written as", error.Message);
+    }
+
+    // Expands D2 to a decimal with scale 2, and so on.
+    private static string WithDecimals(string property)
+    {
+        const string Prefix = "{'type':'string','title':'" + LogicalTypes.Decimal + "','connect.type':'bytes','connect.parameters':{'scale':'";
+        return "{'properties':{'v':" + "026".Aggregate(property, (text, scale) => text.Replace($"D{scale}", Prefix + scale + "'}}")) + "}}";
     }
 
     private static byte[] Utf8(string json) => Encoding.UTF8.GetBytes(json.Replace('\'', '"'));

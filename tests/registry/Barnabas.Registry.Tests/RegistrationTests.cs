@@ -40,6 +40,16 @@ public sealed class RegistrationTests
     }
 
     [Fact]
+    public async Task An_import_keeps_an_earlier_soft_deleted_version_of_the_same_schema()
+    {
+        await using var api = await StartAsync();
+        await api.JsonAsync("PUT /mode", new { mode = "IMPORT" });
+        await api.JsonAsync("POST /subjects/s/versions", """{"version":1,"id":7,"schema":"\"int\"","deleted":true}""");
+        await api.JsonAsync("POST /subjects/s/versions", """{"version":2,"id":7,"schema":"\"int\""}""");
+        Assert.Equal("[1,2]", await api.CallAsync("GET /subjects/s/versions?deleted=true"));
+    }
+
+    [Fact]
     public async Task The_version_property_follows_the_version_and_does_not_cause_duplicates()
     {
         await using var api = await StartAsync();

@@ -35,6 +35,16 @@ public sealed class RegistryCodecTests
     }
 
     [Fact]
+    public async Task New_schema_uses_the_current_content_of_a_recreated_reference()
+    {
+        using var registry = new ChainRegistry();
+        await registry.Codec.GetAsync(new(1), null, default);
+        registry.FieldName = "g";
+        var schema = await registry.Codec.GetAsync(new(2), null, default);
+        Assert.Equal("000000000202020200", Convert.ToHexString(schema.EncodeFromJson("""{"g":{"g":{"g":{"g":null}}}}""", JsonStyle.Readable, null)));
+    }
+
+    [Fact]
     public async Task Long_reference_chain_is_rejected()
     {
         using var registry = new ChainRegistry();
@@ -54,13 +64,15 @@ public sealed class RegistryCodecTests
     {
         public RegistryCodec Codec => field ??= new(new(new() { Url = "http://registry.invalid", Handler = this }));
 
+        public string FieldName { get; set; } = "f";
+
         public List<string> Paths { get; } = [];
 
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             Paths.Add(request.RequestUri!.LocalPath);
             var id = int.Parse(request.RequestUri.Segments[^1], CultureInfo.InvariantCulture);
-            var schema = JsonEncodedText.Encode(Quoted(AvroRecord($"R{id}", $"{{'name':'f','type':['null','R{Math.Max(id - 1, 0)}']}}")));
+            var schema = JsonEncodedText.Encode(Quoted(AvroRecord($"R{id}", $"{{'name':'{FieldName}','type':['null','R{Math.Max(id - 1, 0)}']}}")));
             var reference = id == 0 ? "" : $"{{'name':'R{id - 1}','subject':'chain','version':{id - 1}}}";
             var body = Quoted($"{{'subject':'chain','version':{id},'id':{id},'schema':'{schema}','references':[{reference}]}}");
             return Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = new StringContent(body) });

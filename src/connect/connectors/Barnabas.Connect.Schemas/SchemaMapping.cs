@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Barnabas.Connect.Data;
@@ -19,6 +20,24 @@ internal static class SchemaMapping
         parameters.ValueKind == JsonValueKind.Object
             ? parameters.EnumerateObject().Aggregate(builder, (result, member) => result.SetParameter(member.Name, member.Value.AsText()))
             : builder;
+
+    /// <summary>Returns the scale in a <c>connect.parameters</c> annotation, or null if it has none.</summary>
+    public static int? ScaleIn(JsonElement parameters) =>
+        parameters.ValueKind == JsonValueKind.Object
+        && parameters.TryGetProperty("scale", out var text)
+        && int.TryParse(text.AsText(), CultureInfo.InvariantCulture, out var scale)
+            ? scale
+            : null;
+
+    /// <summary>Whether a value would change its meaning if it were read as the named logical type.</summary>
+    public static bool IsMisreadAs(Schema schema, string? name) =>
+        name != schema.Name
+        && name switch
+        {
+            LogicalTypes.Decimal => LogicalTypes.IsLogical(schema) || schema.Type == SchemaType.String,
+            LogicalTypes.Date or LogicalTypes.Time or LogicalTypes.Timestamp => LogicalTypes.IsLogical(schema),
+            _ => false,
+        };
 
     /// <summary>Sets the name, unless it is that of a logical type with another representation, whose values would not match the schema.</summary>
     public static SchemaBuilder SetName(this SchemaBuilder builder, string? name) =>

@@ -23,14 +23,16 @@ internal static class Registration
             throw RegistryException.InvalidSubject("it has a context but no name.");
         state.RequireWritable(request.Subject);
         var versions = state.Schemas.Versions(request.Subject, includeDeleted: true);
-        var added = state.ModeOf(request.Subject) == Modes.Import ? Import(state, request, candidate, versions) : Append(state, request, candidate, versions);
+        var isImport = state.ModeOf(request.Subject) == Modes.Import;
+        var added = isImport ? Import(state, request, candidate, versions) : Append(state, request, candidate, versions);
         List<RegistryRecord> records = state.Contexts.Contains(added.Context) ? [] : [new ContextRecord(added.Context, Exists: true)];
         records.Add(SchemaRecord.Put(added));
 
-        // Registering a soft-deleted schema again moves it to the new version.
+        // Registering a soft-deleted schema again moves it to the new version. An import keeps both, because a referrer may be imported later.
         records.AddRange(
             from old in versions
-            where old.IsDeleted && old.Id == added.Id && old.Version < added.Version && state.Schemas.Referrers(old, includeDeleted: true).Count == 0
+            where !isImport && old.IsDeleted && old.Id == added.Id && old.Version < added.Version
+            where state.Schemas.Referrers(old, includeDeleted: true).Count == 0
             select SchemaRecord.Remove(old)
         );
         return new(added, records) { Reservation = state.Reserve(added.Context, added.Id) };

@@ -88,6 +88,13 @@ public abstract class ConverterTest(string simpleName, SchemaType type) : IAsync
     protected async Task<byte[]> WriteAsync(SchemaAndValue data, params string[] settings) =>
         (await Create(settings).FromConnectDataAsync("t", ConnectHeaders.Empty, data.Schema, data.Value, default))!;
 
+    /// <summary>Writes a row whose only field is <c>v</c> with a registered schema, without a compatibility check.</summary>
+    protected async Task<byte[]> WriteAsAsync(string registered, Schema schema, object value)
+    {
+        await FrameAsync(registered, []);
+        return await WriteAsync(Row("r", ("v", schema, value)), "auto.register.schemas=false", "use.latest.version=true", "latest.compatibility.strict=false");
+    }
+
     protected async Task<SchemaAndValue> ReadAsync(byte[]? bytes, params string[] settings) =>
         await Create(settings).ToConnectDataAsync("t", ConnectHeaders.Empty, bytes, default);
 

@@ -14,6 +14,9 @@ internal static class AvroScalarWriters
     public static AvroValueWriter Create(Schema schema, AvroType type) =>
         type.Kind switch
         {
+            _ when type.Properties.GetValueOrDefault("connect.name").AsText() is { } name && SchemaMapping.IsMisreadAs(schema, name) => throw new DataException(
+                $"{schema} cannot be written as {name}."
+            ),
             _ when schema.Name == LogicalTypes.Decimal => Decimal(schema, type),
             _ when LogicalTypes.IsLogical(schema) => Temporal(schema, type),
             AvroKind.Boolean => (writer, value) => writer.WriteBoolean((bool)value!),
@@ -46,7 +49,9 @@ internal static class AvroScalarWriters
 
     private static AvroValueWriter Decimal(Schema schema, AvroType type)
     {
-        var scale = type.Properties.GetValueOrDefault("scale").AsInt() ?? (type.LogicalType == "decimal" ? 0 : LogicalTypes.ScaleOf(schema));
+        var scale = type.Properties.GetValueOrDefault("scale").AsInt()
+            ?? (type.LogicalType == "decimal" ? 0 : SchemaMapping.ScaleIn(type.Properties.GetValueOrDefault("connect.parameters")))
+            ?? throw new DataException("A decimal cannot be written as an Avro type that declares no scale.");
         var size = type.Kind == AvroKind.Fixed ? type.Size : 0;
         if (Math.Abs((long)scale) > BigDecimal.MaxScale || size > MaxFixedDecimalBytes)
             throw new DataException("The scale or size of the Avro decimal is too large.");

@@ -26,6 +26,9 @@ internal sealed class JsonKeywords
     /// <summary>Whether the subschema contains itself.</summary>
     public bool IsRecursive { get; private set; }
 
+    /// <summary>Whether a value can match more than one of the branches.</summary>
+    public bool HasOverlappingBranches => Find("anyOf").Any() || Find("oneOf").Skip(1).Any();
+
     /// <summary>The first value of a keyword, or an undefined element.</summary>
     public JsonElement this[string keyword] => Find(keyword).Select(part => Counted(part.Schema)).FirstOrDefault();
 
@@ -45,14 +48,27 @@ internal sealed class JsonKeywords
         group property.Value by property.Key into declarations
         select (Counted(declarations.Key), Nested(declarations));
 
-    /// <summary>The properties of the subschemas that apply to only some values, at any depth. A name can occur more than once.</summary>
-    public IEnumerable<(string Name, JsonKeywords Keywords)> ConditionalProperties()
+    /// <summary>The subschemas that apply if a condition holds or a property is present.</summary>
+    public IEnumerable<JsonKeywords> Conditionals()
     {
         var dependent = Find("dependentSchemas").Concat(Find("dependencies")).SelectMany(part => part.Members).Select(member => member.Value);
-        return Branches()
-            .Concat(Find("then").Concat(Find("else")).Concat(dependent).Select(part => Nested([part])))
-            .SelectMany(branch => branch.IsRecursive ? branch.Properties() : branch.Properties().Concat(branch.ConditionalProperties()));
+        return Find("then").Concat(Find("else")).Concat(dependent).Select(part => Nested([part]));
     }
+
+    /// <summary>These keywords, followed by their branches and conditional subschemas at any depth.</summary>
+    public IEnumerable<JsonKeywords> Expand() =>
+        Branches().Concat(Conditionals()).SelectMany(branch => branch.IsRecursive ? [branch] : branch.Expand()).Prepend(this);
+
+    /// <summary>The subschemas of an array's items or a map's values.</summary>
+    public static List<JsonKeywords> ElementsOf(IEnumerable<JsonKeywords> containers, bool isArray)
+    {
+        var keyword = isArray ? "items" : "additionalProperties";
+        return [.. containers.Where(container => container.KindOf(keyword) == JsonValueKind.Object).Select(container => container.Subschema(keyword))];
+    }
+
+    /// <summary>The declarations of each property in several subschemas.</summary>
+    public static ILookup<string, JsonKeywords> PropertiesOf(IEnumerable<JsonKeywords> objects) =>
+        objects.SelectMany(keywords => keywords.Properties()).ToLookup(property => property.Name, property => property.Keywords);
 
     private static JsonElement[] Elements(JsonElement json) => json.ValueKind == JsonValueKind.Array ? [.. json.EnumerateArray()] : [json];
 

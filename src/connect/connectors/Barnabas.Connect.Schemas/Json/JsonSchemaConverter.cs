@@ -35,9 +35,10 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
     protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
     {
         var (writer, validator) = (new JsonValueWriter(Options), ValidatorOf(target));
+        var registered = new JsonTarget(schema, [new JsonKeywords(((JsonSchema)target).Schemas)], Options.IsDecimalNumeric);
         return (value, output) =>
         {
-            var json = writer.Serialize(schema, value);
+            var json = writer.Serialize(schema, value, registered);
             validator?.Validate(json);
             output.Write(json);
         };

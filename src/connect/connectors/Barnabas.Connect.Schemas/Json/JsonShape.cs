@@ -28,6 +28,34 @@ internal sealed record JsonShape(Schema Schema, IReadOnlyList<JsonShape> Parts)
     public JsonShape PreserveNull() =>
         Schema is { IsOptional: true, DefaultValue: { } value } ? Change(builder => builder.Default(null)) with { HiddenDefault = value } : this;
 
+    public JsonShape WithoutDefault() => Change(builder => builder.Default(null)) with { HiddenDefault = null };
+
+    /// <summary>Replaces the fields of a struct or the branches of a union.</summary>
+    public JsonShape WithFields(List<(string Name, JsonShape Shape)> fields) =>
+        this with
+        {
+            Schema = fields.Aggregate(SchemaBuilder.Like(Schema), (copy, field) => copy.Field(field.Name, field.Shape.Schema)).Build(),
+            Parts = fields.ConvertAll(field => field.Shape),
+        };
+
+    /// <summary>Replaces an array's items or a map's values. A default that has elements of the old type is replaced by null.</summary>
+    public JsonShape WithElement(JsonShape element)
+    {
+        if (element.Schema.Equals(Schema.ValueSchema))
+            return this;
+        var builder = Schema.Type == SchemaType.Array ? SchemaBuilder.Array(element.Schema) : SchemaBuilder.Map(Parts[0].Schema, element.Schema);
+        var keepsDefault = (Schema.DefaultValue ?? HiddenDefault) is null or System.Collections.ICollection { Count: 0 };
+        builder.SetName(Schema.Name).Documented(Schema.Doc).OfVersion(Schema.Version).Optional(Schema.IsOptional || !keepsDefault);
+        foreach (var (name, value) in Schema.Parameters)
+            builder.Parameter(name, value);
+        return this with
+        {
+            Schema = builder.Default(keepsDefault ? Schema.DefaultValue : null).Build(),
+            Parts = [.. Parts.SkipLast(1), element],
+            HiddenDefault = keepsDefault ? HiddenDefault : null,
+        };
+    }
+
     public JsonShape Change(Func<SchemaBuilder, SchemaBuilder> change) =>
         this with
         {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Barnabas.Connect.Data;
 using Barnabas.SchemaRegistry.Formats;
 using static Barnabas.Connect.Schemas.Json.ConnectToJsonSchema;
+using static Barnabas.Connect.Schemas.Json.JsonAlternatives;
 
 namespace Barnabas.Connect.Schemas.Json;
 
@@ -34,17 +35,6 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
             JsonValueKind.Number when constant.TryGetInt64(out _) => "integer",
             var kind => kind.ToString().ToLowerInvariant(),
         };
-
-    private static JsonShape Union(List<JsonShape> branches)
-    {
-        if (branches.Count < 2 || branches.Exists(branch => branch.IsUntyped))
-            return branches is [var only] ? only : JsonShape.Untyped;
-        var union = SchemaBuilder.Struct().Named(OneOfName).Optional(branches.Exists(branch => branch.Schema.IsOptional));
-        var parts = branches.ConvertAll(branch => branch.Change(builder => builder.Optional().Default(null)));
-        foreach (var (index, part) in parts.Index())
-            union.Field($"{OneOfName}.field.{index}", part.Schema);
-        return new(union.Build(), parts) { IsUnion = true };
-    }
 
     private static JsonShape Scalar(JsonKeywords keywords, SchemaType type)
     {
@@ -82,8 +72,29 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
             }
         }
 
-        var shape = Union(shapes.Count > 0 ? shapes : types.ConvertAll(type => OfType(keywords, type))).OptionalIf(isNullable);
+        var shape =
+            shapes.Count == 0
+                ? AddConditional(Union(types.ConvertAll(type => OfType(keywords, type))), keywords.Branches().Concat(keywords.Conditionals()))
+                : AddConditional(keywords.HasOverlappingBranches ? Merge(shapes) : Union(shapes), keywords.Conditionals());
+        shape = shape.OptionalIf(isNullable);
         return shape.IsUntyped || shape.IsUnion ? shape : Annotate(shape, keywords);
+    }
+
+    // Adds the properties that conditional subschemas declare, at any depth.
+    private JsonShape AddConditional(JsonShape shape, IEnumerable<JsonKeywords> conditionals)
+    {
+        var schema = shape.Schema;
+        if (SchemaTypes.IsPrimitive(schema.Type) || conditionals.ToList() is not { Count: > 0 } subschemas)
+            return shape;
+        if (shape.IsUnion)
+            return shape.WithFields([.. schema.Fields.Select(field => (field.Name, AddConditional(shape.Parts[field.Index], subschemas)))]);
+        var expanded = subschemas.SelectMany(subschema => subschema.Expand());
+        if (schema.Type != SchemaType.Struct)
+            return shape.WithElement(AddConditional(shape.Parts[^1], JsonKeywords.ElementsOf(expanded, schema.Type == SchemaType.Array)));
+        var properties = JsonKeywords.PropertiesOf(expanded);
+        var known = schema.Fields.Select(field => (field.Name, AddConditional(shape.Parts[field.Index], properties[field.Name])));
+        var added = properties.ExceptBy(schema.Fields.Select(field => field.Name), property => property.Key);
+        return shape.WithFields([.. known, .. added.Select(property => (property.Key, ConditionalField(property.Select(Translate))))]);
     }
 
     private JsonShape OfType(JsonKeywords keywords, string? type) =>
@@ -129,21 +140,12 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
         foreach (var (name, property) in properties)
         {
             var isRequired = required.Contains(name);
-            AddField(name, Translate(property).OptionalIf(options.IsOptionalUnlessRequired && !isRequired) with { IsRequired = isRequired });
-        }
-
-        // A property that only some branches declare is optional. If several declare it, their types may differ.
-        var names = properties.Select(property => property.Name).ToHashSet();
-        var conditional = keywords.ConditionalProperties().Where(property => !names.Contains(property.Name));
-        foreach (var declarations in conditional.GroupBy(property => property.Name, property => Translate(property.Keywords) with { Constants = [] }))
-            AddField(declarations.Key, Union([.. declarations.DistinctBy(shape => shape.Schema)]).OptionalIf(true));
-        return new(record.Build(), parts);
-
-        void AddField(string name, JsonShape shape)
-        {
+            var shape = Translate(property).OptionalIf(options.IsOptionalUnlessRequired && !isRequired) with { IsRequired = isRequired };
             parts.Add(options.ReplacesNull ? shape : shape.PreserveNull());
             record.Field(name, parts[^1].Schema);
         }
+
+        return new(record.Build(), parts);
     }
 
     private JsonShape Annotate(JsonShape shape, JsonKeywords keywords)

@@ -7,10 +7,11 @@ namespace Barnabas.Connect.Schemas.Json;
 /// <summary>Reads JSON values as Connect values. Not thread-safe.</summary>
 internal sealed class JsonValueReader(bool replacesNull)
 {
-    private const int NoMatch = -1;
+    private const long NoMatch = -1;
 
     // An empty object costs one value per field of its struct, and a union costs one per branch, so the payload's size does not bound the work.
     private const int MaxValues = 10_000_000;
+    private const long PointsPerValue = MaxValues;
 
     private readonly JsonValues _scalars = new(isDecimalNumeric: false, replacesNull);
     private int _values;
@@ -120,8 +121,8 @@ internal sealed class JsonValueReader(bool replacesNull)
         return new Struct(shape.Schema, values);
     }
 
-    // Counts the JSON values that a shape would retain.
-    private int Score(JsonShape shape, JsonElement json)
+    // Counts the JSON values that a shape would retain. Reading an integer as floating point may round it, which costs one point and so breaks a tie.
+    private long Score(JsonShape shape, JsonElement json)
     {
         CountValue();
         var scores = (shape.Schema.Type, json.ValueKind) switch
@@ -136,7 +137,9 @@ internal sealed class JsonValueReader(bool replacesNull)
             (SchemaType.Map, JsonValueKind.Object) => json.EnumerateObject().Select(member => Score(shape.Parts[1], member.Value)),
             _ => shape.Constants.Count == 0 || shape.Constants.Any(constant => JsonElement.DeepEquals(constant, json)) ? [] : [NoMatch],
         };
-        return scores?.Aggregate(1, (sum, score) => sum == NoMatch || score == NoMatch ? NoMatch : sum + score) ?? 0;
+        var mayRound = shape.Schema.Type is SchemaType.Float32 or SchemaType.Float64 && json.ValueKind == JsonValueKind.Number && json.TryGetInt64(out _);
+        var points = shape.IsUnion ? 0 : PointsPerValue - (mayRound ? 1 : 0);
+        return scores?.Aggregate(points, (sum, score) => sum == NoMatch || score == NoMatch ? NoMatch : sum + score) ?? 0;
     }
 
     private void CountValue()

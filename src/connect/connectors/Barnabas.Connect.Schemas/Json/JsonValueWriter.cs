@@ -11,14 +11,14 @@ internal sealed class JsonValueWriter(JsonMappingOptions options)
     private readonly JsonText _json = new();
 
     /// <summary>Returns UTF-8 text that is valid until the next call.</summary>
-    public ReadOnlySpan<byte> Serialize(Schema? schema, object value)
+    public ReadOnlySpan<byte> Serialize(Schema? schema, object value, JsonTarget? target = null)
     {
         _json.Reset();
-        Write(schema, value);
+        Write(schema, value, target);
         return _json.Written;
     }
 
-    private void Write(Schema? schema, object? value)
+    private void Write(Schema? schema, object? value, JsonTarget? target)
     {
         if (schema is not null && (options.ReplacesNull || !schema.IsOptional))
             value ??= schema.DefaultValue;
@@ -26,27 +26,28 @@ internal sealed class JsonValueWriter(JsonMappingOptions options)
         {
             case Struct { Schema.Name: ConnectToJsonSchema.OneOfName } union:
                 if (SchemaMapping.BranchOf(union) is { } branch)
-                    Write(branch.Schema, union.Get(branch));
+                    Write(branch.Schema, union.Get(branch), target?.Member(branch.Name));
                 else
                     _scalars.Write(_json, union.Schema, null);
                 break;
             case Struct record:
                 _json.BeginObject();
                 foreach (var field in record.Schema.Fields)
-                    WriteMember(field.Name, field.Schema, record.GetWithoutDefault(field));
+                    WriteMember(field.Name, field.Schema, record.GetWithoutDefault(field), target);
                 _json.EndObject();
                 break;
             case IReadOnlyDictionary<object, object?> map when schema is not null:
-                WriteMap(schema, map);
+                WriteMap(schema, map, target);
                 break;
             case IReadOnlyList<object?> items when schema is not null:
                 _json.BeginArray();
                 foreach (var item in items)
-                    Write(schema.ValueSchema, item);
+                    Write(schema.ValueSchema, item, target?.Element);
                 _json.EndArray();
                 break;
             case BigDecimal number when schema is not null && !options.IsDecimalNumeric:
-                _scalars.Write(_json, schema, number.WithScale(LogicalTypes.ScaleOf(schema)));
+                var registered = target?.Decimal ?? schema;
+                _scalars.Write(_json, registered, number.WithScale(LogicalTypes.ScaleOf(registered)));
                 break;
             default:
                 _scalars.Write(_json, schema, value);
@@ -54,13 +55,13 @@ internal sealed class JsonValueWriter(JsonMappingOptions options)
         }
     }
 
-    private void WriteMap(Schema schema, IReadOnlyDictionary<object, object?> map)
+    private void WriteMap(Schema schema, IReadOnlyDictionary<object, object?> map, JsonTarget? target)
     {
         if (ConnectToJsonSchema.IsObject(schema))
         {
             _json.BeginObject();
             foreach (var (key, value) in map)
-                WriteMember((string)key, schema.ValueSchema, value);
+                WriteMember((string)key, schema.ValueSchema, value, target);
             _json.EndObject();
             return;
         }
@@ -69,20 +70,20 @@ internal sealed class JsonValueWriter(JsonMappingOptions options)
         foreach (var (key, value) in map)
         {
             _json.BeginObject();
-            WriteMember("key", schema.KeySchema, key);
-            WriteMember("value", schema.ValueSchema, value);
+            WriteMember("key", schema.KeySchema, key, target);
+            WriteMember("value", schema.ValueSchema, value, target);
             _json.EndObject();
         }
 
         _json.EndArray();
     }
 
-    private void WriteMember(string name, Schema? schema, object? value)
+    private void WriteMember(string name, Schema? schema, object? value, JsonTarget? parent)
     {
         try
         {
             _json.Name(name);
-            Write(schema, value);
+            Write(schema, value, parent?.Member(name));
         }
         catch (DataException error)
         {
