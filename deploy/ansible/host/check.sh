@@ -48,8 +48,9 @@ check_settings() {
 }
 
 # Earlier releases lack --check. A unit override can supply JAAS entries and secrets that are not visible here.
+# The service does not inherit the caller's variables, such as KAFKA_OPTS.
 check_security() {
-  local output start=("$release/bin/barnabas" kafka-server-start)
+  local output start=(env -i PATH="$PATH" "$release/bin/barnabas" kafka-server-start)
   [[ $("${start[@]}" --help 2>&1) == *--check* ]] && ! grep -qsE '^\s*(Environment|LoadCredential)' "$unit".d/*.conf || return 0
   output=$("${start[@]}" "$config" --check 2>&1) || fail "The configuration was rejected: $output"
 }

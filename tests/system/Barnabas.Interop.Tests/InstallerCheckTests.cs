@@ -215,7 +215,9 @@ public sealed class InstallerCheckTests
               grep -o '^formatted'
             check '$a ssl.keystore.location=/etc/missing.p12' | grep -o 'missing.p12, which does not exist'
             check '$a authorizer.class.name=StandardAuthoriser' | grep -o 'StandardAuthoriser could not be found'
-            check '/^listeners/s|$|,SASL_PLAINTEXT://localhost:9094|; $a sasl.enabled.mechanisms=PLAIN
+            echo 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b"; };' > jaas
+            KAFKA_OPTS=-Djava.security.auth.login.config=$PWD/jaas check '/^listeners/s|$|,SASL_PLAINTEXT://localhost:9094|
+              $a sasl.enabled.mechanisms=PLAIN
               $a listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT' | grep -o 'entry in the JAAS'
             check 's/^node.id=1/node.id=2/; s/=1@/=2@/' | grep -o 'node_id must not change'
             three='/^controller.quorum.voters/s/$/,2@second:9093,3@third:9093/'
