@@ -26,11 +26,16 @@ internal sealed class SourceReader : IAsyncDisposable
     private readonly Consumer<byte[]?, byte[]?> _consumer;
     private readonly List<SourceRecord> _records = [];
     private readonly Dictionary<TopicPartition, InvalidPosition> _invalid = [];
+    private readonly HashSet<TopicPartition> _excluded = [];
+    private readonly ILookup<string, TopicPartition> _partitionsByTopic;
+    private readonly DeniedTopics _denied;
 
     public SourceReader(FlowSession session, IReadOnlyList<ReplicatedPartition> partitions, MirrorJournal journal, BatchForwarding? forwarding)
     {
         (_session, _journal, _forwarding) = (session, journal, forwarding);
         _partitions = partitions.ToDictionary(partition => partition.Source);
+        _partitionsByTopic = _partitions.Keys.ToLookup(partition => partition.Topic);
+        _denied = new DeniedTopics(session.Source.Alias, session.Warnings, session.Time);
         _options = session.Config.Source.Consumer();
         var options = _options with { AutoOffsetReset = OffsetReset.None };
         _consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, session.Environment);
@@ -75,13 +80,19 @@ internal sealed class SourceReader : IAsyncDisposable
         return [.. unstarted.Select(partition => OffsetOnly(partition.Pass))];
     }
 
-    public void Pause(IReadOnlyCollection<ReplicatedPartition> partitions) => _consumer.Pause([.. partitions.Select(partition => partition.Source)]);
+    public void Pause(IReadOnlyCollection<ReplicatedPartition> partitions)
+    {
+        _excluded.UnionWith(partitions.Select(partition => partition.Source));
+        _consumer.Pause([.. _excluded]);
+    }
 
     /// <summary>Returns the next records. The list is valid until the next call.</summary>
-    /// <exception cref="RetriableException">The source cluster is unavailable, or denies access.</exception>
+    /// <exception cref="RetriableException">The source cluster is unavailable, or denies an offset lookup.</exception>
     public async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellationToken)
     {
         _records.Clear();
+        foreach (var topic in _denied.TakeDue())
+            _consumer.Resume([.. _partitionsByTopic[topic].Except(_excluded).Except(_invalid.Keys)]);
         try
         {
             if (_invalid.Count > 0)
@@ -218,6 +229,15 @@ internal sealed class SourceReader : IAsyncDisposable
             catch (LogTruncationException error)
             {
                 Invalidate(error.Partition, new InvalidPosition(_partitions[error.Partition].Pass.Position, error.DivergentOffset));
+            }
+            catch (KafkaException error) when (DeniedTopics.NamedBy(error) is { Length: > 0 } topics)
+            {
+                // The consumer throws queued errors before it returns records, so fetching a denied topic would starve the others.
+                foreach (var topic in topics)
+                {
+                    _denied.Add(topic);
+                    _consumer.Pause([.. _partitionsByTopic[topic]]);
+                }
             }
 
             timeout = TimeSpan.Zero;

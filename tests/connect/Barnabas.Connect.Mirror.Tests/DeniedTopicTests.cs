@@ -1,0 +1,40 @@
+using Barnabas.Client.Admin;
+using Barnabas.Protocol.Acls;
+using static Barnabas.Connect.Mirror.Tests.TestFlow;
+
+namespace Barnabas.Connect.Mirror.Tests;
+
+public sealed class DeniedTopicTests
+{
+    private const string Warning = "Not authorized to read topic secret";
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_topic_without_Read_does_not_stall_other_topics_and_resumes_after_the_grant(bool exactlyOnce)
+    {
+        await using var flow = await CreateAsync(
+            exactlyOnce,
+            ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+            ("allow.everyone.if.no.acl.found", "true")
+        );
+        await flow.CreateTopicAsync("orders");
+        await flow.CreateTopicAsync("secret", partitions: 4);
+        await flow.ProduceAsync("secret", Numbers(0, 3));
+        await AllowAsync(AclOperation.Describe, AclOperation.DescribeConfigs);
+        await flow.StartAsync(("sync.topic.acls.enabled", "false"));
+        await flow.Worker.WaitUntilAsync("the status names the topic", () => flow.TaskTrace.Contains(Warning));
+
+        await flow.ProduceAsync("orders", Numbers(0, 5));
+        Assert.Equal(Numbers(0, 5), await flow.Worker.ReadValuesAsync("a.orders", 5));
+
+        await AllowAsync(AclOperation.Read);
+        Assert.Equal(Numbers(0, 3), await flow.Worker.ReadValuesAsync("a.secret", 3));
+        await flow.Worker.WaitUntilAsync("the warning is cleared", () => !flow.TaskTrace.Contains(Warning));
+
+        async Task AllowAsync(params AclOperation[] operations) => (await flow.Source.CreateAclsAsync([.. operations.Select(Allow)])).ThrowIfAnyFailed();
+    }
+
+    private static AclBinding Allow(AclOperation operation) =>
+        new(ResourceType.Topic, "secret", PatternType.Literal, "User:ANONYMOUS", "*", operation, AclPermissionType.Allow);
+}
