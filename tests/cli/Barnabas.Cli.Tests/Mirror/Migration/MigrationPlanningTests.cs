@@ -27,7 +27,9 @@ public sealed class MigrationPlanningTests
     [InlineData("!max.message.bytes=900", "max.message.bytes=1000", "max.message.bytes=900")]
     [InlineData("!max.message.bytes=900", "!max.message.bytes=1000", "")]
     [InlineData("min.insync.replicas=3", "min.insync.replicas=1", "min.insync.replicas=2")]
-    [InlineData("min.insync.replicas=1", "min.insync.replicas=2", "")]
+    [InlineData("min.insync.replicas=1", "min.insync.replicas=2", "min.insync.replicas=1")]
+    [InlineData("min.insync.replicas=1", "!min.insync.replicas=2", "")]
+    [InlineData("min.insync.replicas=2", "min.insync.replicas=2", "")]
     [InlineData("!min.insync.replicas=1", "min.insync.replicas=2", "min.insync.replicas=1")]
     [InlineData("!segment.bytes=1000", "segment.bytes=1073741824", "segment.bytes=1048576")]
     [InlineData("message.timestamp.difference.max.ms=" + Max, "message.timestamp.after.max.ms=3600000", "message.timestamp.after.max.ms=" + Max)]
@@ -35,6 +37,23 @@ public sealed class MigrationPlanningTests
     [InlineData("!remote.storage.enable=true !confluent.x=1", "remote.storage.enable=false", "")]
     public void The_target_gets_topic_settings_and_the_broker_defaults_that_affect_data(string source, string target, string changes) =>
         Assert.Equal(changes, ChangesOf(source, target, isCopying: false));
+
+    [Fact]
+    public void A_higher_default_min_ISR_is_kept_if_the_target_has_a_spare_replica()
+    {
+        var target = Topic("min.insync.replicas=2") with { ReplicationFactor = 3 };
+        Assert.Empty(TopicConfigPlan.Changes(Topic("min.insync.replicas=1"), target, new MigrationScope(), isCopying: true));
+    }
+
+    [Theory]
+    [InlineData("1", "1")]
+    [InlineData("10", "5")]
+    public void In_flight_requests_are_capped_at_the_limit_of_an_idempotent_producer(string configured, string used)
+    {
+        const string key = "max.in.flight.requests.per.connection";
+        var client = new Dictionary<string, string> { [key] = configured };
+        Assert.Equal(used, new FlowSettings("a", client, client, targetBrokers: 1, tasks: 1).Worker()["producer." + key]);
+    }
 
     [Fact]
     public void Timestamp_settings_are_applied_only_after_copying()

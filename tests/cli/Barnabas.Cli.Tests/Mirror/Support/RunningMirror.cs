@@ -31,6 +31,8 @@ internal sealed class RunningMirror : IAsyncDisposable
         return mirror.Start(["connect-mirror-maker", mirror.Write("mm2.properties", properties), .. arguments]);
     }
 
+    public static RunningMirror Migration(params string[] arguments) => new RunningMirror().Start(["mirror", .. arguments]);
+
     public static RunningMirror Legacy(string[] consumer, string[] producer, params string[] arguments)
     {
         var mirror = new RunningMirror();

@@ -103,25 +103,41 @@ internal sealed class MigrationCluster : IAsyncDisposable
     }
 
     /// <summary>Describes the selected topics, except for those that are deleted meanwhile.</summary>
-    public async Task<Dictionary<string, TopicSnapshot>> ReadTopicsAsync(Func<string, bool> isSelected, CancellationToken stop)
+    public async Task<Dictionary<string, TopicSnapshot>> ReadTopicsAsync(Func<string, bool> isSelected, CancellationToken stop) =>
+        (await ReadAuthorizedTopicsAsync(isSelected, maySkip: _ => false, stop)).Topics;
+
+    /// <summary>Like <see cref="ReadTopicsAsync"/>, but lists a denied topic instead of throwing if <paramref name="maySkip"/> accepts it.</summary>
+    public async Task<(Dictionary<string, TopicSnapshot> Topics, List<string> Denied)> ReadAuthorizedTopicsAsync(
+        Func<string, bool> isSelected,
+        Func<string, bool> maySkip,
+        CancellationToken stop
+    )
     {
         List<string> names = [.. (await Admin.ListTopicsAsync(cancellationToken: stop)).Select(topic => topic.Name).Where(isSelected)];
         Dictionary<string, TopicSnapshot> topics = [];
+        List<string> denied = [];
         if (names.Count == 0)
-            return topics;
+            return (topics, denied);
         var descriptions = await Admin.DescribeTopicsAsync(names, cancellationToken: stop);
         var configs = await Admin.DescribeConfigsAsync(names.ConvertAll(name => new ConfigResource(ConfigResourceType.Topic, name)), cancellationToken: stop);
         foreach (var name in names)
         {
             var (description, entries) = (descriptions[name], configs[new ConfigResource(ConfigResourceType.Topic, name)]);
-            if ((description.Error ?? entries.Error)?.ErrorCode == ErrorCode.UnknownTopicOrPartition)
+            var error = (description.Error ?? entries.Error)?.ErrorCode;
+            if (error == ErrorCode.UnknownTopicOrPartition)
                 continue;
+            if (error == ErrorCode.TopicAuthorizationFailed && maySkip(name))
+            {
+                denied.Add(name);
+                continue;
+            }
+
             var partitions = Require(description, $"describe topic {name}").Partitions;
             var values = Require(entries, $"describe the configuration of topic {name}").ToDictionary(entry => entry.Name);
             topics[name] = new TopicSnapshot(name, description.Value.TopicId, partitions.Count, partitions.Min(partition => partition.Replicas.Count), values);
         }
 
-        return topics;
+        return (topics, denied);
     }
 
     public async Task<Dictionary<TopicPartition, OffsetRange>> ReadOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken stop)

@@ -100,7 +100,9 @@ internal static class TopicConfigPlan
         var mayBeHigher = key switch
         {
             MaxMessageBytes or MaxTimestampLead => !IsOverride(entry) || IsOverride(current),
-            MinInSyncReplicas => !IsOverride(entry) && NumberOf(current) <= target.ReplicationFactor,
+            MinInSyncReplicas when IsOverride(current) => !IsOverride(entry) && NumberOf(current) <= target.ReplicationFactor,
+            // A default that requires every replica would reject acks=all writes whenever one broker restarts.
+            MinInSyncReplicas => !IsOverride(entry) && NumberOf(current) < target.ReplicationFactor,
             _ => false,
         };
         return mayBeHigher && NumberOf(current) >= wanted ? null : wanted.ToString(CultureInfo.InvariantCulture);

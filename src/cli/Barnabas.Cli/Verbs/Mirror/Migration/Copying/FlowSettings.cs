@@ -1,3 +1,4 @@
+using System.Globalization;
 using Barnabas.Configuration;
 using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Source;
@@ -20,6 +21,8 @@ internal sealed class FlowSettings(
     private const string Package = "org.apache.kafka.connect.mirror.";
     private const string Converter = "org.apache.kafka.connect.converters.ByteArrayConverter";
     private const int BatchBytes = 128 * 1024;
+    private const string MaxInFlight = "max.in.flight.requests.per.connection";
+    private const int MaxIdempotentInFlight = 5;
 
     // The producer compares the uncompressed size with this limit, and the target's max.message.bytes applies after compression.
     private const string MaxRecordBytes = "67108864";
@@ -117,8 +120,10 @@ internal sealed class FlowSettings(
     {
         foreach (var (key, value) in client)
         {
-            if (definition.Contains(key) && key is not ("acks" or "enable.idempotence" or "transactional.id" or "retries"))
-                settings[prefix + key] = value;
+            if (!definition.Contains(key) || key is "acks" or "enable.idempotence" or "transactional.id" or "retries")
+                continue;
+            var isTooHigh = key == MaxInFlight && int.TryParse(value, CultureInfo.InvariantCulture, out var requests) && requests > MaxIdempotentInFlight;
+            settings[prefix + key] = isTooHigh ? $"{MaxIdempotentInFlight}" : value;
         }
     }
 }

@@ -13,6 +13,7 @@ internal sealed class MigrationProgress(VerbContext context, StatusLine status)
     // WatchAsync writes while its operation runs.
     private readonly Lock _gate = new();
     private Dictionary<TopicPartition, long>? _positions;
+    private IReadOnlyList<string> _denied = [];
     private long _measuredAt;
     private long _copied;
     private string? _printed;
@@ -30,9 +31,17 @@ internal sealed class MigrationProgress(VerbContext context, StatusLine status)
         }
     }
 
+    /// <summary>Prints a warning for each topic that the previous call did not list.</summary>
+    public void ReportDenied(IReadOnlyList<string> topics)
+    {
+        foreach (var topic in topics.Except(_denied))
+            Print($"Skipped topic {topic}: not authorized. Grant Read and DescribeConfigs on the source, or leave it out with --exclude-topics.");
+        _denied = topics;
+    }
+
     /// <param name="source">The source's partitions.</param>
     /// <param name="stored">The source offsets up to which records are copied.</param>
-    /// <param name="warnings">The number of connectors and tasks that report a problem.</param>
+    /// <param name="warnings">The number of skipped topics, and of connectors and tasks that report a problem.</param>
     public void Update(IReadOnlyDictionary<TopicPartition, OffsetRange> source, IReadOnlyDictionary<TopicPartition, long> stored, int warnings)
     {
         var positions = source.ToDictionary(range => range.Key, range => Math.Max(range.Value.Start, stored.GetValueOrDefault(range.Key)));

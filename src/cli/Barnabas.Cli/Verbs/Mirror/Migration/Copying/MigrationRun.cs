@@ -32,7 +32,8 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         await ledger.RefreshAsync(stop);
         await RequireNoReverseRunAsync(reverse, stop);
         var plan = await topics.PlanAsync(stop);
-        if (plan.Sources.Count == 0 && options.Scope.Topics is not null)
+        _progress.ReportDenied(plan.Denied);
+        if (plan.Sources.Count == 0 && plan.Denied.Count == 0 && options.Scope.Topics is not null)
             throw new VerbException($"No topic on {source.Address} matches --topics.");
         var settings = new FlowSettings(ledger.Alias, source.Properties, target.Properties, await target.CountBrokersAsync(stop), options.Tasks);
         await using var moved = new MovedTopics(target, settings);
@@ -90,6 +91,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         {
             await SuperviseAsync(ledger, flow, stop);
             var next = await topics.PlanAsync(stop);
+            _progress.ReportDenied(next.Denied);
             await moved.RequireNoneAsync(next, stop);
             plan = await topics.ApplyAsync(next, flow, stop);
             if (plan.New.Count > 0)
@@ -197,7 +199,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         // The positions are read first, so that the lag is never understated.
         var positions = await flow.ReadPositionsAsync(stop);
         var ranges = await source.ReadOffsetsAsync(plan.Sources.SelectMany(topic => topic.Partitions), stop);
-        _progress.Update(ranges, positions, flow.Statuses.Count(entry => entry.Status.Trace is not null));
+        _progress.Update(ranges, positions, flow.Statuses.Count(entry => entry.Status.Trace is not null) + plan.Denied.Count);
     }
 
     // Returns false if the target is not ready for producers.

@@ -6,6 +6,9 @@ namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 /// <summary>The selected topics of the source, their counterparts on the target, and the topics that must be copied from their beginning.</summary>
 internal sealed record TopicPlan(IReadOnlyList<TopicSnapshot> Sources, IReadOnlyDictionary<string, TopicSnapshot> Targets, IReadOnlyList<TopicSnapshot> New)
 {
+    /// <summary>The selected topics that are skipped because the source denies access to their configuration.</summary>
+    public IReadOnlyList<string> Denied { get; init; } = [];
+
     public IEnumerable<(TopicSnapshot Source, TopicSnapshot Target)> Pairs =>
         Sources.Where(topic => Targets.ContainsKey(topic.Name)).Select(topic => (topic, Targets[topic.Name]));
 }
@@ -19,14 +22,15 @@ internal sealed class TopicReconciler(MigrationCluster source, MigrationCluster 
     /// <exception cref="VerbException">A target topic must not be written to.</exception>
     public async Task<TopicPlan> PlanAsync(CancellationToken stop)
     {
-        var sources = await source.ReadTopicsAsync(options.Scope.HasTopic, stop);
+        // Skipping a claimed topic would bypass the retention check at startup, and leave the topic without its final settings.
+        var (sources, denied) = await source.ReadAuthorizedTopicsAsync(options.Scope.HasTopic, maySkip: name => !ledger.Claims.ContainsKey(name), stop);
         var targets = await target.ReadTopicsAsync(sources.ContainsKey, stop);
         var ordered = sources.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal).ToList();
         var fresh = ordered.FindAll(topic =>
             !TopicAdmission.CanResume(topic, targets.GetValueOrDefault(topic.Name), ClaimOf(ledger, topic), ClaimOf(reverse, topic))
         );
         await RequireNoConflictAsync(fresh, targets, stop);
-        return new TopicPlan(ordered, targets, fresh);
+        return new TopicPlan(ordered, targets, fresh) { Denied = denied };
     }
 
     /// <summary>Applies a plan, and returns it with the created topics. If it is interrupted, the next plan repeats the missing steps.</summary>
