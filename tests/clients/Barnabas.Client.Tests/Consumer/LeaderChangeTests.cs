@@ -21,8 +21,11 @@ public sealed class LeaderChangeTests
         var fetches = 0;
         mock.WithTopic("t", 1)
             .On<FetchRequest>(
-                (_, _) =>
+                (request, _) =>
                 {
+                    // The consumer prefetches offset 1, where the log ends.
+                    if (OffsetOf(request) != 0)
+                        return new FetchResponse();
                     var isFirst = Interlocked.Increment(ref fetches) == 1;
                     reassigned.Wait(TestTimeout.Token);
                     return new FetchResponse { Responses = [Answer(Batches.Of(0, isFirst ? "stale" : "current"))] };
