@@ -187,7 +187,13 @@ public sealed class GroupDurabilityTests : IAsyncLifetime
         {
             InMemory = true,
             LogDirectory = Path.Combine(_folder, name),
-            Properties = new Dictionary<string, string> { ["group.streams.initial.rebalance.delay.ms"] = "0" },
+            Properties = new Dictionary<string, string>
+            {
+                ["group.streams.initial.rebalance.delay.ms"] = "0",
+                // The broker keeps running while its files are copied. A lock that expired meanwhile would persist its delivery count.
+                ["group.share.record.lock.duration.ms"] = "3600000",
+                ["group.share.max.record.lock.duration.ms"] = "3600000",
+            },
         };
 
     private async Task FillAsync()
