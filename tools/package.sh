@@ -29,10 +29,17 @@ build() { # build VERB ARGUMENT...
     || { grep -E 'error' "$work/log" | sort -u | sed -n 1,10p >&2 || tail -n 10 "$work/log" >&2; fail "dotnet $1 $2 failed"; }
 }
 
+# Prints the commit time in Unix epoch seconds, by which the installers order releases. git archive gives every file that time.
+build_stamp() {
+  if [ -n "${SOURCE_DATE_EPOCH-}" ]; then echo "$SOURCE_DATE_EPOCH"; return; fi
+  { [ -e .git ] && git log -1 --no-show-signature --format=%ct 2> /dev/null; } || date -r CHANGELOG.md +%s
+}
+
 # A distribution without its programs: launchers, configuration, documents, samples.
 lay_out() { # lay_out FOLDER
   step "copying the launchers, configuration and documentation"
   mkdir -p "$1/libexec"
+  build_stamp > "$1/libexec/build-stamp"
   tar -cf - --exclude='.build*' bin config etc docs share/java/kafka/README.md bench/README.md bench/results tools/README.md \
     README.md README.ko.md ARCHITECTURE.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md | tar -xf - -C "$1"
   tar -cf - --exclude=deploy/{debian,nuget} --exclude={__pycache__,.env} deploy | tar -xf - -C "$1"

@@ -158,8 +158,11 @@ install -D -t "$scripts" "$here"/host/*
 "$scripts/setup.sh" "$release"
 trap - EXIT
 format_new_node
-[ "$("$scripts/barnabas-service" state)" != outdated ] || "$scripts/barnabas-service" stop
-"$scripts/barnabas-service" start
-"$scripts/barnabas-service" wait
+if [ "$("$scripts/barnabas-service" state)" = outdated ]; then
+  "$scripts/barnabas-service" restart-now
+else
+  "$scripts/barnabas-service" start
+  "$scripts/barnabas-service" wait
+fi
 if $python; then bash "$here/install_python_client.sh"; fi
 echo "Barnabas is running. Listeners: $(config_list listeners | paste -sd ' '). Log: $SERVER_LOGS/server.log"

@@ -26,6 +26,7 @@
     source_root: "{{ playbook_dir | dirname | dirname }}"
     scripts: /usr/local/lib/barnabas-service
     service: "{{ scripts }}/barnabas-service"
+    staged_config: /etc/barnabas.properties.new
     node_ids: "{{ groups['kafka'] | map('extract', hostvars) | map(attribute='node_id', default='') | map('string') | list }}"
     node_address: "{{ hostvars[inventory_hostname].ansible_host | default(inventory_hostname) | regex_replace('^(.*:.*)$', '[\\1]') }}"
     storage_states: "{{ ansible_play_hosts | map('extract', hostvars, ['storage', 'stdout']) | list }}"
@@ -77,11 +78,11 @@
       when: not ansible_check_mode
       block:
         - name: Stage the configuration
-          ansible.builtin.template: { src: server.properties.j2, dest: /etc/barnabas.properties.new, mode: "0600" }
+          ansible.builtin.template: { src: server.properties.j2, dest: "{{ staged_config }}", mode: "0600" }
           diff: false
           changed_when: false
         - name: Check the host, the settings and the data directories
-          ansible.builtin.command: "{{ scripts }}/check.sh {{ folder.path | quote }} /etc/barnabas.properties.new"
+          ansible.builtin.command: "{{ scripts }}/check.sh {{ folder.path | quote }} {{ staged_config }}"
           environment: "{{ host_settings }}"
           register: storage
           changed_when: false
@@ -104,18 +105,25 @@
               To create an empty cluster instead, delete /var/lib/barnabas-service.started on all hosts.
             quiet: true
           when: storage.stdout is not match('formatted ')
-    - name: Write the configuration
+    - name: Report whether the configuration would change
       ansible.builtin.template: { src: server.properties.j2, dest: /etc/barnabas.properties, mode: "0640" }
       # The file can contain passwords.
       diff: false
+      when: ansible_check_mode
     - name: End a dry run
       ansible.builtin.meta: end_play
       when: ansible_check_mode
+    # If the node is running, a changed configuration stays staged until its restart.
     - name: Set up the service user, the systemd unit, the file limits and the PATH
-      ansible.builtin.shell: "rm /etc/barnabas.properties.new && {{ scripts }}/setup.sh {{ folder.path | quote }}"
+      ansible.builtin.command: "{{ scripts }}/setup.sh {{ folder.path | quote }} {{ staged_config }}"
       environment: "{{ host_settings }}"
       register: host_setup
       changed_when: "'changed:' in host_setup.stdout"
+    - name: Report a release change or an incomplete check
+      ansible.builtin.debug: { msg: "{{ notices }}" }
+      vars:
+        notices: "{{ host_setup.stdout_lines | select('match', 'changed: release') | list + storage.stderr_lines | select('match', 'not done:') | list }}"
+      when: notices | length > 0
     - name: Generate an ID for a new cluster
       ansible.builtin.command: "{{ home | quote }}/bin/kafka-storage.sh random-uuid"
       register: random
@@ -134,7 +142,7 @@
       changed_when: "'started' in start.stdout"
     # The host records what its node was started with, so a run that was interrupted continues with the remaining nodes.
     - name: Wait until the node serves requests, and check whether it needs a restart
-      ansible.builtin.shell: "{{ service }} wait && {{ service }} state"
+      ansible.builtin.shell: "{{ service }} wait && if [ -e {{ staged_config }} ]; then echo staged; else {{ service }} state; fi"
       register: node_state
       changed_when: false
     - name: Make a node with a replaced disk a voter again
@@ -152,8 +160,8 @@
   vars: *settings
   tasks:
     - name: Restart the node when no partition is under-replicated, and wait until it has caught up
-      ansible.builtin.command: "{{ service }} restart"
-      when: not ansible_check_mode and node_state.stdout == 'outdated'
+      ansible.builtin.shell: "{{ service }} restart {{ staged_config if node_state.stdout == 'staged' else '' }} && rm -f {{ staged_config }}"
+      when: not ansible_check_mode and node_state.stdout in ['outdated', 'staged']
 
 - name: Finish
   hosts: kafka

@@ -6,6 +6,8 @@ set -euo pipefail
 . "$(dirname "$0")/common.sh"
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/check-storage.sh"
+# shellcheck source-path=SCRIPTDIR
+. "$(dirname "$0")/check-startup.sh"
 release=${1:?} installed=$config config=${2:?}
 mapfile -t data < <(data_directories)
 
@@ -37,22 +39,12 @@ check_host() {
   done
 }
 
-check_settings() {
-  local output path
-  # The exit code is also 1 for a valid configuration whose directories are not formatted.
-  output=$("$release/bin/kafka-storage.sh" info --config "$config" 2>&1) || grep -q '^Found ' <<< "$output" || fail "The configuration was rejected: $output"
+check_files() {
+  local path
   while read -r path; do
     [ -e "$path" ] || fail "The configuration names $path, which does not exist."
   done < <(config_lines | sed -nE 's/^[^=]*ssl\.(key|trust)store\.location\s*=\s*(\/[^\\$]*)$/\2/p')
   if getent passwd "$SERVICE_USER" > /dev/null; then check_named_files; fi
-}
-
-# Earlier releases lack --check. A unit override can supply JAAS entries and secrets that are not visible here.
-# The service does not inherit the caller's variables, such as KAFKA_OPTS.
-check_security() {
-  local output start=(env -i PATH="$PATH" "$release/bin/barnabas" kafka-server-start)
-  [[ $("${start[@]}" --help 2>&1) == *--check* ]] && ! grep -qsE '^\s*(Environment|LoadCredential)' "$unit".d/*.conf || return 0
-  output=$("${start[@]}" "$config" --check 2>&1) || fail "The configuration was rejected: $output"
 }
 
 # The links move to the new release, which lacks the files that the user added to the active one.
@@ -192,24 +184,21 @@ check_changes() {
   [ -z "$id" ] || check_voters
   [ -n "$id" ] || [ -e "$started" ] || return 0
   # The user of install_kafka.sh edits the file itself, so an omission is deliberate.
-  if $is_staged; then check_protected_properties; fi
+  if $is_staged; then protected_configs+=("$installed"); fi
 }
 
 cd /
-is_staged=true own_id=''
+is_staged=true own_id='' protected_configs=()
 [ "$config" != "$installed" ] || is_staged=false
 check_host
 check_nested_directories
 check_mounts "${data[@]}"
-check_settings
+check_files
 check_release_change
 check_address
 id=$(cluster_id)
 [ -z "$id" ] || check_node_id
-if $is_staged && [ -e "$installed" ]; then
-  check_changes "$installed"
-  check_omitted_properties
-fi
+if $is_staged && [ -e "$installed" ]; then check_changes "$installed"; fi
 [ ! -s "$started_config" ] || installed=$started_config check_removed_directories
 if previous is_managed; then
   own_id=$(previous cluster_id)
@@ -222,7 +211,9 @@ else
     $is_staged || [ ! "$earlier" -nt "$config" ] || fail "$earlier has changed since $config was written. Delete $config to copy the current settings."
   done
 fi
-check_security
+check_startup
+for earlier in "${protected_configs[@]}"; do installed=$earlier check_protected_properties; done
+if $is_staged && [ -e "$installed" ]; then check_omitted_properties; fi
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
 [ -n "$id" ] || check_empty_directories
 if [ -n "$id" ]; then

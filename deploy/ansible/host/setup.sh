@@ -1,13 +1,14 @@
 #!/bin/bash
-# Makes an unpacked release the host's Barnabas service: setup.sh RELEASE_DIRECTORY. Run check.sh first. It neither stops nor starts the node.
+# Makes an unpacked release the host's Barnabas service: setup.sh RELEASE_DIRECTORY [STAGED_CONFIGURATION].
+# Run check.sh first. It neither stops nor starts the node.
 # Reads the node's configuration and the variables below. Prints "changed: ..." for each change and "not done: ..." for each skipped step.
 set -euo pipefail
 umask 022
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "$0")/common.sh"
-release=${1:?}
+release=${1:?} staged=${2-}
 : "${INSTALLER:?}" "${INSTALL_DIR:?}" "${SERVER_LOGS:?}" "${SERVICE_USER:?}" "${OPEN_FILES:?}" "${START_TIMEOUT:?}" "${ADDRESS=}" "${COMMAND_CONFIG=}"
-mapfile -t data < <(data_directories)
+mapfile -t data < <(config=${staged:-$config} data_directories)
 
 write_file() {
   local text
@@ -47,6 +48,17 @@ create_directories() {
   done
 }
 
+# A running node keeps its settings until its own restart, so that a crash or reboot cannot start it with unproven ones.
+install_staged_config() {
+  [ -n "$staged" ] || return 0
+  if [ -e "$config" ] && is_running && ! has_same_output "$staged" config_lines; then return; fi
+  if ! cmp -s "$staged" "$config"; then
+    replace_config "$staged"
+    echo "changed: $config"
+  fi
+  rm "$staged"
+}
+
 restrict_config() {
   local group
   group=$(id -g "$SERVICE_USER")
@@ -61,7 +73,7 @@ check_access() {
   for path in "${data[@]}" "$SERVER_LOGS"; do
     as_service_user test -d "$path" || fail "The user $SERVICE_USER cannot reach $path. Check the permissions of its parent directories."
   done
-  check_named_files
+  config=${staged:-$config} check_named_files
   as_service_user "$release/bin/barnabas" --version > /dev/null || fail "The release in $release does not run on this host."
 }
 
@@ -69,6 +81,7 @@ activate_release() {
   touch "$release/.unpacked"
   if [ -d "$release/logs" ] && [ ! -h "$release/logs" ]; then mv --backup=numbered -T "$release/logs" "$release/logs.old"; fi
   set_link "$SERVER_LOGS" "$release/logs"
+  if [ -h "$INSTALL_DIR" ] && [ ! "$release" -ef "$INSTALL_DIR" ]; then echo "changed: release from $(readlink "$INSTALL_DIR") to $release"; fi
   set_link "$release" "$INSTALL_DIR"
 }
 
@@ -143,6 +156,7 @@ cd /
 create_user
 create_directories
 check_access
+install_staged_config
 restrict_config
 activate_release
 link_tools

@@ -63,7 +63,7 @@ internal static class NodeRunner
             ServerLogMessages.ConfigurationWarning(logger, warning);
         try
         {
-            UnmountedDisks.Check(config);
+            ValidateHostSettings(config);
             await RunAsync(context, config, loggers, logger, onStarted, startServices, status, wrapControllerTransport);
             return 0;
         }
@@ -84,8 +84,30 @@ internal static class NodeRunner
         }
     }
 
+    /// <summary>Validates a configuration as startup does, without starting the node or writing a file.</summary>
+    /// <exception cref="HostException">The configuration was rejected.</exception>
+    public static async Task CheckAsync(HostContext context, BrokerConfig config, string source)
+    {
+        try
+        {
+            ValidateHostSettings(config);
+            var transport = new SocketTransport(NodeSockets.Of(config));
+            await StartupValidation.DryRunAsync(config, transport, new PhysicalDisk(), context.Time, Random.Shared);
+        }
+        catch (Exception error)
+        {
+            throw new HostException($"{source}: {config.Resolved.Redact(FailureText.Of(error))}");
+        }
+    }
+
     /// <summary>The path of server.log.</summary>
     public static string LogFileOf(HostContext context) => Path.Combine(context.LogDirectory, "server.log");
+
+    private static void ValidateHostSettings(BrokerConfig config)
+    {
+        UnmountedDisks.Check(config);
+        OtlpOptions.Of(config);
+    }
 
     private static async Task RunAsync(
         HostContext context,

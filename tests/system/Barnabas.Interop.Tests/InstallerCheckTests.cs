@@ -173,8 +173,10 @@ public sealed class InstallerCheckTests
             sed -i '$d' /etc/barnabas.properties
             run next.tar.gz | grep -q 'inside the active release'
             rm /opt/kafka/config/node.p12
-            run next.tar.gz > upgraded; run > repeated
-            rm -r /opt/barnabas-barnabas-*; touch /opt/barnabas/libexec/barnabas; run > repeated
+            run next.tar.gz > upgraded; grep -q '^changed: release from .* to .*next' upgraded; run > repeated
+            # The build stamp takes precedence over file times.
+            stamp=/opt/barnabas/libexec/build-stamp; built=$(< $stamp); echo $((built + 1)) > $stamp
+            rm -r /opt/barnabas-barnabas-*; touch -d 2001-01-01 /opt/barnabas/libexec/barnabas; run > repeated
             readlink /opt/barnabas | grep -o next
 
             barnabas-service uninstall > uninstalled
@@ -216,9 +218,19 @@ public sealed class InstallerCheckTests
             check '$a ssl.keystore.location=/etc/missing.p12' | grep -o 'missing.p12, which does not exist'
             check '$a authorizer.class.name=StandardAuthoriser' | grep -o 'StandardAuthoriser could not be found'
             echo 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b"; };' > jaas
-            KAFKA_OPTS=-Djava.security.auth.login.config=$PWD/jaas check '/^listeners/s|$|,SASL_PLAINTEXT://localhost:9094|
+            sasl='/^listeners/s|$|,SASL_PLAINTEXT://localhost:9094|
               $a sasl.enabled.mechanisms=PLAIN
-              $a listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT' | grep -o 'entry in the JAAS'
+              $a listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT'
+            options="-Xmx1g -Djava.security.auth.login.config=$PWD/jaas"
+            override() { printf '%s\n' '[Service]' "$@" | install -D -m 644 /dev/stdin /etc/systemd/system/barnabas.service.d/override.conf; }
+            override "Environment='KAFKA_OPTS=$options'" Environment= Environment=TZ=UTC
+            KAFKA_OPTS=$options check "$sasl" | grep 'was rejected' | grep -o 'entry in the JAAS'
+            override LoadCredential=jaas:$PWD/jaas
+            check "$sasl" > checked; grep -q '^not done:' checked
+            override "Environment=TZ=UTC 'KAFKA_OPTS=$options'"
+            check "$sasl" | sed /^formatted/d
+            echo "KAFKA_OPTS='$options'" > variables; chmod 600 variables; override EnvironmentFile=-/missing EnvironmentFile=$PWD/variables
+            check "$sasl" | sed /^formatted/d
             check 's/^node.id=1/node.id=2/; s/=1@/=2@/' | grep -o 'node_id must not change'
             three='/^controller.quorum.voters/s/$/,2@second:9093,3@third:9093/'
             check "$three" | grep -o 'inventory lists 1 2 3'

@@ -100,8 +100,7 @@ public sealed class BrokerNode : IAsyncDisposable
         try
         {
             await health.StartAsync(config, environment, shutdown, logger, cancellation);
-            TieredStorageCheck.Run(config, disk, MetadataImage.Empty);
-            await OutgoingLoginCheck.RunAsync(config, environment, logger);
+            await StartupValidation.RunAsync(config, environment, logger);
             var clusterId = await NodeDirectories.PrepareAsync(config, environment, logger, cancellation);
             BrokerLogMessages.Starting(logger, config.NodeId, clusterId, string.Join(",", config.LogDirs));
             health.MarkStarting("loading the metadata log");

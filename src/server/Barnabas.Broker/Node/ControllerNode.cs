@@ -98,7 +98,7 @@ public sealed class ControllerNode : IAsyncDisposable
         try
         {
             await health.StartAsync(config, environment, shutdown, logger, cancellation);
-            await OutgoingLoginCheck.RunAsync(config, environment, logger);
+            await StartupValidation.RunAsync(config, environment, logger);
             var clusterId = await NodeDirectories.PrepareAsync(config, environment, logger, cancellation);
             BrokerLogMessages.Starting(logger, config.NodeId, clusterId, config.MetadataLogDir);
             health.MarkStarting("loading the metadata log");

@@ -16,21 +16,39 @@ internal static class NodeDirectories
     public static async Task<string> PrepareAsync(BrokerConfig config, NodeEnvironment environment, ILogger logger, CancellationToken cancellation)
     {
         var disk = environment.Disk;
+        var directories = ReadAndCheckPaths(config, disk);
+        if (config.FormatsEmptyDirectories && directories.Exists(directory => directory.Properties is null))
+        {
+            await FormatIfNewAsync(config, directories, environment, logger, cancellation);
+            directories = Read(config, disk);
+        }
+        var clusterId = VerifyFormatted(config, directories, disk, logger);
+        foreach (var directory in directories.Where(directory => directory.Properties is { DirectoryId: null }))
+            await AddDirectoryIdAsync(directory.Path, isMetadata: directory == directories[0], environment, logger, cancellation);
+        return clusterId;
+    }
+
+    /// <summary>Makes the checks of <see cref="PrepareAsync"/> without writing. Accepts unformatted directories, which an installer formats later.</summary>
+    public static void Verify(BrokerConfig config, IDisk disk, ILogger logger)
+    {
+        var directories = ReadAndCheckPaths(config, disk);
+        if (!directories.Exists(directory => directory is { Properties: null, Error: null }))
+            VerifyFormatted(config, directories, disk, logger);
+    }
+
+    private static List<LogDirStatus> ReadAndCheckPaths(BrokerConfig config, IDisk disk)
+    {
         var directories = Read(config, disk);
         LogDirChecks.VerifyNotNested(directories, disk);
         if (directories.Exists(directory => directory.Properties is null))
-        {
             LogDirNames.Check(config, name => directories.Exists(directory => directory.Path == FullPath(name) && !directory.IsEmpty));
-            if (config.FormatsEmptyDirectories)
-            {
-                await FormatIfNewAsync(config, directories, environment, logger, cancellation);
-                directories = Read(config, disk);
-            }
-        }
+        return directories;
+    }
+
+    private static string VerifyFormatted(BrokerConfig config, List<LogDirStatus> directories, IDisk disk, ILogger logger)
+    {
         var clusterId = LogDirChecks.Verify(config, directories, disk, logger);
         SecondClusterGuard.ThrowIfTripped(config, disk);
-        foreach (var directory in directories.Where(directory => directory.Properties is { DirectoryId: null }))
-            await AddDirectoryIdAsync(directory.Path, isMetadata: directory == directories[0], environment, logger, cancellation);
         return clusterId;
     }
 

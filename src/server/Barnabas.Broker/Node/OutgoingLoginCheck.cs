@@ -21,12 +21,10 @@ internal static class OutgoingLoginCheck
     /// <exception cref="ConfigException">A login or key store is missing or malformed, and the node has peers.</exception>
     public static async Task RunAsync(BrokerConfig config, NodeEnvironment environment, ILogger logger)
     {
-        var controllers = OutgoingLogin.ToControllers(config);
-        await CheckAsync(config, controllers, "controllers", environment, logger);
+        await CheckAsync(config, OutgoingLogin.ToControllers(config), "controllers", environment, logger);
         if (config.IsBroker)
             await CheckAsync(config, OutgoingLogin.ToBrokers(config), "brokers", environment, logger);
-        if (config.IsController && (config.QuorumVoters.Count > 1 || config.QuorumBootstrapServers.Count > 1))
-            WarnIfQuorumCannotForm(config, controllers, logger);
+        WarnIfQuorumCannotForm(config, logger);
     }
 
     private static async Task CheckAsync(BrokerConfig config, OutgoingLogin login, string peers, NodeEnvironment environment, ILogger logger)
@@ -101,8 +99,11 @@ internal static class OutgoingLoginCheck
     /// Warns if connections between controllers depend on SCRAM or ACLs. The ACLs and SCRAM credentials are in the metadata log, which no controller can
     /// load before a quorum has formed.
     /// </summary>
-    private static void WarnIfQuorumCannotForm(BrokerConfig config, OutgoingLogin login, ILogger logger)
+    public static void WarnIfQuorumCannotForm(BrokerConfig config, ILogger logger)
     {
+        if (!config.IsController || (config.QuorumVoters.Count <= 1 && config.QuorumBootstrapServers.Count <= 1))
+            return;
+        var login = OutgoingLogin.ToControllers(config);
         if (login.UsesSasl && ScramMechanism.Find(login.Mechanism) is not null)
             ClusterLogMessages.ScramBetweenControllers(logger, login.Mechanism);
         if (AuthorizerOptions.Read(config) is not { } authorizer)

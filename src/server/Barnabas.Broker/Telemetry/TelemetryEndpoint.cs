@@ -76,14 +76,20 @@ public sealed class TelemetryEndpoint : IHttpHandler, IAsyncDisposable
         ILogger logger
     )
     {
-        var colon = address.LastIndexOf(':');
-        if (colon < 0 || !int.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port > ushort.MaxValue)
-            throw new Barnabas.Configuration.ConfigException("barnabas.metrics.listener", address, "must be host:port, such as localhost:9404");
-        var listener = await transport.ListenAsync(address[..colon].Trim('[', ']'), port);
+        var (host, port) = ParseAddress(address);
+        var listener = await transport.ListenAsync(host, port);
         BrokerLogMessages.MetricsServed(logger, listener.LocalEndPoint.ToString());
         var endpoint = new TelemetryEndpoint(listener.LocalEndPoint, metrics, notReady);
         endpoint._server = await HttpServer.StartAsync([new EvictingListener(listener, MaxConnections)], endpoint, Options, time, logger);
         return endpoint;
+    }
+
+    internal static (string Host, int Port) ParseAddress(string address)
+    {
+        var colon = address.LastIndexOf(':');
+        if (colon < 0 || !int.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port > ushort.MaxValue)
+            throw new Barnabas.Configuration.ConfigException("barnabas.metrics.listener", address, "must be host:port, such as localhost:9404");
+        return (address[..colon].Trim('[', ']'), port);
     }
 
     /// <inheritdoc/>

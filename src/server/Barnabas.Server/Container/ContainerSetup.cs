@@ -21,6 +21,9 @@ internal sealed class ContainerSetup(ContainerHost host, JvmOptions jvm)
     /// <summary>All warnings as one message, or null if there are none.</summary>
     public string? Warning => Warnings.Count == 0 ? null : string.Join(". ", Warnings);
 
+    /// <summary>Whether wurstmeister/kafka would query Docker for the port to advertise.</summary>
+    public bool ExpectsPortLookup { get; set; }
+
     /// <summary>The topics to create after startup.</summary>
     public List<InitialTopic> Topics { get; } = [];
 

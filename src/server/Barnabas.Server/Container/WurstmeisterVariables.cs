@@ -30,10 +30,10 @@ internal static class WurstmeisterVariables
         Substitute(setup, "HOSTNAME_COMMAND");
         Substitute(setup, "PORT_COMMAND");
 
-        if (
+        setup.ExpectsPortLookup =
             setup.Host.Mounts.Any(mount => mount.EndsWith("/docker.sock", StringComparison.Ordinal))
-            && !((string[])["KAFKA_ADVERTISED_PORT", "KAFKA_ADVERTISED_LISTENERS", "KAFKA_LISTENERS"]).Any(IsSet)
-        )
+            && !((string[])["KAFKA_ADVERTISED_PORT", "KAFKA_ADVERTISED_LISTENERS", "KAFKA_LISTENERS"]).Any(IsSet);
+        if (setup.ExpectsPortLookup)
             setup.Warnings.Add("Docker is not queried for the published port. If it differs from the container's port, set KAFKA_ADVERTISED_PORT");
 
         ReadTopics(setup);

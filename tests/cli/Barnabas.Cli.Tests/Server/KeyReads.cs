@@ -45,6 +45,7 @@ internal sealed class KeyReads
         "OutgoingLoginCheck",
         "ResourceConfigValidation",
         "SaslClasses",
+        "StartupValidation",
         "TieredStorageCheck",
         "TieredTopics",
         "TopicConfig.Validate",

@@ -165,6 +165,8 @@ public sealed class SecretLeakTests : IDisposable
         };
         var error = await Assert.ThrowsAsync<ConfigException>(() => Brokers.StartAsync(_log, properties));
         Assert.Contains(Variable("text"), error.Message, StringComparison.Ordinal);
+        properties.Remove("listener.security.protocol.map");
+        await (await Brokers.StartAsync(_log, properties)).DisposeAsync();
         Assert.Contains(_log.Lines, line => line.Text.Contains($"log.dirs=/{Variable("text")}", StringComparison.Ordinal));
         AssertClean("the start", string.Join('\n', _log.Lines) + error);
     }

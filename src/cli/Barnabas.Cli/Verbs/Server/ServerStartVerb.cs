@@ -1,4 +1,3 @@
-using Barnabas.Broker.Security;
 using Barnabas.Cli.Framework;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
@@ -16,7 +15,7 @@ internal sealed class ServerStartVerb : Verb
 {
     private const string Usage =
         "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*\n"
-        + "  --check  Validates the settings, key stores and JAAS entries, and exits without starting the node.\n";
+        + "  --check  Validates the settings, credentials, listener addresses and log directories, and exits without starting the node.\n";
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
@@ -48,7 +47,7 @@ internal sealed class ServerStartVerb : Verb
             (config, warning) = await SingleZooKeeper.OfProcess(context, JvmOptions.Current).ResolveFileAsync(file, properties, context.Stop);
             if (checksOnly)
             {
-                SecurityConfigCheck.Verify(config, context.Time);
+                await NodeRunner.CheckAsync(context, config, file);
                 return 0;
             }
         }

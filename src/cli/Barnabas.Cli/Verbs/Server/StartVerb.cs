@@ -146,6 +146,15 @@ internal sealed class StartVerb : Verb
             var clients = ClientEnvironment.ForProgram(loggers) with { Time = context.Time };
             if (setup is not null)
             {
+                if (setup.ExpectsPortLookup && node.Endpoints is [var advertised])
+                    await PublishedPortCheck.RunAsync(
+                        advertised.Host,
+                        advertised.Port,
+                        PublishedPortCheck.GracePeriod,
+                        clients.Transport,
+                        context.Time,
+                        context.Stop
+                    );
                 clients = clients with { Transport = new OwnListenerTransport(clients.Transport, config) };
                 var services = new ContainerServices(context, clients);
                 others.Add(services);

@@ -1,0 +1,52 @@
+# shellcheck shell=bash disable=SC2154
+# Restores the configuration that a node was running with if it fails to restart. Sourced by barnabas-service.
+# The release is never rolled back, because the new one may already have written to the data directories.
+previous_snapshot=$snapshot.previous
+start_marker=STARTED_BY=barnabas-service
+
+save_snapshot() { mkdir "$snapshot" && cp "$config" "$snapshot/config" && cp "$settings" "$snapshot/settings" && cp "$started" "$snapshot/fingerprint"; }
+
+# A node that was started by hand has no snapshot. An older snapshot could shorten the retention or turn off the ACLs.
+is_running_with_snapshot() {
+  local pid
+  pid=$(node_pids)
+  [ -n "$pid" ] && cmp -s "$started" "$snapshot/fingerprint" || return 1
+  grep -qszxF "$start_marker" "/proc/${pid%%$'\n'*}/environ" || { has_systemd && systemctl --quiet is-active barnabas.service; }
+}
+
+# Even a failed start can place replicas in a new directory, register the node or vote.
+check_rollback() {
+  local key
+  [ -d "$previous_snapshot" ] || fail "The node has exited. Nothing was restored, because no running configuration was recorded."
+  ! has_same_output "$previous_snapshot/config" config_lines ||
+    fail "The node has exited, although its configuration is unchanged. To return to an earlier release, install its archive."
+  for key in log.dirs log.dir metadata.log.dir node.id broker.id process.roles controller.quorum.{voters,bootstrap.servers} zookeeper.connect; do
+    has_same_output "$previous_snapshot/config" config_list "$key" ||
+      fail "The node has exited. The previous configuration, $previous_snapshot/config, was not restored, because reverting $key could lose data."
+  done
+}
+
+# The command config may have changed together with the listeners.
+# shellcheck source=/dev/null
+serves_after_rollback() { (. "$previous_snapshot/settings"; serves) || serves; }
+
+# restart_or_roll_back NEW_CONFIGURATION: the argument is empty if the file was edited in place.
+# A node that runs without responding is left alone: it may be recovering its logs, or accepting records under the new settings.
+restart_or_roll_back() {
+  rm -rf "$previous_snapshot"
+  if is_running_with_snapshot; then cp -a "$snapshot" "$previous_snapshot"; fi
+  [ -z "$1" ] || replace_config "$1"
+  stop
+  start
+  if serves_or_exits serves; then rm -rf "$previous_snapshot"; return; fi
+  check_rollback
+  # Cancels systemd's automatic restart.
+  stop
+  install -m 600 "$config" "$config.rejected"
+  replace_config "$previous_snapshot/config"
+  echo "Restored the previous configuration. The rejected one is in $config.rejected." >&2
+  start
+  serves_or_exits serves_after_rollback || fail "The node has also exited with the previous configuration."
+  rm -r "$previous_snapshot"
+  fail "The node failed to start with the new configuration; the cause is above. It is running with the previous one again."
+}
