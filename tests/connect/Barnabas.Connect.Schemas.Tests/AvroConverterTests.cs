@@ -28,6 +28,33 @@ public sealed class AvroConverterTests() : ConverterTest("AvroConverter", Schema
         Assert.Contains("cannot be written as", error.Message);
     }
 
+    [Theory]
+    [InlineData("'double'", null, "without rounding")]
+    [InlineData("{'type':'long','logicalType':'timestamp-millis'}", "io.debezium.time.MicroTimestamp", "as timestamp-millis")]
+    public async Task An_integer_that_would_change_is_rejected(string type, string? name, string reason)
+    {
+        var written = WriteAsAsync(
+            "{'type':'record','name':'r','fields':[{'name':'v','type':" + type + "}]}",
+            SchemaBuilder.Like(Schema.Int64).Named(name).Build(),
+            long.MaxValue
+        );
+        Assert.Contains(reason, (await Assert.ThrowsAsync<DataException>(() => written)).Message);
+    }
+
+    [Fact]
+    public async Task Duplicate_map_keys_are_rejected()
+    {
+        var bytes = await FrameAsync("{'type':'map','values':'int'}", [4, 0, 2, 0, 4, 0]);
+        Assert.Contains("same key", (await Assert.ThrowsAsync<DataException>(() => ReadAsync(bytes))).Message);
+    }
+
+    [Fact]
+    public void A_quoted_scale_is_rejected()
+    {
+        var schema = Barnabas.Schemas.Avro.AvroSchema.Parse("""{"type":"bytes","logicalType":"decimal","precision":4,"scale":"2"}""", [], validate: false);
+        Assert.Throws<DataException>(() => ConfluentDialect.FindScale(schema.Root));
+    }
+
     [Fact]
     public async Task Every_Connect_type_survives_a_round_trip() => AssertSameFields(AllTypes(), await ReadRowAsync(await WriteAsync(AllTypes())));
 
@@ -175,9 +202,9 @@ public sealed class AvroConverterTests() : ConverterTest("AvroConverter", Schema
             """;
         await FrameAsync(Text, []);
         Assert.Contains("latest.compatibility.strict", (await Assert.ThrowsAsync<DataException>(() => WriteAsync(AllTypes(), Latest))).Message);
-        var bytes = await WriteAsync(AllTypes(), [.. Latest, "latest.compatibility.strict=false"]);
+        var bytes = await WriteAsync(AllTypes(), [.. Latest, "latest.compatibility.strict=false", "ignore.undeclared.fields=true"]);
         Assert.Equal("Struct{added=x,price=-12.340,at=1713763500123000,count=-128}", $"{await ReadRowAsync(bytes)}");
-        Assert.Equal(bytes, await WriteAsync(AllTypes(), Latest[0], "use.schema.id=1", "id.compatibility.strict=false"));
+        Assert.Equal(bytes, await WriteAsync(AllTypes(), Latest[0], "use.schema.id=1", "id.compatibility.strict=false", "ignore.undeclared.fields=true"));
         var error = await Assert.ThrowsAsync<DataException>(() => WriteAsync(Row("r"), [.. Latest, "latest.compatibility.strict=false"]));
         Assert.Equal("price", error.Field);
     }

@@ -50,6 +50,12 @@ public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConver
     )]
     [InlineData("{'type':['number','integer']}", "9007199254740993", "Struct{1=9007199254740993}")]
     [InlineData("{'oneOf':[{'items':{'type':'number'}},{'items':{'type':'integer'}}]}", "[9007199254740993]", "Struct{1=[9007199254740993]}")]
+    [InlineData("{'type':'number'}", "0.10000000000000001", "0.1")]
+    [InlineData(
+        "{'oneOf':[{'properties':{'n':{'type':'integer','maximum':0},'fee':{'type':'integer','default':5}}},{'properties':{'n':{'type':'integer'}}}]}",
+        "{'n':1}",
+        "Struct{1=Struct{n=1}}"
+    )]
     [InlineData("true", "[1]", "[1]")]
     public async Task A_handwritten_schema_is_read(string property, string value, string expected)
     {
@@ -100,6 +106,8 @@ public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConver
     [Theory]
     [InlineData("{'n':128}")]
     [InlineData("{'n':1.5}")]
+    [InlineData("{'n':1e-40}")]
+    [InlineData("{'n':1,'n':2}")]
     [InlineData("{'n':null}")]
     [InlineData("{'n':")]
     [InlineData("[]")]
@@ -191,6 +199,37 @@ public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConver
         const string Timestamp = "{'properties':{'v':{'type':'integer','title':'" + LogicalTypes.Timestamp + "'}}}";
         var error = await Assert.ThrowsAsync<DataException>(() => WriteAsAsync(Timestamp, LogicalTypes.DateSchema, DateTime.UnixEpoch));
         Assert.Contains("cannot be written as", error.Message);
+    }
+
+    [Theory]
+    [InlineData("{'items':A,'default':[V]}", "{'items':B}", "[Struct{a=1,b=x}]")]
+    [InlineData("{'type':'object','additionalProperties':A,'default':{'k':V}}", "{'additionalProperties':B}", "{k=Struct{a=1,b=x}}")]
+    [InlineData("{'allOf':[A],'default':V}", "B", "Struct{a=1,b=x}")]
+    [InlineData("{'type':['integer','string'],'default':3}", "{}", "Struct{io.confluent.connect.json.OneOf.field.0=3}")]
+    [InlineData("{'default':[1]}", "{}", "[1]")]
+    public async Task A_missing_property_takes_its_default(string property, string conditional, string expected)
+    {
+        var schema = ("{'properties':{'d':" + property + "},'if':true,'then':{'properties':{'d':" + conditional + "}}}").Replace("V", "{'a':1,'b':'x'}");
+        schema = schema.Replace("A", "{'properties':{'a':{'type':'integer'}}}").Replace("B", "{'properties':{'b':{'type':'string'}}}");
+        Assert.Equal($"Struct{{d={expected}}}", $"{await ReadRowAsync(await FrameAsync(schema, Utf8("{}")))}");
+    }
+
+    [Theory]
+    [InlineData("{'properties':{'a':{}}}", "{'a':1,'b':2}", "ignore.undeclared.fields=true")]
+    [InlineData("{'type':'number'}", "9007199254740993", "allow.number.rounding=true")]
+    [InlineData("{}", "{'a':[18446744073709551615]}", "allow.number.rounding=true")]
+    public async Task A_lossy_read_requires_a_setting(string schema, string json, string setting)
+    {
+        var bytes = await FrameAsync(schema, Utf8(json));
+        Assert.Contains(setting, (await Assert.ThrowsAsync<DataException>(() => ReadAsync(bytes))).Message);
+        Assert.NotNull((await ReadAsync(bytes, setting)).Value);
+    }
+
+    [Fact]
+    public async Task A_string_that_would_be_read_as_bytes_is_rejected()
+    {
+        var written = WriteAsAsync("{'properties':{'v':{'oneOf':[{'type':'string','connect.type':'bytes'},{'type':'string'}]}}}", Schema.String, "abcd");
+        Assert.Contains("same JSON notation", (await Assert.ThrowsAsync<DataException>(() => written)).Message);
     }
 
     // Expands D2 to a decimal with scale 2, and so on.

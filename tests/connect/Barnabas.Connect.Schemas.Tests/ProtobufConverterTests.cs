@@ -122,6 +122,14 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
         Assert.Equal($"Struct{{{expected}}}", row.ToString());
     }
 
+    [Theory]
+    [InlineData("optional int32 a = 1;", "1001", "the field 'M.2'")]
+    [InlineData("optional int32 a = 1;", "088080808010", "out of range")]
+    [InlineData("optional string a = 1;", "0A01FF", "UTF-8")]
+    [InlineData("repeated LogEntry a = 1; message LogEntry { optional int32 key = 1; optional int32 value = 2; }", "0A0208010A020801", "same key")]
+    public async Task A_record_that_would_lose_data_is_rejected(string fields, string hex, string reason) =>
+        await AssertRejectedAsync(reason, ReadAsync(await FrameAsync($"syntax = 'proto2'; message M {{ {fields} }}", [0, .. Convert.FromHexString(hex)])));
+
     [Fact]
     public async Task Message_indexes_select_the_type()
     {
@@ -145,8 +153,10 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
     public async Task Latest_version_is_written_by_field_name()
     {
         var expected = await EncodeAsync("message A {} message M { E state = 1; uint64 id = 2; enum E { Z = 0; PAID = 1; } }", "{'id':3,'state':'PAID'}", "M");
-        var row = Row("db.M", ("id", Schema.Int32, 3), ("extra", Schema.Boolean, true), ("state", Schema.String, "PAID"));
-        Assert.Equal(expected, await WriteAsync(row, s_usesLatest));
+        var row = Row("db.M", ("id", Schema.Int32, 3), ("extra", Schema.OptionalBoolean, true), ("state", Schema.String, "PAID"));
+        await AssertRejectedAsync("does not declare the field 'extra'", WriteAsync(row, s_usesLatest));
+        Assert.Equal(expected, await WriteAsync(row, [.. s_usesLatest, "ignore.undeclared.fields=true"]));
+        Assert.Equal(expected, await WriteAsync(row.Put("extra", null), s_usesLatest));
         Assert.Equal("state", (await AssertRejectedAsync("no value LOST", WriteAsync(row.Put("state", "LOST"), s_usesLatest))).Field);
         await AssertRejectedAsync("-1 cannot be written as uint64", WriteAsync(row.Put("id", -1), s_usesLatest));
         await AssertRejectedAsync("the uint64 field M.id", WriteAsync(Row("M", ("id", Schema.String, "3")), s_usesLatest));

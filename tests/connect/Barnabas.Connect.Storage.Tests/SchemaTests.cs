@@ -135,12 +135,13 @@ public sealed class SchemaTests : IDisposable
     }
 
     [Fact]
-    public async Task Parquet_rejects_a_record_with_an_empty_struct_and_the_error_names_the_field()
+    public async Task Parquet_distinguishes_an_empty_struct_from_null()
     {
-        var outer = SchemaBuilder.Struct().Optional().Field("empty", SchemaBuilder.Struct().Optional().Build()).Build();
-        var task = await TaskDriver.StartAsync(_store, ["format.class=ParquetFormat"], isTolerant: true);
-        await task.PutValuesAsync([new Struct(SchemaBuilder.Struct().Field("outer", outer).Build())]);
-        Assert.Contains("field 'outer.empty': Parquet cannot store a struct without fields", Assert.Single(task.DeadLetters));
+        var empty = new Struct(SchemaBuilder.Struct().Optional().Build());
+        var schema = SchemaBuilder.Struct().Field("a", empty.Schema).Field("b", SchemaBuilder.Array(empty.Schema).Build()).Field("n", Schema.Int32).Build();
+        var task = await TaskDriver.StartAsync(null, [$"store.url={_datasets.Url}", "format.class=ParquetFormat", "flush.size=1"]);
+        await task.PutValuesAsync([new Struct(schema).Put("a", empty).Put("b", new List<object?> { null, empty }).Put("n", 7)]);
+        Datasets.AssertJson("""[{"a":{"_empty":null},"b":[null,{"_empty":null}],"n":7,"partition":0}]""", (await _datasets.ReadAsync("topics/t"))[0]);
     }
 
     [Fact]

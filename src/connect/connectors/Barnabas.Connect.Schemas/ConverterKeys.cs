@@ -25,6 +25,11 @@ internal static class ConverterKeys
             .Add("key.subject.name.strategy", ConfigType.String, "TopicNameStrategy", $"The subject of keys: {Strategies}.")
             .Add("value.subject.name.strategy", ConfigType.String, "TopicNameStrategy", $"The subject of values: {Strategies}.")
             .Flag("ignore.default.for.nullables", false, "Whether a null in an optional field stays null if the field has a default value.")
+            .Flag(
+                LossChecks.IgnoreUndeclaredKey,
+                false,
+                "Whether to drop fields that the registered schema lacks, instead of rejecting the record. Barnabas-specific."
+            )
             .Add("schemas.cache.config", ConfigType.Int, "1000", "The maximum number of converted schemas to cache.")
             .Add("schemas.cache.size", ConfigType.Int, null, "Another name for schemas.cache.config, which it overrides.")
             .Flag("schemas.enable", true, "Has no effect, as in Confluent's converters. Accepted because most worker files set it for JsonConverter.")

@@ -37,6 +37,8 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
 
     protected bool ReplacesNullWithDefault => !Settings.GetBoolean("ignore.default.for.nullables");
 
+    protected bool IgnoresUndeclared => Settings.GetBoolean(LossChecks.IgnoreUndeclaredKey);
+
     private string PartName => _selector.IsKey ? "key" : "value";
 
     public void Configure(IReadOnlyDictionary<string, string> configs, bool isKey)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -8,6 +9,9 @@ namespace Barnabas.Schemas.Avro;
 /// <summary>Converts Avro's binary encoding to JSON.</summary>
 internal sealed class AvroJsonDecoder(Utf8JsonWriter writer, JsonStyle style)
 {
+    // Limits the work per value. The values of a larger union are always wrapped.
+    private const int MaxComparedBranches = 16;
+
     /// <exception cref="InvalidDataException">The payload does not match the schema, or exceeds a limit.</exception>
     public static string Decode(AvroType type, ReadOnlyMemory<byte> payload, JsonStyle style) =>
         SchemaJson.Print(writer => new AvroJsonDecoder(writer, style).CopyRoot(type, payload.Span));
@@ -87,12 +91,7 @@ internal sealed class AvroJsonDecoder(Utf8JsonWriter writer, JsonStyle style)
     private void CopyUnion(AvroType union, ref AvroReader reader, int depth)
     {
         var branch = union.Branches[reader.ReadIndex(union.Branches.Count)];
-
-        // Records with the same fields differ only in their names.
-        var isWrapped =
-            style == JsonStyle.Standard
-                ? branch.Kind != AvroKind.Null
-                : branch.Kind == AvroKind.Record && union.Branches.Where(other => other.Kind == AvroKind.Record).Skip(1).Any();
+        var isWrapped = branch.Kind != AvroKind.Null && (style == JsonStyle.Standard || IsAmbiguous(union, branch, reader));
         if (isWrapped)
         {
             writer.WriteStartObject();
@@ -101,6 +100,25 @@ internal sealed class AvroJsonDecoder(Utf8JsonWriter writer, JsonStyle style)
         Copy(branch, ref reader, depth + 1);
         if (isWrapped)
             writer.WriteEndObject();
+    }
+
+    // Whether the encoder could select another branch for the next value if it had no wrapper. The reader is a copy, so the value is not consumed.
+    private bool IsAmbiguous(AvroType union, AvroType branch, AvroReader reader)
+    {
+        if (!AvroJsonEncoder.HasAlternatives(union) || branch.Kind is AvroKind.Boolean or AvroKind.Array)
+            return false;
+        // A map, or a record with one field, can itself look like a wrapper.
+        if (branch.Kind == AvroKind.Map || union.Branches.Count > MaxComparedBranches)
+            return true;
+        if (branch.Kind == AvroKind.Record)
+            return union.Branches.Any(other =>
+                (other != branch && other.Kind is AvroKind.Record or AvroKind.Map) || (branch.Fields is [var only] && only.Name == other.FullName)
+            );
+        var text = new ArrayBufferWriter<byte>();
+        using (var scalar = new Utf8JsonWriter(text, writer.Options))
+            new AvroJsonDecoder(scalar, style).Copy(branch, ref reader, 0);
+        using var json = JsonDocument.Parse(text.WrittenMemory);
+        return AvroJsonEncoder.SelectBranch(union, json.RootElement) != branch;
     }
 
     private void CopyBlocks(AvroType type, ref AvroReader reader, int depth)

@@ -29,6 +29,18 @@ internal sealed class AvroJsonEncoder(int inputBytes)
     /// <exception cref="InvalidDataException">The value does not match the type, or exceeds a limit.</exception>
     public static byte[] EncodeDefault(AvroType type, JsonElement value) => Encode(type, value, Syntax.DefaultValue);
 
+    /// <summary>Whether a union has several branches other than null.</summary>
+    public static bool HasAlternatives(AvroType union) => union.Branches is not ([_] or [{ Kind: AvroKind.Null }, _] or [_, { Kind: AvroKind.Null }]);
+
+    /// <summary>Returns the branch that the readable style selects for a scalar without a wrapper, or null if none fits.</summary>
+    public static AvroType? SelectBranch(AvroType union, JsonElement scalar)
+    {
+        var encoder = new AvroJsonEncoder(0);
+        return ListCandidates(union, scalar, Syntax.Readable)
+            .Select(candidate => union.Branches[candidate.Index])
+            .FirstOrDefault(branch => encoder.TryWriteScalar(branch, scalar, Syntax.Readable));
+    }
+
     private static byte[] Encode(AvroType type, JsonElement value, Syntax syntax)
     {
         var encoder = new AvroJsonEncoder(JsonValues.SizeOf(value));
@@ -137,7 +149,7 @@ internal sealed class AvroJsonEncoder(int inputBytes)
         var (label, content) = SchemaJson.Members(value).GetAt(0);
         var wrapped = bare.Where(candidate => union.Branches[candidate.Index].FullName == label).Select(candidate => (candidate.Index, content));
         if (syntax == Syntax.Readable)
-            return bare.Concat(wrapped);
+            return HasAlternatives(union) ? wrapped.Concat(bare) : bare.Concat(wrapped);
         return wrapped.Any() ? wrapped : bare;
     }
 

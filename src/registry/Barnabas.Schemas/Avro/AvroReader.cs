@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Text;
+using System.Text.Unicode;
 
 namespace Barnabas.Schemas.Avro;
 
@@ -55,7 +56,8 @@ internal ref struct AvroReader(ReadOnlySpan<byte> data)
 
     public double ReadDouble() => BinaryPrimitives.ReadDoubleLittleEndian(ReadFixed(sizeof(double)));
 
-    public string ReadString() => Encoding.UTF8.GetString(ReadBytes());
+    public string ReadString() =>
+        ReadBytes() is var bytes && Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : throw new InvalidDataException("An Avro string is not valid UTF-8.");
 
     public ReadOnlySpan<byte> ReadBytes() => ReadFixed(ReadInt());
 

@@ -54,7 +54,7 @@ public abstract class ConverterTest(string simpleName, SchemaType type) : IAsync
             ("i32", SchemaBuilder.Like(Schema.OptionalInt32).Default(7).Documented("count").Build(), -1),
             ("i64", Schema.Int64, long.MinValue),
             ("f32", Schema.Float32, 1.5f),
-            ("f64", Schema.Float64, 0.1),
+            ("f64", SchemaBuilder.Like(Schema.Float64).Default(2d).Build(), 0.1),
             ("flag", Schema.Boolean, true),
             ("text", SchemaBuilder.Like(Schema.String).Named("io.debezium.data.Json").OfVersion(2).Parameter("p", "q").Build(), "센서😀"),
             ("none", Schema.OptionalString, null),

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Data;
 
 namespace Barnabas.Connect.Converters.AvroMapping;
@@ -53,8 +54,9 @@ internal sealed class AvroDefaults(AvroDialect dialect)
         {
             bool flag => (JsonNode)flag,
             string text => (JsonNode)text,
-            float number when float.IsFinite(number) => (JsonNode)number,
-            double number when double.IsFinite(number) => (JsonNode)number,
+            // fastavro rejects the default 2 for an annotated double, but accepts 2.0.
+            float number when float.IsFinite(number) => JsonNode.Parse(JavaDouble.ToText(number))!,
+            double number when double.IsFinite(number) => JsonNode.Parse(JavaDouble.ToText(number))!,
             sbyte or short or int or long or DateTime => (JsonNode)LogicalTypes.ToInteger(value, schema),
             byte[] bytes => (JsonNode)Encoding.Latin1.GetString(bytes),
             BigDecimal number => Required(schema, LogicalTypes.ToBytes(number.WithScale(LogicalTypes.ScaleOf(schema)), schema)),

@@ -36,7 +36,7 @@ internal sealed class AvroConverter() : RegistryConverter(SchemaRegistry.SchemaT
     {
         var root = ((AvroSchema)target).Root;
         var write =
-            schema is not null ? new AvroValueWriters(schema, Dialect, ReplacesNullWithDefault).Create(root)
+            schema is not null ? new AvroValueWriters(schema, Dialect, ReplacesNullWithDefault, IgnoresUndeclared).Create(root)
             : SchemalessAvro.Matches(root) ? SchemalessAvro.Write
             : throw new DataException($"A value without a Connect schema cannot be written as {root.FullName}.");
         var writer = new AvroWriter();

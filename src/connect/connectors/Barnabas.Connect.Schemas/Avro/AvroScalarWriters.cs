@@ -19,17 +19,30 @@ internal static class AvroScalarWriters
             ),
             _ when schema.Name == LogicalTypes.Decimal => Decimal(schema, type),
             _ when LogicalTypes.IsLogical(schema) => Temporal(schema, type),
+            _ when ConfluentDialect.HaveDifferentUnits(schema.Name, type) => throw Mismatch(schema, type),
             AvroKind.Boolean => (writer, value) => writer.WriteBoolean((bool)value!),
             AvroKind.Int or AvroKind.Long => (writer, value) => writer.WriteLong(LogicalTypes.ToInteger(value!, schema)),
-            AvroKind.Float => (writer, value) => writer.WriteFloat(Convert.ToSingle(value, CultureInfo.InvariantCulture)),
-            AvroKind.Double => (writer, value) => writer.WriteDouble(Convert.ToDouble(value, CultureInfo.InvariantCulture)),
+            AvroKind.Float => (writer, value) => writer.WriteFloat(ToFloatingPoint<float>(value!, type)),
+            AvroKind.Double => (writer, value) => writer.WriteDouble(ToFloatingPoint<double>(value!, type)),
             AvroKind.Enum => (writer, value) => writer.WriteLong(IndexOfSymbol(type, (string)value!)),
             _ when schema.Type == SchemaType.Bytes => (writer, value) => WriteBytes(writer, type, (byte[])value!),
             _ when type.LogicalType == "decimal" => throw Mismatch(schema, type),
-            _ => (writer, value) => writer.WriteString((string)value!),
+            _ => (writer, value) => writer.WriteString(LossChecks.RequireUnicode((string)value!)),
         };
 
     private static DataException Mismatch(Schema schema, AvroType type) => new($"{schema} cannot be written as {type.LogicalType ?? type.FullName}.");
+
+    private static T ToFloatingPoint<T>(object value, AvroType type)
+        where T : IFloatingPoint<T>
+    {
+        if (value is float or double)
+            return T.CreateChecked(Convert.ToDouble(value, CultureInfo.InvariantCulture));
+        var integer = Convert.ToInt64(value, CultureInfo.InvariantCulture);
+        var converted = T.CreateChecked(integer);
+        return Int128.CreateChecked(converted) == integer
+            ? converted
+            : throw new DataException($"{integer} cannot be written as {type.FullName} without rounding.");
+    }
 
     private static int IndexOfSymbol(AvroType type, string symbol) =>
         type.IndexOfSymbol(symbol) is >= 0 and var index ? index : throw new DataException($"The value is not a symbol of the enum {type.FullName}.");
@@ -49,7 +62,7 @@ internal static class AvroScalarWriters
 
     private static AvroValueWriter Decimal(Schema schema, AvroType type)
     {
-        var scale = type.Properties.GetValueOrDefault("scale").AsInt()
+        var scale = ConfluentDialect.FindScale(type)
             ?? (type.LogicalType == "decimal" ? 0 : SchemaMapping.ScaleIn(type.Properties.GetValueOrDefault("connect.parameters")))
             ?? throw new DataException("A decimal cannot be written as an Avro type that declares no scale.");
         var size = type.Kind == AvroKind.Fixed ? type.Size : 0;

@@ -42,7 +42,7 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
         var builder = SchemaBuilder.OfType(SchemaType.Bytes);
         if (type.LogicalType == "decimal")
         {
-            builder = LogicalTypes.DecimalBuilder(Property(type, "scale").AsInt() ?? 0);
+            builder = LogicalTypes.DecimalBuilder(FindScale(type) ?? 0);
             if (Property(type, "precision").AsInt() is { } precision and not DefaultPrecision)
                 builder.Parameter(PrecisionParameter, precision.ToString(CultureInfo.InvariantCulture));
         }
@@ -59,7 +59,8 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
             throw new DataException($"The Avro type {type.FullName} is recursive, which is not supported.");
         var builder = type.Kind == AvroKind.Union ? Union(type) : Annotate(Unannotated(type), type);
         _enclosing.Remove(type);
-        return builder;
+        // Transformations and sinks replace a null with the default, so they see the null only if the schema has no default.
+        return !replacesNull && builder.IsOptional ? builder.Default(null) : builder;
     }
 
     private SchemaBuilder Unannotated(AvroType type) =>
@@ -90,7 +91,10 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
         if (builder.Name is null)
         {
             var hasName = type.IsNamed && !HasGeneratedName(type, AvroSchemaWriter.DefaultName);
-            builder.SetName(Property(type, "connect.name").AsText() ?? (hasName ? type.FullName : null));
+            var name = Property(type, "connect.name").AsText() ?? (hasName ? type.FullName : null);
+            // An edited schema may retain the Connect name of another time unit.
+            if (!HaveDifferentUnits(name, type))
+                builder.SetName(name);
         }
 
         builder.OfVersion(Property(type, "connect.version").AsInt() ?? builder.Version).SetParameters(Property(type, "connect.parameters"));
@@ -124,10 +128,7 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
     private Schema Field(AvroField field)
     {
         var builder = Translate(field.Type);
-        // Struct.Get replaces a null with the default, so transformations and sinks see the null only if the schema has no default.
-        if (!replacesNull && builder.IsOptional)
-            return builder.Default(null).Build();
-        if (field.Default is not { } json)
+        if (field.Default is not { } json || (!replacesNull && builder.IsOptional))
             return builder.Build();
         _budget.AddJson(json);
         // The field's own default takes precedence: connect.default belongs to a type that other fields may share.

@@ -94,7 +94,7 @@ internal ref struct AvroValueReader(ReadOnlySpan<byte> data, bool replacesNull)
         for (var left = _reader.ReadBlockCount(); left > 0; left = left > 1 ? left - 1 : _reader.ReadBlockCount())
         {
             var key = isAvroMap ? _reader.ReadString() : Read(type.Items.Fields[0].Type, schema.KeySchema!, depth);
-            map[key ?? throw new DataException("A map's key is null.")] = Read(isAvroMap ? type.Items : type.Items.Fields[1].Type, schema.ValueSchema!, depth);
+            map.AddUnique(key, Read(isAvroMap ? type.Items : type.Items.Fields[1].Type, schema.ValueSchema!, depth));
         }
 
         return map;

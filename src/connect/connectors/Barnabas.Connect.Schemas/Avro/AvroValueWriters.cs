@@ -7,7 +7,7 @@ namespace Barnabas.Connect.Schemas.Avro;
 internal delegate void AvroValueWriter(AvroWriter writer, object? value);
 
 /// <summary>Matches a Connect schema with an Avro type once, so that writing a record needs no lookups. Fields are matched by name.</summary>
-internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bool replacesNull)
+internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bool replacesNull, bool ignoresUndeclared)
 {
     /// <exception cref="DataException">The Avro type cannot hold the values of the schema.</exception>
     public AvroValueWriter Create(AvroType type) => Create(root, type);
@@ -57,11 +57,21 @@ internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bo
             _ => [AvroKind.Record],
         };
 
+    // The schema of a fixed-size decimal is named after the logical type, so only the field retains the Avro name.
+    private static string BranchNameOf(Field field) =>
+        field.Schema.Name == LogicalTypes.Decimal && field.Schema.Parameters.ContainsKey(ConfluentDialect.FixedSizeParameter)
+            ? field.Name
+            : field.Schema.Name ?? field.Name;
+
+    private static bool HasSameMeaning(Schema schema, AvroType type) =>
+        (schema.Name == LogicalTypes.Decimal) == (type.LogicalType == "decimal")
+        && (SchemaMapping.TimeUnitOf(schema.Name) is null) == (ConfluentDialect.TimeUnitOf(type) is null);
+
     private static DataException Mismatch(Schema schema, AvroType type) => new($"{schema} cannot be written as the Avro type {type.FullName}.");
 
     private AvroValueWriter Union(Schema schema, AvroType type, AvroValueWriter writeNull)
     {
-        var branches = schema.Fields.Select(field => Branch(field.Schema, type, field.Schema.Name ?? field.Name)).ToArray();
+        var branches = schema.Fields.Select(field => Branch(field.Schema, type, BranchNameOf(field))).ToArray();
         return (writer, value) =>
         {
             if (SchemaMapping.BranchOf((Struct)value!) is { } field)
@@ -91,7 +101,7 @@ internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bo
         int Rank(AvroType branch) =>
             branch.FullName == name ? -2
             : name is not null && (branch.Name == name || branch.Properties.GetValueOrDefault("connect.name").AsText() == name) ? -1
-            : Array.IndexOf(kinds, branch.Kind);
+            : Array.IndexOf(kinds, branch.Kind) + (HasSameMeaning(schema, branch) ? 0 : kinds.Length);
     }
 
     private AvroValueWriter Required(Schema schema, AvroType type)
@@ -104,7 +114,7 @@ internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bo
                 Action<AvroWriter, object?> writeItem = Create(schema.ValueSchema, type.Items).Invoke;
                 return (writer, value) => WriteItems(writer, (IReadOnlyList<object?>)value!, writeItem);
             case SchemaType.Map when type.Kind == AvroKind.Map:
-                return Map((writer, key) => writer.WriteString((string)key!), Create(schema.ValueSchema, type.Items));
+                return Map((writer, key) => writer.WriteString(LossChecks.RequireUnicode((string)key!)), Create(schema.ValueSchema, type.Items));
             case SchemaType.Map:
                 return ConfluentDialect.IsMapEntry(type.Items)
                     ? Map(Create(schema.KeySchema, type.Items.Fields[0].Type), Create(schema.ValueSchema, type.Items.Fields[1].Type))
@@ -130,8 +140,10 @@ internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bo
         var fields = type.Fields.Select(field => Field(field, sources)).ToArray();
         if (ReferenceEquals(schema, root) && sources.Count > 0 && Array.TrueForAll(fields, field => field.Source is null))
             throw new DataException($"The Avro type {type.FullName} has none of the record's fields. Field names are case-sensitive.");
+        List<Field> undeclared = ignoresUndeclared ? [] : [.. schema.Fields.Except(fields.Select(field => field.Source).OfType<Field>())];
         return (writer, value) =>
         {
+            LossChecks.RequireUnset((Struct)value!, undeclared, replacesNull);
             foreach (var (name, source, write) in fields)
             {
                 try

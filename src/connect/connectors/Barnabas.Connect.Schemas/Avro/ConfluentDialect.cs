@@ -37,6 +37,23 @@ internal sealed class ConfluentDialect : AvroDialect
         type is { Kind: AvroKind.Record, Fields: [{ Name: "key" }, { Name: "value" }] }
         && (HasGeneratedName(type, AvroSchemaWriter.MapEntryName) || type.Properties.GetValueOrDefault(InternalTypeProperty).AsText() == "MapEntry");
 
+    /// <summary>Returns the attribute <c>scale</c>, or null if the type has none.</summary>
+    public static int? FindScale(AvroType type) =>
+        type.Properties.TryGetValue("scale", out var scale)
+            ? scale.AsInt() ?? throw new DataException("The scale of an Avro decimal must be a JSON integer.")
+            : null;
+
+    /// <summary>Returns the unit of a temporal type as <see cref="SchemaMapping.TimeUnitOf"/> names it, or null for other types.</summary>
+    public static string? TimeUnitOf(AvroType type) =>
+        type.LogicalType?.Replace("local-", "", StringComparison.Ordinal)
+            is ("date" or "time-millis" or "time-micros" or "timestamp-millis" or "timestamp-micros" or "timestamp-nanos")
+                and var unit
+            ? unit
+            : null;
+
+    public static bool HaveDifferentUnits(string? connectName, AvroType type) =>
+        SchemaMapping.TimeUnitOf(connectName) is { } unit && TimeUnitOf(type) is { } other && unit != other;
+
     public static int? FindNumber(Schema schema, string parameter) =>
         int.TryParse(schema.Parameters.GetValueOrDefault(parameter), CultureInfo.InvariantCulture, out var number) ? number : null;
 

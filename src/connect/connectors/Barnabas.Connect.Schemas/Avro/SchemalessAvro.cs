@@ -64,7 +64,7 @@ internal static class SchemalessAvro
             float number => (AvroKind.Float, () => writer.WriteFloat(number)),
             sbyte or short or int => (AvroKind.Int, () => writer.WriteLong(Convert.ToInt64(value, CultureInfo.InvariantCulture))),
             long number => (AvroKind.Long, () => writer.WriteLong(number)),
-            string text => (AvroKind.String, () => writer.WriteString(text)),
+            string text => (AvroKind.String, () => writer.WriteString(LossChecks.RequireUnicode(text))),
             IReadOnlyList<object?> items => (AvroKind.Array, () => AvroValueWriters.WriteItems(writer, items, (_, item) => Write(writer, item, depth + 1))),
             IReadOnlyDictionary<object, object?> map => (AvroKind.Map, () => AvroValueWriters.WriteItems(writer, map, WriteEntry)),
             _ => throw new DataException($"A value of {ConnectValues.JavaName(value)} requires a schema."),
@@ -93,6 +93,7 @@ internal static class SchemalessAvro
                 continue;
             value = field switch
             {
+                _ when value is not null => throw new DataException("An Anything record has more than one value."),
                 AvroKind.Boolean => reader.ReadBoolean(),
                 AvroKind.Bytes => reader.ReadBytes().ToArray(),
                 AvroKind.Double => reader.ReadDouble(),
@@ -120,7 +121,7 @@ internal static class SchemalessAvro
     {
         var map = new Dictionary<object, object?>();
         for (var left = reader.ReadBlockCount(); left > 0; left = left > 1 ? left - 1 : reader.ReadBlockCount())
-            map[Read(ref reader, depth) ?? throw new DataException("A map's key is null.")] = Read(ref reader, depth);
+            map.AddUnique(Read(ref reader, depth), Read(ref reader, depth));
         return map;
     }
 }

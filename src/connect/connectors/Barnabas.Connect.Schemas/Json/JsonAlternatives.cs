@@ -12,7 +12,7 @@ internal static class JsonAlternatives
         if (branches.Count < 2 || branches.Exists(branch => branch.IsUntyped))
             return branches is [var only] ? only : JsonShape.Untyped;
         var union = SchemaBuilder.Struct().Named(OneOfName).Optional(branches.Exists(branch => branch.Schema.IsOptional));
-        var parts = branches.ConvertAll(branch => branch.Change(builder => builder.Optional().Default(null)));
+        var parts = branches.ConvertAll(branch => branch.WithoutDefault().OptionalIf(true));
         foreach (var (index, part) in parts.Index())
             union.Field($"{OneOfName}.field.{index}", part.Schema);
         return new(union.Build(), parts) { IsUnion = true };

@@ -37,6 +37,9 @@ internal sealed class JsonKeywords
     /// <summary>The elements of a keyword whose value is an array. Any other value is one element.</summary>
     public IEnumerable<JsonElement> ValuesOf(string keyword) => Find(keyword).SelectMany(part => Elements(Counted(part.Schema)));
 
+    /// <summary>Whether a value is valid for the first subschema.</summary>
+    public bool Accepts(JsonElement value) => JsonEvaluation.Run(_schemas, _parts[0], value) is null;
+
     public JsonKeywords Subschema(string keyword) => Nested(Find(keyword));
 
     public IEnumerable<JsonKeywords> Branches() => Find("oneOf").Concat(Find("anyOf")).SelectMany(part => part.Items).Select(branch => Nested([branch]));

@@ -10,4 +10,8 @@ internal sealed record JsonMappingOptions
     public required bool IsDecimalNumeric { get; init; }
 
     public required bool ReplacesNull { get; init; }
+
+    public required bool IgnoresUndeclared { get; init; }
+
+    public required bool AllowsRounding { get; init; }
 }

@@ -17,6 +17,11 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
             .Flag("object.additional.properties", true, "Whether generated schemas allow undeclared properties. If they do, adding a field is incompatible.")
             .Flag("use.optional.for.nonrequired", false, "Whether a property that is not required becomes an optional field.")
             .Flag("json.fail.invalid.schema", false, "Whether to validate each record against its JSON schema.")
+            .Flag(
+                JsonNumbers.AllowRoundingKey,
+                false,
+                "Whether to round a number that has too many digits, instead of rejecting the record. Barnabas-specific."
+            )
             .Define(JsonConverter.Definition.Find("decimal.format")!)
             .Unsupported("flatten.singleton.unions", "false")
             .Unsupported("generalized.sum.type.support", "false");
@@ -28,6 +33,8 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
             IsOptionalUnlessRequired = Settings.GetBoolean("use.optional.for.nonrequired"),
             IsDecimalNumeric = Settings.GetString("decimal.format").Equals("NUMERIC", StringComparison.OrdinalIgnoreCase),
             ReplacesNull = ReplacesNullWithDefault,
+            IgnoresUndeclared = IgnoresUndeclared,
+            AllowsRounding = Settings.GetBoolean(JsonNumbers.AllowRoundingKey),
         };
 
     protected override string DeriveSchema(Schema? schema) => new ConnectToJsonSchema(Options).Translate(schema).ToJsonString();
@@ -47,13 +54,13 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
     protected override PayloadReader CreateReader(ParsedSchema schema, int? version)
     {
         var (root, validator) = (JsonToConnectSchema.Translate(((JsonSchema)schema).Schemas, version, Options), ValidatorOf(schema));
-        var reader = new JsonValueReader(ReplacesNullWithDefault);
+        var reader = new JsonValueReader(Options);
         return payload =>
         {
             validator?.Validate(payload.Span);
             try
             {
-                using var document = JsonDocument.Parse(payload);
+                using var document = JsonDocument.Parse(payload, new() { AllowDuplicateProperties = false });
                 return reader.ReadRoot(root, document.RootElement);
             }
             catch (Exception error) when (error is JsonException or InvalidOperationException)

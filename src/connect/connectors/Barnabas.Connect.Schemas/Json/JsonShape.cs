@@ -21,14 +21,16 @@ internal sealed record JsonShape(Schema Schema, IReadOnlyList<JsonShape> Parts)
     /// <summary>The values of <c>enum</c> or <c>const</c>, which distinguish the branches of a union.</summary>
     public IReadOnlyList<JsonElement> Constants { get; init; } = [];
 
-    /// <summary>The value of a missing property whose default is omitted from the Connect schema.</summary>
-    public object? HiddenDefault { get; private init; }
+    /// <summary>The subschema of a union's branch, whose constraints distinguish it from branches with the same properties.</summary>
+    public JsonKeywords? Branch { get; init; }
+
+    /// <summary>The value of a missing property. The Connect schema does not always have this default.</summary>
+    public JsonElement? Default { get; init; }
 
     /// <summary>Removes an optional field's default from the Connect schema, because <c>Struct.Get</c> would substitute it for an explicit null.</summary>
-    public JsonShape PreserveNull() =>
-        Schema is { IsOptional: true, DefaultValue: { } value } ? Change(builder => builder.Default(null)) with { HiddenDefault = value } : this;
+    public JsonShape PreserveNull() => Schema is { IsOptional: true, DefaultValue: not null } ? Change(builder => builder.Default(null)) : this;
 
-    public JsonShape WithoutDefault() => Change(builder => builder.Default(null)) with { HiddenDefault = null };
+    public JsonShape WithoutDefault() => Change(builder => builder.Default(null)) with { Default = null };
 
     /// <summary>Replaces the fields of a struct or the branches of a union.</summary>
     public JsonShape WithFields(List<(string Name, JsonShape Shape)> fields) =>
@@ -38,22 +40,14 @@ internal sealed record JsonShape(Schema Schema, IReadOnlyList<JsonShape> Parts)
             Parts = fields.ConvertAll(field => field.Shape),
         };
 
-    /// <summary>Replaces an array's items or a map's values. A default that has elements of the old type is replaced by null.</summary>
+    /// <summary>Replaces an array's items or a map's values. The Connect schema loses its default, whose elements have the old type.</summary>
     public JsonShape WithElement(JsonShape element)
     {
-        if (element.Schema.Equals(Schema.ValueSchema))
-            return this;
         var builder = Schema.Type == SchemaType.Array ? SchemaBuilder.Array(element.Schema) : SchemaBuilder.Map(Parts[0].Schema, element.Schema);
-        var keepsDefault = (Schema.DefaultValue ?? HiddenDefault) is null or System.Collections.ICollection { Count: 0 };
-        builder.SetName(Schema.Name).Documented(Schema.Doc).OfVersion(Schema.Version).Optional(Schema.IsOptional || !keepsDefault);
+        builder.SetName(Schema.Name).Documented(Schema.Doc).OfVersion(Schema.Version).Optional(Schema.IsOptional);
         foreach (var (name, value) in Schema.Parameters)
             builder.Parameter(name, value);
-        return this with
-        {
-            Schema = builder.Default(keepsDefault ? Schema.DefaultValue : null).Build(),
-            Parts = [.. Parts.SkipLast(1), element],
-            HiddenDefault = keepsDefault ? HiddenDefault : null,
-        };
+        return this with { Schema = builder.Build(), Parts = [.. Parts.SkipLast(1), element] };
     }
 
     public JsonShape Change(Func<SchemaBuilder, SchemaBuilder> change) =>

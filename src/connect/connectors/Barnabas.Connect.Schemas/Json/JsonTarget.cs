@@ -39,18 +39,41 @@ internal sealed class JsonTarget
                 Element = new(schema.ValueSchema, JsonKeywords.ElementsOf(expanded, isArray: true), isDecimalNumeric);
                 break;
             case not null:
-                Decimal = MatchScalar(schema, [.. expanded.Where(keywords => keywords.ValuesOf("type").Any(type => type.AsText() != "null"))]);
+                List<JsonKeywords> targets = [.. expanded.Where(keywords => keywords.ValuesOf("type").Any(type => type.AsText() != "null"))];
+                Decimal = MatchScalar(schema, targets);
+                IsAmbiguous = targets.Where(target => HasNotationOf(schema, target)).DistinctBy(MeaningOf).Skip(1).Any();
+                AcceptsText = targets.Exists(target => HasNotationOf(Schema.String, target));
                 break;
         }
     }
 
-    /// <summary>The registered schema of a Base64 decimal, or null if the value is undeclared or of another type.</summary>
+    /// <summary>The registered schema of a decimal, or null if the value is undeclared or of another type.</summary>
     public Schema? Decimal { get; }
+
+    /// <summary>Whether several types with different meanings, such as a date and a plain integer, have the value's notation.</summary>
+    public bool IsAmbiguous { get; }
+
+    /// <summary>Whether the value may be a string, which is also the notation of NaN and the infinities.</summary>
+    public bool AcceptsText { get; }
 
     /// <summary>The target of an array's items or a map's values.</summary>
     public JsonTarget? Element { get; }
 
     public JsonTarget? Member(string name) => _members.GetValueOrDefault(name) ?? Element;
+
+    private static string? MeaningOf(JsonKeywords target) =>
+        target["title"].AsText() switch
+        {
+            (LogicalTypes.Decimal or LogicalTypes.Date or LogicalTypes.Time or LogicalTypes.Timestamp) and var name => name,
+            _ => target["connect.type"].AsText() == "bytes" ? "bytes" : null,
+        };
+
+    private bool HasNotationOf(Schema schema, JsonKeywords target)
+    {
+        var isText = schema.Name == LogicalTypes.Decimal ? !_isDecimalNumeric : schema.Type is SchemaType.String or SchemaType.Bytes;
+        return schema.Type != SchemaType.Boolean
+            && target.ValuesOf("type").Any(type => isText ? type.AsText() == "string" : type.AsText() is "integer" or "number");
+    }
 
     private void AddMember(string name, Schema? schema, IEnumerable<JsonKeywords> declarations)
     {
@@ -71,11 +94,11 @@ internal sealed class JsonTarget
             return null;
         if (targets.TrueForAll(target => SchemaMapping.IsMisreadAs(schema, target["title"].AsText())))
             throw new DataException($"{schema} cannot be written as {targets[0]["title"].AsText()}.");
-        if (schema.Name != LogicalTypes.Decimal || _isDecimalNumeric)
+        if (schema.Name != LogicalTypes.Decimal)
             return null;
         var scales = targets.Select(target => SchemaMapping.ScaleIn(target["connect.parameters"])).OfType<int>().Distinct().ToList();
-        return scales is [>= -BigDecimal.MaxScale and <= BigDecimal.MaxScale and var scale]
-            ? LogicalTypes.DecimalBuilder(scale).Build()
+        return scales is [>= -BigDecimal.MaxScale and <= BigDecimal.MaxScale and var scale] ? LogicalTypes.DecimalBuilder(scale).Build()
+            : _isDecimalNumeric ? null
             : throw new DataException("The registered schema must declare exactly one valid scale for a Base64 decimal. Or set decimal.format=NUMERIC.");
     }
 }

@@ -9,7 +9,7 @@ namespace Barnabas.Connect.Schemas.Json;
 /// <summary>Translates a JSON schema to a Connect schema.</summary>
 internal sealed class JsonToConnectSchema(JsonMappingOptions options)
 {
-    private readonly JsonValueReader _defaults = new(replacesNull: false);
+    private readonly JsonValueReader _defaults = new(options with { ReplacesNull = false, IgnoresUndeclared = true, AllowsRounding = true });
 
     /// <exception cref="DataException">The schema exceeds a limit.</exception>
     public static JsonShape Translate(JsonSchemaSet schemas, int? version, JsonMappingOptions options) =>
@@ -68,7 +68,7 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
                 if (TypesOf(branch) is ["null"])
                     isNullable = true;
                 else
-                    shapes.Add(Translate(branch));
+                    shapes.Add(Translate(branch) with { Branch = branch });
             }
         }
 
@@ -77,7 +77,7 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
                 ? AddConditional(Union(types.ConvertAll(type => OfType(keywords, type))), keywords.Branches().Concat(keywords.Conditionals()))
                 : AddConditional(keywords.HasOverlappingBranches ? Merge(shapes) : Union(shapes), keywords.Conditionals());
         shape = shape.OptionalIf(isNullable);
-        return shape.IsUntyped || shape.IsUnion ? shape : Annotate(shape, keywords);
+        return WithDefault(shape.IsUntyped || shape.IsUnion ? shape : Annotate(shape, keywords), keywords["default"]);
     }
 
     // Adds the properties that conditional subschemas declare, at any depth.
@@ -90,7 +90,11 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
             return shape.WithFields([.. schema.Fields.Select(field => (field.Name, AddConditional(shape.Parts[field.Index], subschemas)))]);
         var expanded = subschemas.SelectMany(subschema => subschema.Expand());
         if (schema.Type != SchemaType.Struct)
-            return shape.WithElement(AddConditional(shape.Parts[^1], JsonKeywords.ElementsOf(expanded, schema.Type == SchemaType.Array)));
+        {
+            var element = AddConditional(shape.Parts[^1], JsonKeywords.ElementsOf(expanded, schema.Type == SchemaType.Array));
+            return WithDefault(shape.WithElement(element), schema.DefaultValue is null ? null : shape.Default);
+        }
+
         var properties = JsonKeywords.PropertiesOf(expanded);
         var known = schema.Fields.Select(field => (field.Name, AddConditional(shape.Parts[field.Index], properties[field.Name])));
         var added = properties.ExceptBy(schema.Fields.Select(field => field.Name), property => property.Key);
@@ -116,8 +120,8 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
             keywords["connect.type"].AsText() == "map"
             && items.Properties().OrderBy(entry => entry.Name, StringComparer.Ordinal).ToList() is [("key", var key), ("value", var value)]
         )
-            return Map(Translate(key), Translate(value));
-        var item = Translate(items);
+            return Map(Translate(key), ApplyNullPolicy(Translate(value)));
+        var item = ApplyNullPolicy(Translate(items));
         return new(SchemaBuilder.Array(item.Schema).Build(), [item]);
     }
 
@@ -129,7 +133,7 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
             return keywords.KindOf("additionalProperties") switch
             {
                 _ when keywords.KindOf("patternProperties") == JsonValueKind.Object => JsonShape.Untyped,
-                JsonValueKind.Object => Map(new(Schema.String, []), Translate(keywords.Subschema("additionalProperties"))),
+                JsonValueKind.Object => Map(new(Schema.String, []), ApplyNullPolicy(Translate(keywords.Subschema("additionalProperties")))),
                 JsonValueKind.False => new(SchemaBuilder.Struct().Build(), []),
                 _ => JsonShape.Untyped,
             };
@@ -141,27 +145,32 @@ internal sealed class JsonToConnectSchema(JsonMappingOptions options)
         {
             var isRequired = required.Contains(name);
             var shape = Translate(property).OptionalIf(options.IsOptionalUnlessRequired && !isRequired) with { IsRequired = isRequired };
-            parts.Add(options.ReplacesNull ? shape : shape.PreserveNull());
+            parts.Add(ApplyNullPolicy(shape));
             record.Field(name, parts[^1].Schema);
         }
 
         return new(record.Build(), parts);
     }
 
-    private JsonShape Annotate(JsonShape shape, JsonKeywords keywords)
-    {
-        shape = shape.Change(builder =>
+    private JsonShape ApplyNullPolicy(JsonShape shape) => options.ReplacesNull ? shape : shape.PreserveNull();
+
+    private static JsonShape Annotate(JsonShape shape, JsonKeywords keywords) =>
+        shape.Change(builder =>
             builder
                 .SetName(builder.Name ?? keywords["title"].AsText())
                 .Documented(keywords["description"].AsText() ?? builder.Doc)
                 .OfVersion(keywords["connect.version"].AsInt() ?? builder.Version)
                 .SetParameters(keywords["connect.parameters"])
         );
-        if (keywords["default"] is not { ValueKind: not (JsonValueKind.Undefined or JsonValueKind.Null) } json || shape.Schema.Type == SchemaType.Struct)
+
+    private JsonShape WithDefault(JsonShape shape, JsonElement? declared)
+    {
+        if (declared is not { ValueKind: not (JsonValueKind.Undefined or JsonValueKind.Null) } json)
             return shape;
         try
         {
-            return shape.Change(builder => builder.Default(_defaults.Read(shape, json)));
+            var value = _defaults.Read(shape, json);
+            return (value is Struct || shape.IsUntyped ? shape : shape.Change(builder => builder.Default(value))) with { Default = json };
         }
         catch (DataException)
         {

@@ -1,36 +1,41 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
+using static Barnabas.Connect.Schemas.Json.JsonNumbers;
 
 namespace Barnabas.Connect.Schemas.Json;
 
 /// <summary>Reads JSON values as Connect values. Not thread-safe.</summary>
-internal sealed class JsonValueReader(bool replacesNull)
+internal sealed class JsonValueReader(JsonMappingOptions options)
 {
     private const long NoMatch = -1;
 
     // An empty object costs one value per field of its struct, and a union costs one per branch, so the payload's size does not bound the work.
     private const int MaxValues = 10_000_000;
     private const long PointsPerValue = MaxValues;
+    private const int ValuesPerValidation = 100;
 
-    private readonly JsonValues _scalars = new(isDecimalNumeric: false, replacesNull);
-    private int _values;
+    private readonly JsonValues _scalars = new(isDecimalNumeric: false, options.ReplacesNull);
+    private long _values;
 
     /// <summary>Reads a record's key or value, which is schemaless if the whole of it is untyped.</summary>
     public SchemaAndValue ReadRoot(JsonShape shape, JsonElement json)
     {
         _values = 0;
+        if (shape.IsUntyped)
+            CheckSchemaless(json, options.AllowsRounding);
         return shape.IsUntyped ? new(null, _scalars.Read(null, json)) : new(shape.Schema, Read(shape, json));
     }
 
     /// <exception cref="DataException">The value does not match the shape.</exception>
     public object? Read(JsonShape shape, JsonElement json)
     {
-        CountValue();
+        CountValues(1);
         var schema = shape.Schema;
         return (schema.Type, json.ValueKind) switch
         {
-            (_, JsonValueKind.Undefined) => schema.DefaultValue ?? (schema.IsOptional ? shape.HiddenDefault : throw Missing(shape)),
+            (_, JsonValueKind.Undefined) => schema.DefaultValue ?? ReadMissing(shape),
             (_, JsonValueKind.Null) => _scalars.Read(schema, json),
             _ when shape.IsUntyped => json.GetRawText(),
             _ when shape.IsUnion => ReadUnion(shape, json),
@@ -42,6 +47,9 @@ internal sealed class JsonValueReader(bool replacesNull)
                 schema,
                 AsInteger(json) ?? throw Mismatch(schema, json)
             ),
+            (SchemaType.Float32 or SchemaType.Float64, JsonValueKind.Number) => AsFloatingPoint(schema.Type, json, options.AllowsRounding)
+                ?? throw Inexact(schema.Type),
+            (SchemaType.Bytes, JsonValueKind.Number) when schema.Name == LogicalTypes.Decimal => ReadDecimal(schema, json),
             _ => _scalars.Read(schema, json),
         };
     }
@@ -55,13 +63,6 @@ internal sealed class JsonValueReader(bool replacesNull)
 
     private static JsonElement Member(JsonElement json, string name) =>
         json.ValueKind == JsonValueKind.Object && json.TryGetProperty(name, out var member) ? member : default;
-
-    // JSON Schema counts 1.0 as an integer.
-    private static long? AsInteger(JsonElement json) =>
-        json.ValueKind != JsonValueKind.Number ? null
-        : json.TryGetInt64(out var integer) ? integer
-        : json.TryGetDecimal(out var number) && decimal.IsInteger(number) && number is >= long.MinValue and <= long.MaxValue ? (long)number
-        : null;
 
     private static bool HasKind(Schema schema, JsonElement json) =>
         schema.Type switch
@@ -80,8 +81,36 @@ internal sealed class JsonValueReader(bool replacesNull)
             _ => AsInteger(json) is not null,
         };
 
+    private object? ReadMissing(JsonShape shape)
+    {
+        if (shape.Default is not { } json)
+            return shape.Schema.IsOptional ? null : throw Missing(shape);
+        CountValues(JsonMarshal.GetRawUtf8Value(json).Length);
+        return Read(shape, json);
+    }
+
+    // Sinks create a column with the schema's scale, and a database would round to it.
+    private BigDecimal ReadDecimal(Schema schema, JsonElement json)
+    {
+        var (number, scale) = ((BigDecimal)_scalars.Read(schema, json)!, LogicalTypes.ScaleOf(schema));
+        CountValues(Math.Abs(number.Scale - scale));
+        return number.WithScale(scale);
+    }
+
+    private void RequireDeclared(JsonElement json, Func<string, bool> isDeclared)
+    {
+        if (options.IgnoresUndeclared)
+            return;
+        foreach (var member in json.EnumerateObject())
+        {
+            if (member.Value.ValueKind != JsonValueKind.Null && !isDeclared(member.Name))
+                throw LossChecks.Undeclared(member.Name);
+        }
+    }
+
     private Struct ReadStruct(JsonShape shape, JsonElement json)
     {
+        RequireDeclared(json, name => shape.Schema.Field(name) is not null);
         var values = new object?[shape.Parts.Count];
         foreach (var field in shape.Schema.Fields)
         {
@@ -106,25 +135,41 @@ internal sealed class JsonValueReader(bool replacesNull)
         var entries =
             json.ValueKind == JsonValueKind.Object
                 ? json.EnumerateObject().Select(member => ((object?)member.Name, member.Value))
-                : json.EnumerateArray().Select(entry => (Read(shape.Parts[0], Member(entry, "key")), Member(entry, "value")));
+                : json.EnumerateArray().Select(ReadEntry);
         var map = new Dictionary<object, object?>();
         foreach (var (key, value) in entries)
-            map[key ?? throw new DataException("A map's key is null.")] = Read(shape.Parts[1], value);
+            map.AddUnique(key, Read(shape.Parts[1], value));
         return map;
+
+        (object?, JsonElement) ReadEntry(JsonElement entry)
+        {
+            RequireDeclared(entry.ValueKind == JsonValueKind.Object ? entry : throw Mismatch(shape.Schema, entry), name => name is "key" or "value");
+            return (Read(shape.Parts[0], Member(entry, "key")), Member(entry, "value"));
+        }
     }
 
     private Struct ReadUnion(JsonShape shape, JsonElement json)
     {
-        var (index, score) = shape.Parts.Select(branch => Score(branch, json)).Index().MaxBy(branch => branch.Item);
+        var scores = shape.Parts.Select(branch => Score(branch, json)).ToList();
+        var score = scores.Max();
+        var index = scores.IndexOf(score);
+        if (score != NoMatch && json.ValueKind == JsonValueKind.Object && scores.LastIndexOf(score) != index)
+            index = Enumerable.Range(0, scores.Count).FirstOrDefault(tied => scores[tied] == score && IsValid(shape.Parts[tied], json), index);
         var values = new object?[shape.Parts.Count];
         values[index] = score == NoMatch ? throw new DataException("The value matches no branch of its union.") : Read(shape.Parts[index], json);
         return new Struct(shape.Schema, values);
     }
 
-    // Counts the JSON values that a shape would retain. Reading an integer as floating point may round it, which costs one point and so breaks a tie.
+    private bool IsValid(JsonShape shape, JsonElement json)
+    {
+        CountValues(ValuesPerValidation);
+        return shape.Branch?.Accepts(json) ?? true;
+    }
+
+    // Counts the JSON values that a shape would retain. A type that may round a number has a small penalty, which breaks a tie.
     private long Score(JsonShape shape, JsonElement json)
     {
-        CountValue();
+        CountValues(1);
         var scores = (shape.Schema.Type, json.ValueKind) switch
         {
             (_, JsonValueKind.Undefined) => shape.IsRequired ? [NoMatch] : null,
@@ -137,14 +182,20 @@ internal sealed class JsonValueReader(bool replacesNull)
             (SchemaType.Map, JsonValueKind.Object) => json.EnumerateObject().Select(member => Score(shape.Parts[1], member.Value)),
             _ => shape.Constants.Count == 0 || shape.Constants.Any(constant => JsonElement.DeepEquals(constant, json)) ? [] : [NoMatch],
         };
-        var mayRound = shape.Schema.Type is SchemaType.Float32 or SchemaType.Float64 && json.ValueKind == JsonValueKind.Number && json.TryGetInt64(out _);
-        var points = shape.IsUnion ? 0 : PointsPerValue - (mayRound ? 1 : 0);
+        var penalty = shape.Schema.Type switch
+        {
+            SchemaType.Float32 => 2,
+            SchemaType.Float64 when json.ValueKind == JsonValueKind.Number && json.TryGetInt64(out _) => 1,
+            _ => 0,
+        };
+        var points = shape.IsUnion ? 0 : PointsPerValue - penalty;
         return scores?.Aggregate(points, (sum, score) => sum == NoMatch || score == NoMatch ? NoMatch : sum + score) ?? 0;
     }
 
-    private void CountValue()
+    private void CountValues(int count)
     {
-        if (++_values > MaxValues)
+        _values += count;
+        if (_values > MaxValues)
             throw new DataException($"The record expands to more than {MaxValues} values.");
     }
 }

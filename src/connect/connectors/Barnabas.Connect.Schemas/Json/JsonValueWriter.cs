@@ -45,7 +45,15 @@ internal sealed class JsonValueWriter(JsonMappingOptions options)
                     Write(schema.ValueSchema, item, target?.Element);
                 _json.EndArray();
                 break;
-            case BigDecimal number when schema is not null && !options.IsDecimalNumeric:
+            case not null when target is { IsAmbiguous: true }:
+                throw new DataException($"A reader could not distinguish {schema} from another type of its union, because both have the same JSON notation.");
+            case double and not (>= double.MinValue and <= double.MaxValue) when target is { AcceptsText: true }:
+            case float and not (>= float.MinValue and <= float.MaxValue) when target is { AcceptsText: true }:
+                throw new DataException("The number is not finite, and would be read as a string.");
+            case string text:
+                _json.Text(LossChecks.RequireUnicode(text));
+                break;
+            case BigDecimal number when schema is not null && (!options.IsDecimalNumeric || target?.Decimal is not null):
                 var registered = target?.Decimal ?? schema;
                 _scalars.Write(_json, registered, number.WithScale(LogicalTypes.ScaleOf(registered)));
                 break;
@@ -61,7 +69,7 @@ internal sealed class JsonValueWriter(JsonMappingOptions options)
         {
             _json.BeginObject();
             foreach (var (key, value) in map)
-                WriteMember((string)key, schema.ValueSchema, value, target);
+                WriteMember(LossChecks.RequireUnicode((string)key), schema.ValueSchema, value, target);
             _json.EndObject();
             return;
         }

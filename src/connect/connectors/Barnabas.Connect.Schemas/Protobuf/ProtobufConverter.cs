@@ -39,7 +39,7 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
         var source = Require(schema);
         var type = SelectMessage(source, (ProtobufSchema)target);
         var indexes = ProtobufSchema.EncodeIndexes(type);
-        var convert = new ProtobufValueWriters(Mapping, ReplacesNullWithDefault).ForMessage(source, type, depth: 1);
+        var convert = new ProtobufValueWriters(Mapping, ReplacesNullWithDefault, IgnoresUndeclared).ForMessage(source, type, depth: 1);
         return (value, output) =>
         {
             output.Write(indexes);
@@ -53,9 +53,10 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
         // Each record selects one of the schema's messages. A failed translation is cached too, so that it is charged to the shared budget only once.
         var readers = new Dictionary<ProtoMessage, Lazy<ValueReader>>();
         var factory = new ProtobufValueReaders(protobuf, Mapping);
+        Action<ProtoMessage, int>? onUndeclared = IgnoresUndeclared ? null : (type, number) => throw LossChecks.Undeclared($"{type.Name}.{number}");
         return payload =>
         {
-            var message = protobuf.Decode(payload.Span);
+            var message = protobuf.Decode(payload.Span, isExact: true, onUndeclared);
             var type = message.Type;
             if (!readers.TryGetValue(type, out var reader))
                 readers[type] = reader = new(() => factory.ForRecord(type, version));

@@ -44,13 +44,28 @@ internal static class ProtobufLogicalTypes
             return Create(type, number.Unscaled.ToByteArray(isBigEndian: true), precision, number.Scale);
         }
         var time = (DateTime)value;
+        // These conversions reject a date that has a time, and a time that has a date. The end of the day is 24:00.
+        if (type.WellKnownName == Date)
+            _ = LogicalTypes.ToDays(time);
         return type.WellKnownName switch
         {
             Date => Create(type, time.Year, time.Month, time.Day),
-            TimeOfDay => Create(type, time.Hour, time.Minute, time.Second, time.Millisecond * NanosPerMillisecond),
+            TimeOfDay => Create(
+                type,
+                (int)(LogicalTypes.ToMillisecondsOfDay(time) / TimeSpan.MillisecondsPerHour),
+                time.Minute,
+                time.Second,
+                time.Millisecond * NanosPerMillisecond
+            ),
             _ => Create(type, new DateTimeOffset(time.Ticks, TimeSpan.Zero).ToUnixTimeSeconds(), time.Millisecond * NanosPerMillisecond),
         };
     }
+
+    /// <summary>Returns the scale that a decimal field declares, or null.</summary>
+    public static int? FindScale(ProtoField field) =>
+        ProtobufMapping.FindParameter(field, "scale") is not { } declared ? null
+        : int.TryParse(declared, CultureInfo.InvariantCulture, out var scale) && IsValidScale(scale) ? scale
+        : throw new DataException($"The decimal {field.LocalName} has an invalid scale.");
 
     private static DynamicMessage Create(ProtoMessage type, params ReadOnlySpan<object> fields)
     {
@@ -63,10 +78,8 @@ internal static class ProtobufLogicalTypes
     private static ValueReader CreateDecimalReader(ProtoField field)
     {
         // Connect's Decimal has one scale for all values. If the field declares none, only text can hold every value.
-        if (ProtobufMapping.FindParameter(field, "scale") is not { } declared)
+        if (FindScale(field) is not { } scale)
             return new(SchemaBuilder.OfType(SchemaType.String), (value, budget) => ReadDecimal((DynamicMessage)value, 0, budget).ToPlainString());
-        if (!int.TryParse(declared, CultureInfo.InvariantCulture, out var scale) || !IsValidScale(scale))
-            throw new DataException($"The decimal {field.LocalName} has an invalid scale.");
         var builder = LogicalTypes.DecimalBuilder(scale).SetParameter(ProtobufMapping.PrecisionParameter, ProtobufMapping.FindParameter(field, "precision"));
         return new(builder, (value, budget) => ReadDecimal((DynamicMessage)value, scale, budget).WithScale(scale));
     }

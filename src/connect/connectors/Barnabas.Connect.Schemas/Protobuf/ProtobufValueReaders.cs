@@ -104,7 +104,13 @@ internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMappin
         {
             var map = new Dictionary<object, object?>(ConnectValueComparer.Instance);
             foreach (var entry in (List<object>)entries)
-                map[key.Read(entry, budget) ?? throw new DataException("A map entry has no key.")] = value.Read(entry, budget);
+            {
+                // Protobuf specifies that the last entry wins in a map field, but every entry of a repeated field is data.
+                if (entryType.IsMapEntry)
+                    map[key.Read(entry, budget)!] = value.Read(entry, budget);
+                else
+                    map.AddUnique(key.Read(entry, budget), value.Read(entry, budget));
+            }
             return map;
         }
     }

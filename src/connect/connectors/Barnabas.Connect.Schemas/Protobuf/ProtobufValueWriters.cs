@@ -5,8 +5,8 @@ using FieldKind = Google.Protobuf.Reflection.FieldDescriptorProto.Types.Type;
 
 namespace Barnabas.Connect.Schemas.Protobuf;
 
-/// <summary>Converts Connect values to a Protobuf message. Fields are matched by name, and omitted if the message lacks them.</summary>
-internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replacesNull)
+/// <summary>Converts Connect values to a Protobuf message. Fields are matched by name.</summary>
+internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replacesNull, bool ignoresUndeclared)
 {
     private readonly MappingBudget _budget = new();
 
@@ -32,24 +32,30 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
     private Action<DynamicMessage, object> ForStruct(Schema schema, ProtoMessage type, int depth)
     {
         _budget.AddType(depth);
-        var members = new List<(Field Source, Action<DynamicMessage, object> Write)>();
+        var members = new List<(Field Source, Action<DynamicMessage, object> Write, bool RejectsNull)>();
+        var undeclared = new List<Field>();
         foreach (var field in schema.Fields)
         {
             if (ProtobufMapping.IsUnion(field.Schema))
-                members.Add((field, ForStruct(field.Schema, type, depth + 1)));
+                members.Add((field, ForStruct(field.Schema, type, depth + 1), false));
             else if (type.FindField(mapping.ToProtobufName(field.Name)) is { } target)
-                members.Add((field, ForField(field.Schema, target, depth)));
+                members.Add((field, ForField(field.Schema, target, depth), RejectsNull(target)));
+            else if (!ignoresUndeclared)
+                undeclared.Add(field);
         }
         if (members.Count == 0 && schema.Fields.Count > 0 && depth == 1)
             throw new DataException($"The message {type.FullName} has none of the record's fields.");
         return (message, row) =>
         {
-            foreach (var (field, write) in members)
+            LossChecks.RequireUnset((Struct)row, undeclared, replacesNull);
+            foreach (var (field, write, rejectsNull) in members)
             {
                 try
                 {
                     if (ValueOrDefault(field.Schema, ((Struct)row).GetWithoutDefault(field)) is { } value)
                         write(message, value);
+                    else if (rejectsNull)
+                        throw NullNotPreserved();
                 }
                 catch (DataException error)
                 {
@@ -82,6 +88,7 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
     private Func<object, object> ForMap(Schema schema, ProtoMessage entryType, int depth)
     {
         var (writeKey, writeValue) = (ForField(schema.KeySchema!, entryType[1], depth), ForField(schema.ValueSchema!, entryType[2], depth));
+        var rejectsNull = RejectsNull(entryType[2]);
         return map => ((IReadOnlyDictionary<object, object?>)map).Select(ToEntry).ToList();
 
         object ToEntry(KeyValuePair<object, object?> pair)
@@ -90,6 +97,8 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
             writeKey(entry, pair.Key);
             if (ValueOrDefault(schema.ValueSchema!, pair.Value) is { } value)
                 writeValue(entry, value);
+            else if (rejectsNull)
+                throw NullNotPreserved();
             return entry;
         }
     }
@@ -97,7 +106,12 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
     private Func<object, object> ForValue(Schema schema, ProtoField field, int depth)
     {
         if (field.Message is { } type)
-            return ForMessage(schema, type, depth + 1);
+        {
+            var convert = ForMessage(schema, type, depth + 1);
+            return schema.Name == LogicalTypes.Decimal && ProtobufLogicalTypes.FindScale(field) is { } scale
+                ? value => convert(((BigDecimal)value).WithScale(scale))
+                : convert;
+        }
         var source = ProtobufMapping.ScalarOf(schema);
         var isInteger = source is not null && schema.Type is SchemaType.Int8 or SchemaType.Int16 or SchemaType.Int32 or SchemaType.Int64;
         return (source, field.Kind) switch
@@ -105,6 +119,7 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
             (FieldKind.Uint64 or FieldKind.Fixed64, _) => value => ToInteger(field, (ulong)(long)value),
             _ when isInteger => value => ToInteger(field, Convert.ToInt64(value, CultureInfo.InvariantCulture)),
             (FieldKind.String, FieldKind.Enum) => value => ToEnum(field, (string)value),
+            (FieldKind.String, FieldKind.String) => value => LossChecks.RequireUnicode((string)value),
             (FieldKind.Float, FieldKind.Double) => value => (double)(float)value,
             _ when source == field.Kind => value => value,
             _ => throw Mismatch(schema, $"the {field.Type.Name} field {field.LocalName}"),
@@ -122,6 +137,13 @@ internal sealed class ProtobufValueWriters(ProtobufMapping mapping, bool replace
             ? ToInteger(field, number)
             : field.Enum!.FindNumber(symbol)
                 ?? throw new DataException($"The enum {field.Enum.FullName} has no value {Barnabas.Schemas.SchemaJson.Abbreviate(symbol)}.");
+
+    // Whether the settings require nulls to be preserved, although the field would be read as its zero value.
+    private bool RejectsNull(ProtoField field) =>
+        (mapping.UsesOptional || mapping.UsesWrappers) && !field.IsRepeated && (!field.HasPresence || field.Parent is ProtoMessage { IsMapEntry: true });
+
+    private static DataException NullNotPreserved() =>
+        new("The registered field cannot represent null. Make it optional, or unset optional.for.nullables and wrapper.for.nullables to write its zero value.");
 
     private object? ValueOrDefault(Schema schema, object? value) => value ?? (replacesNull || !schema.IsOptional ? schema.DefaultValue : null);
 

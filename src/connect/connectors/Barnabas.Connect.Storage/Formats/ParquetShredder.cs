@@ -14,7 +14,7 @@ internal sealed class ParquetShredder
     public ParquetShredder(ConnectSchema schema)
     {
         Source = schema;
-        _fields = [.. schema.Fields.Select(field => Build(field.Name, field.Schema, field.Schema.IsOptional, 0))];
+        _fields = BuildFields(schema, 0);
         Schema = new ParquetSchema(_fields.Select(node => node.Field).ToArray());
     }
 
@@ -89,12 +89,18 @@ internal sealed class ParquetShredder
             AddNull(child, definition, repetition);
     }
 
+    // A Parquet group needs a column. The placeholder is always null, and its definition level records whether the struct is present.
+    private Node[] BuildFields(ConnectSchema schema, int repetition) =>
+        schema.Fields.Count == 0
+            ? [Build("_empty", ConnectSchema.OptionalBoolean, isOptional: true, repetition)]
+            : [.. schema.Fields.Select(field => Build(field.Name, field.Schema, field.Schema.IsOptional, repetition))];
+
     private Node Build(string name, ConnectSchema schema, bool isOptional, int repetition)
     {
         switch (schema.Kind())
         {
             case ColumnKind.Struct:
-                Node[] fields = [.. schema.Fields.Select(field => Build(field.Name, field.Schema, field.Schema.IsOptional, repetition))];
+                var fields = BuildFields(schema, repetition);
                 return new Node(new StructField(name, [.. fields.Select(node => node.Field)]), isOptional, repetition, fields, null);
             case ColumnKind.Array:
                 var element = Build("element", schema.ValueSchema!, schema.ValueSchema!.IsOptional, repetition + 1);

@@ -60,7 +60,7 @@ internal static class ColumnSchemas
     public static int CountColumns(this Schema schema) =>
         schema.Type switch
         {
-            SchemaType.Struct => schema.Fields.Sum(field => field.Schema.CountColumns()),
+            SchemaType.Struct => Math.Max(1, schema.Fields.Sum(field => field.Schema.CountColumns())),
             SchemaType.Array => schema.ValueSchema!.CountColumns(),
             SchemaType.Map => schema.KeySchema!.CountColumns() + schema.ValueSchema!.CountColumns(),
             _ => 1,
@@ -84,8 +84,6 @@ internal static class ColumnSchemas
             {
                 case ColumnKind.Decimal when LogicalTypes.ScaleOf(part) is < 0 or > DecimalPrecision:
                     throw new DataException($"The scale of a decimal must be between 0 and {DecimalPrecision}.");
-                case ColumnKind.Struct when isParquet && part.Fields.Count == 0:
-                    throw new DataException("Parquet cannot store a struct without fields. Remove it, for example with ReplaceField, or use AvroFormat.");
                 case ColumnKind.Map when isParquet && part.KeySchema!.Type is SchemaType.Struct or SchemaType.Array or SchemaType.Map:
                     throw new DataException("The keys of a map must have a primitive type in Parquet.");
             }

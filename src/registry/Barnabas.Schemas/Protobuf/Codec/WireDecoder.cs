@@ -11,6 +11,12 @@ internal sealed class WireDecoder(SymbolTable symbols)
 {
     private readonly RecordBudget _budget = new();
 
+    /// <summary>Whether to reject the values that Protobuf's parsers alter: integers that overflow 32 bits, and proto2 strings that are not UTF-8.</summary>
+    public bool IsExact { get; init; }
+
+    /// <summary>Called with the number of each field that its message does not declare, including extensions.</summary>
+    public Action<ProtoMessage, int>? OnUndeclared { get; init; }
+
     /// <exception cref="InvalidDataException">The data is malformed or exceeds a limit.</exception>
     public DynamicMessage Decode(ProtoMessage type, ReadOnlySpan<byte> data)
     {
@@ -31,6 +37,8 @@ internal sealed class WireDecoder(SymbolTable symbols)
             var (number, wireType) = ((int)(tag >> 3), (WireType)(tag & 7));
             if (wireType == WireType.EndGroup && number == group)
                 return;
+            if (OnUndeclared is not null && message is not null && message.Type.FindField(number) is null)
+                OnUndeclared(message.Type, number);
             if (message is not null && (message.Type.FindField(number) ?? symbols.FindExtension(message.Type, number)) is { } field)
                 ReadField(message, field, wireType, ref data, depth);
             else if (wireType == WireType.StartGroup)
@@ -72,15 +80,29 @@ internal sealed class WireDecoder(SymbolTable symbols)
     {
         _budget.AddValues(1);
         if (field.IsNumeric)
-            return FromBits(field.Kind, ReadBits(WireEncoder.WireTypeOf(field), ref data));
+        {
+            var bits = ReadBits(WireEncoder.WireTypeOf(field), ref data);
+            return IsExact && Overflows(field.Kind, bits)
+                ? throw new InvalidDataException($"The field '{field.LocalName}' is out of range for {field.Type.Name}.")
+                : FromBits(field.Kind, bits);
+        }
         var bytes = ReadBytes(ref data);
         _budget.AddBytes(bytes.Length);
         if (field.Kind == FieldKind.Bytes)
             return bytes.ToArray();
-        if (!Utf8.IsValid(bytes) && !field.File.IsProto2 && field.FindFeature("utf8_validation") != "NONE")
+        if (!Utf8.IsValid(bytes) && (IsExact || (!field.File.IsProto2 && field.FindFeature("utf8_validation") != "NONE")))
             throw new InvalidDataException($"The field '{field.LocalName}' is not valid UTF-8.");
         return Encoding.UTF8.GetString(bytes);
     }
+
+    private static bool Overflows(FieldKind kind, ulong bits) =>
+        kind switch
+        {
+            FieldKind.Int32 or FieldKind.Enum => (long)bits != (int)bits,
+            FieldKind.Uint32 or FieldKind.Sint32 => bits > uint.MaxValue,
+            FieldKind.Bool => bits > 1,
+            _ => false,
+        };
 
     private static object FromBits(FieldKind kind, ulong bits) =>
         kind switch
