@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Net;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -38,6 +39,7 @@ internal sealed class HttpApplication(IHttpHandler handler, HttpServerOptions op
         catch (BadHttpRequestException error)
         {
             response = handler.Refuse(new HttpException(error.StatusCode, error.Message));
+            context.GetRequiredFeature<IHttpResponseFeature>().Headers.Connection = "close";
         }
         catch (Exception error) when (!stop.IsCancellationRequested)
         {
@@ -62,18 +64,32 @@ internal sealed class HttpApplication(IHttpHandler handler, HttpServerOptions op
         );
     }
 
-    private static async Task<HttpRequest> ReadAsync(IHttpRequestFeature requestFeature, IPAddress remote, CancellationToken stop)
-    {
-        using var body = new MemoryStream();
-        await requestFeature.Body.CopyToAsync(body, stop);
-        return new HttpRequest
+    private async Task<HttpRequest> ReadAsync(IHttpRequestFeature requestFeature, IPAddress remote, CancellationToken stop) =>
+        new()
         {
             Method = requestFeature.Method,
             Target = TargetOf(requestFeature.RawTarget),
             Headers = requestFeature.Headers.ToDictionary(header => header.Key, header => header.Value.ToString(), StringComparer.OrdinalIgnoreCase),
-            Body = body.GetBuffer().AsMemory(0, (int)body.Length),
+            Body = await ReadBodyAsync(requestFeature, stop),
             Remote = remote,
         };
+
+    private async ValueTask<ReadOnlyMemory<byte>> ReadBodyAsync(IHttpRequestFeature requestFeature, CancellationToken stop)
+    {
+        CheckBodySize(requestFeature.Headers.ContentLength ?? 0);
+        var body = new ArrayBufferWriter<byte>();
+        while (await requestFeature.Body.ReadAsync(body.GetMemory(), stop) is > 0 and var count)
+        {
+            body.Advance(count);
+            CheckBodySize(body.WrittenCount);
+        }
+        return body.WrittenMemory;
+    }
+
+    private void CheckBodySize(long bytes)
+    {
+        if (bytes > options.Limits.BodyBytes)
+            throw new BadHttpRequestException($"The request body is too large. The limit is {options.Limits.BodyBytes} bytes.", 413);
     }
 
     // Converts an absolute-form target, as sent to a proxy, to a path. The host is ignored.

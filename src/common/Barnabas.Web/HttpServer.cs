@@ -11,6 +11,10 @@ namespace Barnabas.Web;
 /// <summary>Runs Kestrel on a transport without an ASP.NET Core host. Serves a node's metrics and a worker's REST API.</summary>
 public sealed class HttpServer : IAsyncDisposable
 {
+    // Many clients read the response only after they have sent the whole body. HttpApplication therefore enforces the body limit, and Kestrel then
+    // discards the rest of a rejected body, up to this size and for about five seconds.
+    private const long MaxDrainBytes = 64 * 1024 * 1024;
+
     private readonly KestrelServer _kestrel;
     private readonly TimeSpan _shutdownTimeout;
     private readonly TimeProvider _time;
@@ -54,7 +58,7 @@ public sealed class HttpServer : IAsyncDisposable
         settings.Limits.MaxRequestLineSize = limits.LineBytes;
         settings.Limits.MaxRequestHeadersTotalSize = limits.HeaderBytes;
         settings.Limits.MaxRequestHeaderCount = limits.Headers;
-        settings.Limits.MaxRequestBodySize = limits.BodyBytes;
+        settings.Limits.MaxRequestBodySize = limits.BodyBytes + MaxDrainBytes;
         settings.Limits.KeepAliveTimeout = limits.Idle;
         settings.Limits.RequestHeadersTimeout = limits.Head;
         foreach (var listener in listeners)

@@ -48,13 +48,9 @@ internal sealed class RegistryServer(SchemaStore store, HttpServer http, IReadOn
                 // Every producer and consumer keeps a connection open.
                 Limits = new HttpLimits { BodyBytes = options.MaxRequestBytes, Connections = 4_000 },
             };
-            var http = await HttpServer.StartAsync(
-                await RestListener.BindAsync(rest.Listeners, rest.Tls, httpTransport, logger),
-                handler,
-                server,
-                time,
-                logger
-            );
+            var sockets = await RestListener.BindAsync(rest.Listeners, rest.Tls, httpTransport, logger);
+            var filtered = rest.Hosts.Protect(handler, rest.Listeners, sockets.Select(socket => socket.LocalEndPoint));
+            var http = await HttpServer.StartAsync(sockets, filtered, server, time, logger);
             var addresses = rest.Listeners.Zip(http.EndPoints, (listener, bound) => listener.AddressOf(bound)).ToList();
             RegistryLogMessages.Started(logger, string.Join(", ", addresses));
             return new RegistryServer(store, http, addresses);

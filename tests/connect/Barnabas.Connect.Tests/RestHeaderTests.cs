@@ -119,6 +119,25 @@ public sealed class RestHeaderTests
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(worker, "/connectors"));
     }
 
+    [Theory]
+    [InlineData("", "rebound.example:PORT", 421)]
+    [InlineData("", "localhost:PORT", 200)]
+    [InlineData("", "worker.example:PORT", 200)]
+    [InlineData("", "proxy.example", 200)]
+    [InlineData("alias.example", "alias.example:PORT", 200)]
+    [InlineData("alias.example", "proxy.example", 421)]
+    public async Task A_loopback_listener_checks_the_Host_header(string allowed, string host, int status)
+    {
+        await using var worker = await StartAsync(
+            ("admin.listeners", "http://127.0.0.1:0"),
+            ("rest.advertised.host.name", "worker.example"),
+            ("barnabas.rest.allowed.hosts", allowed)
+        );
+        var url = worker.AdminAddresses.Single() + "/admin/loggers";
+        using var response = await worker.SendRawAsync(HttpMethod.Get, url, ("Host", host.Replace("PORT", $"{new Uri(url).Port}", StringComparison.Ordinal)));
+        Assert.Equal(status, (int)response.StatusCode);
+    }
+
     private static Task<TestWorker> StartAsync(params (string Key, string Value)[] properties) =>
         TestWorker.StartAsync(isDistributed: false, properties.ToDictionary(pair => pair.Key, pair => pair.Value));
 

@@ -32,6 +32,9 @@ internal sealed record RestOptions
     /// <summary>The CORS policy of the main listeners, or null if cross-origin requests are not allowed.</summary>
     public required CorsPolicy? Origins { get; init; }
 
+    /// <summary>The accepted Host headers.</summary>
+    public required HostPolicy Hosts { get; init; }
+
     /// <summary>Creates the options from the worker configuration.</summary>
     /// <exception cref="ConfigException">A value is not valid, or certificates cannot be read.</exception>
     public static RestOptions Of(WorkerConfig config, TimeProvider time, ILogger logger)
@@ -52,6 +55,12 @@ internal sealed record RestOptions
             Users = BasicAuthentication.Of(config),
             Headers = ResponseHeaders.Parse(config.Values.GetString(ResponseHeaders.Key)),
             Origins = CorsPolicy.Of(config.Values.GetString(CorsPolicy.OriginsKey), config.Values.GetString(CorsPolicy.MethodsKey)),
+            Hosts = HostPolicy.Parse(config.Values.GetList(HostPolicy.Key)) with
+            {
+                AdvertisedHost = config.Values.FindString("rest.advertised.host.name"),
+                // Kafka's worker has no such check, so existing reverse proxies must work without a new setting.
+                TrustsProxies = true,
+            },
         };
 
         List<RestListener> Parse(string key) => [.. config.Values.GetList(key).Select(listener => RestListener.Parse(key, listener))];

@@ -43,12 +43,13 @@ internal sealed class RestServer : IAsyncDisposable
                 options.Origins,
                 time
             );
-            server.Addresses = await server.ServeAsync("REST API", options.Listeners, options.Tls, handler, transport);
+            server.Addresses = await server.ServeAsync("REST API", options.Listeners, options.Tls, options.Hosts, handler, transport);
             if (options.AdminListeners is { Count: > 0 } adminListeners)
                 server.AdminAddresses = await server.ServeAsync(
                     "admin REST API",
                     adminListeners,
                     options.AdminTls,
+                    options.Hosts,
                     server.Handler(server.AdminRoutes(), options),
                     transport
                 );
@@ -74,7 +75,7 @@ internal sealed class RestServer : IAsyncDisposable
     {
         var server = new RestServer(http, time, logger);
         var handler = new HeaderHandler(server.Handler(routes, options), options.Headers, options.Origins, time);
-        server.Addresses = await server.ServeAsync("internal REST API", options.Listeners, options.Tls, handler, transport);
+        server.Addresses = await server.ServeAsync("internal REST API", options.Listeners, options.Tls, options.Hosts, handler, transport);
         return server;
     }
 
@@ -116,12 +117,14 @@ internal sealed class RestServer : IAsyncDisposable
         string name,
         IReadOnlyList<RestListener> listeners,
         TlsContext? tls,
+        HostPolicy hosts,
         IHttpHandler handler,
         ITransport transport
     )
     {
         var bound = await RestListener.BindAsync(listeners, tls, transport, _logger);
-        _servers.Add(await _http.ServeAsync(bound, handler, name, _time, _logger));
+        var filtered = hosts.Protect(handler, listeners, bound.Select(socket => socket.LocalEndPoint));
+        _servers.Add(await _http.ServeAsync(bound, filtered, name, _time, _logger));
         return [.. listeners.Zip(bound, (listener, socket) => listener.AddressOf(socket.LocalEndPoint))];
     }
 }

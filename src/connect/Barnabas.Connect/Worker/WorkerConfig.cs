@@ -68,6 +68,14 @@ public sealed class WorkerConfig
             }
         )
         .Define(
+            new(HostPolicy.Key, ConfigType.List)
+            {
+                Default = "",
+                Importance = ConfigImportance.Low,
+                Documentation = "Additional host names that REST requests may use, or * for all. If empty, only HTTP listeners on loopback check the name.",
+            }
+        )
+        .Define(
             new(BasicAuthentication.LoginKey, ConfigType.Password)
             {
                 Default = null,

@@ -12,7 +12,8 @@ internal sealed record RestOptions(
     TlsContext? Tls,
     BasicCredentials? Users,
     ResponseHeaders Headers,
-    CorsPolicy? Origins
+    CorsPolicy? Origins,
+    HostPolicy Hosts
 )
 {
     public const string RealmKey = "authentication.realm";
@@ -30,7 +31,8 @@ internal sealed record RestOptions(
             ReadTls(settings, listeners, time, logger),
             ReadUsers(settings),
             ResponseHeaders.Parse(settings.Find(ResponseHeaders.Key) ?? ""),
-            CorsPolicy.Of(settings.Find(CorsPolicy.OriginsKey) ?? "", settings.Find(CorsPolicy.MethodsKey) ?? "")
+            CorsPolicy.Of(settings.Find(CorsPolicy.OriginsKey) ?? "", settings.Find(CorsPolicy.MethodsKey) ?? ""),
+            HostPolicy.Parse(settings.List(HostPolicy.Key))
         );
     }
 

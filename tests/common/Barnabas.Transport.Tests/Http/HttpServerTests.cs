@@ -95,7 +95,8 @@ public sealed class HttpServerTests : IAsyncLifetime, IHttpHandler
     }
 
     [Theory]
-    [InlineData("Content-Length: 1001\r\n\r\n", 413)]
+    [InlineData("Content-Length: 1001\r\n\r\n<1001 bytes>", 413)]
+    [InlineData("Content-Length: 1000000000\r\n\r\n", 413)]
     [InlineData("Transfer-Encoding: chunked\r\n\r\n3E9\r\n<1001 bytes>\r\n0\r\n\r\n", 413)]
     [InlineData("Transfer-Encoding: chunked\r\n\r\n1\r\nab\r\n", 400)]
     public async Task An_invalid_body_is_rejected_with_the_error_response_of_the_handler(string sent, int status)

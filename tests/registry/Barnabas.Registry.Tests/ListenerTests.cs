@@ -1,0 +1,44 @@
+using System.Net.Sockets;
+using System.Text;
+using Barnabas.Configuration;
+using Barnabas.Testing;
+using Barnabas.Web.Rest;
+
+namespace Barnabas.Registry.Tests;
+
+/// <summary>The checks that precede routing: the Host header and the body size.</summary>
+public sealed class ListenerTests
+{
+    [Theory]
+    [InlineData("", "LOCALHOST:1 [::1]:2 127.0.0.1 app.localhost host.docker.internal", "rebound.example:8081 localhost.example 127.0.0.1.example")]
+    [InlineData("a.example, b.example", "localhost B.example:443", "c.example")]
+    [InlineData("*", "any.example", "")]
+    public async Task A_loopback_listener_accepts_only_known_host_names(string setting, string accepted, string rejected)
+    {
+        await using var broker = await TestBroker.StartAsync();
+        await using var api = await RegistryApi.StartAsync(broker, $"{HostPolicy.Key}={setting}");
+        foreach (var host in $"{accepted} {rejected}".Trim().Split(' '))
+        {
+            api.Http.DefaultRequestHeaders.Host = host;
+            Assert.Equal((host, rejected.Split(' ').Contains(host) ? "421" : "[]"), (host, await api.CallAsync("GET /subjects")));
+        }
+    }
+
+    [Fact]
+    public void An_allowed_host_must_not_be_a_URL() => Assert.Throws<ConfigException>(() => HostPolicy.Parse(["https://a.example"]));
+
+    [Theory]
+    [InlineData("Content-Length: 16777216\r\n\r\n", "")]
+    [InlineData("Transfer-Encoding: chunked\r\n\r\n1000000\r\n", "\r\n0\r\n\r\n")]
+    public async Task A_client_that_sends_an_oversized_body_before_reading_gets_413(string framing, string end)
+    {
+        var stop = TestContext.Current.CancellationToken;
+        await using var registry = await TestSchemaRegistry.StartAsync();
+        using var client = new TcpClient();
+        await client.ConnectAsync("127.0.0.1", new Uri(registry.Url).Port, stop);
+        var request = $"POST /subjects/s/versions HTTP/1.1\r\nHost: localhost\r\n{framing}{new string(' ', 16 << 20)}{end}";
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(request), stop);
+        using var response = new StreamReader(client.GetStream());
+        Assert.Contains("\"error_code\":413", await response.ReadToEndAsync(stop));
+    }
+}
