@@ -7,8 +7,8 @@ using Barnabas.SchemaRegistry.Rest;
 namespace Barnabas.SchemaRegistry;
 
 /// <summary>
-/// A client for the Confluent Schema Registry REST API. Thread-safe: share one instance across all serializers. Immutable results (schemas by id or version,
-/// and schema ids) are cached.
+/// A client for the Confluent Schema Registry REST API. Thread-safe: share one instance across all serializers. Schemas by id, registrations and
+/// lookups by content are cached.
 /// </summary>
 public sealed class SchemaRegistryClient : IDisposable
 {
@@ -84,10 +84,10 @@ public sealed class SchemaRegistryClient : IDisposable
         }
     }
 
-    /// <summary>Gets a specific version of a subject.</summary>
+    /// <summary>Gets a specific version of a subject. The result is not cached, because a permanently deleted version's number can be reused.</summary>
     /// <exception cref="SchemaRegistryException">There is no such version, or no registry responded.</exception>
     public Task<RegisteredSchema> GetVersionAsync(string subject, int version, CancellationToken cancellationToken = default) =>
-        _registeredSchemas.GetAsync($"{version}\n{subject}", () => FetchVersionAsync(subject, $"{version}"), cancellationToken);
+        FetchVersionAsync(subject, $"{version}", cancellationToken);
 
     /// <summary>Gets the latest version of a subject. The result is not cached.</summary>
     /// <exception cref="SchemaRegistryException">There is no such subject, or no registry responded.</exception>
@@ -134,8 +134,8 @@ public sealed class SchemaRegistryClient : IDisposable
     internal async Task<SchemaDefinition> GetReferencedAsync(SchemaReference reference) =>
         (await FetchVersionAsync(reference.Subject, $"{reference.Version}?deleted=true")).Schema;
 
-    private async Task<RegisteredSchema> FetchVersionAsync(string subject, string version) =>
-        ToRegisteredSchema(await SendAsync($"read a version of subject {subject}", $"{PathOf(subject)}/versions/{version}"));
+    private async Task<RegisteredSchema> FetchVersionAsync(string subject, string version, CancellationToken cancellationToken = default) =>
+        ToRegisteredSchema(await SendAsync($"read a version of subject {subject}", $"{PathOf(subject)}/versions/{version}", null, cancellationToken));
 
     private Task<SchemaMessage> SendAsync(string purpose, string path, SchemaDefinition? schema = null, CancellationToken cancellationToken = default) =>
         _connection.SendAsync(purpose, path, schema is null ? null : ToMessage(schema), RegistryJson.Default.SchemaMessage, cancellationToken);

@@ -33,7 +33,7 @@ public sealed class RegistrationTests
             $$"""
             GET /schemas?deleted=true => [{{Exported}}]
             GET /subjects => []
-            GET /schemas/guids/{{Id}} => {"schema":"\"int\""}
+            GET /schemas/guids/{{Id}} => {{Exported}}
             POST /subjects/t/versions {"id":8,"guid":"{{Id}}","schema":"\"long\""} => 42205
             """
         );

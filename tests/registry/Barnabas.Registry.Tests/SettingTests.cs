@@ -29,6 +29,28 @@ public sealed class SettingTests
     }
 
     [Fact]
+    public async Task Contexts_are_filtered_by_prefix_and_keep_their_IDs_out_of_other_GUID_lookups()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync(":.eu:s", AvroRecord("a"));
+        await api.RegisterAsync(":.us:s", AvroRecord("b"));
+        Assert.Equal("""[".eu"]""", await api.CallAsync("GET /contexts?contextPrefix=.e"));
+
+        var version = await api.JsonAsync("GET /subjects/:.eu:s/versions/1");
+        Assert.Equal(version.ToString(), (await api.JsonAsync($"GET /contexts/.eu/schemas/guids/{version["guid"]}")).ToString());
+        Assert.Null((await api.JsonAsync($"GET /schemas/guids/{version["guid"]}"))["id"]);
+    }
+
+    [Fact]
+    public async Task An_invalid_mode_is_reported_even_if_modes_are_immutable()
+    {
+        await using var broker = await Testing.TestBroker.StartAsync();
+        await using var api = await StartAsync(broker, "mode.mutability=false");
+        Assert.Equal("42204", await api.CallAsync("PUT /mode", new { mode = "FROZEN" }));
+        Assert.Equal("42205", await api.CallAsync("PUT /mode", new { mode = "READONLY" }));
+    }
+
+    [Fact]
     public async Task An_incompatibility_names_the_field_and_the_rule()
     {
         await using var api = await StartAsync();

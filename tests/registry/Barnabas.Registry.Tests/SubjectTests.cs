@@ -5,6 +5,34 @@ namespace Barnabas.Registry.Tests;
 public sealed class SubjectTests
 {
     [Fact]
+    public async Task A_permanent_delete_of_latest_does_not_select_a_hidden_version()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", AvroRecord("a"));
+        await api.RegisterAsync("s", AvroRecord("a", "b?"));
+        await api.ExpectAsync(
+            """
+            DELETE /subjects/s/versions/latest => 2
+            DELETE /subjects/s/versions/latest?permanent=true => 40407
+            GET /subjects/s/versions?deleted=true => [1,2]
+            """
+        );
+    }
+
+    [Fact]
+    public async Task GetVersionAsync_returns_the_new_schema_of_a_recreated_version()
+    {
+        await using var api = await StartAsync();
+        using var client = new SchemaRegistry.SchemaRegistryClient(new() { Url = api.Http.BaseAddress!.ToString() });
+        foreach (var field in (string[])["a", "b"])
+        {
+            var id = await api.RegisterAsync("s", AvroRecord(field));
+            Assert.Equal(id, (await client.GetVersionAsync("s", 1, TestContext.Current.CancellationToken)).Id);
+            await api.ExpectAsync("DELETE /subjects/s => [1]\nDELETE /subjects/s?permanent=true => [1]");
+        }
+    }
+
+    [Fact]
     public async Task Equal_schemas_share_an_id_across_subjects_and_spellings()
     {
         await using var api = await StartAsync();
@@ -24,7 +52,7 @@ public sealed class SubjectTests
             GET /schemas/ids/1?fetchMaxId=true&subject= => {"schema":"\"string\"","maxId":2}
             GET /schemas/ids/2/versions => [{"subject":"a","version":2}]
             GET /schemas/ids/1/subjects => ["a","dir/주문.proto"]
-            GET /schemas/guids/{{guid}} => {"schema":"\"string\""}
+            GET /schemas/guids/{{guid}} => {"subject":"a","version":1,"id":1,"guid":"{{guid}}","schema":"\"string\""}
             GET /schemas/guids/{{guid}}/ids => [{"context":".","id":1}]
             GET /subjects/b/versions/1 => 40401
             GET /subjects/a/versions/3 => 40402

@@ -19,7 +19,7 @@ internal sealed record HostPolicy(IReadOnlyList<string> Names)
     /// <summary>The name under which the server's peers reach it, if any.</summary>
     public string? AdvertisedHost { get; init; }
 
-    /// <summary>Whether a loopback server accepts any name with another port. A browser sends the port that it connects to, so this indicates a proxy.</summary>
+    /// <summary>Whether a loopback server accepts any name with another port. Browsers send the real port, so this indicates a proxy.</summary>
     public bool TrustsProxies { get; init; }
 
     /// <exception cref="ConfigException">An entry is not a host name.</exception>

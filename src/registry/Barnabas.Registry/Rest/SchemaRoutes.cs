@@ -16,7 +16,7 @@ internal sealed class SchemaRoutes(SchemaStore store)
         routes.Get("/schemas/ids/{id}/schema", store.Query(request => request.Format(_table, ById(request)).Utf8Text));
         routes.Get("/schemas/ids/{id}/subjects", store.Query(request => Responses.Strings(request.Page(Uses(request).Select(use => use.Subject).Distinct()))));
         routes.Get("/schemas/ids/{id}/versions", store.Query(ListVersions));
-        routes.Get("/schemas/guids/{guid}", store.Query(request => Describe(request, ByGuid(request)[0])));
+        routes.Get("/schemas/guids/{guid}", store.Query(DescribeByGuid));
         routes.Get("/schemas/guids/{guid}/ids", store.Query(ListIds));
         routes.Get("/schemas/types", store.Query(_ => Responses.Strings([SchemaContent.Json, SchemaContent.Protobuf, SchemaContent.Avro])));
         routes.Get("/schemas", ListAsync);
@@ -61,6 +61,17 @@ internal sealed class SchemaRoutes(SchemaStore store)
             if (request.Flag("fetchMaxId"))
                 json.WriteNumber("maxId", store.State.HighestId(version.Context));
         });
+
+    // A client may cache the schema under the returned ID, so the response must not contain the ID of another context.
+    private byte[] DescribeByGuid(RestContext request)
+    {
+        var versions = ByGuid(request);
+        var local = versions
+            .Where(use => use.Context == request.Parameter(Requests.ContextParameter))
+            .OrderBy(use => use.Subject, StringComparer.Ordinal)
+            .MinBy(use => use.IsDeleted);
+        return local is null ? Describe(request, versions[0]) : request.Describe(_table, local);
+    }
 
     private byte[] ListVersions(RestContext request) => Responses.Objects(request.Page(Uses(request)), (json, use) =>
         {

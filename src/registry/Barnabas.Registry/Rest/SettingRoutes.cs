@@ -77,6 +77,8 @@ internal sealed class SettingRoutes(SchemaStore store, RegistryOptions options)
     private Task PutModeAsync(RestContext request)
     {
         var mode = request.ReadBody(body => body.FindString("mode"))?.ToUpperInvariant();
+        if (mode is not (Modes.ReadWrite or Modes.ReadOnly or Modes.ReadOnlyOverride or Modes.Import))
+            throw RegistryException.InvalidMode();
         return ChangeModeAsync(request, () => SettingChanges.SetMode(_state, ScopeOf(request), mode, request.Flag("force")));
     }
 

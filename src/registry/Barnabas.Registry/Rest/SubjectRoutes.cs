@@ -19,7 +19,7 @@ internal sealed class SubjectRoutes(SchemaStore store)
         routes.Get("/subjects/{subject}/versions/{version}/schema", store.Query(request => request.Format(_table, Find(request)).Utf8Text));
         routes.Get("/subjects/{subject}/versions/{version}/referencedby", store.Query(ListReferrers));
         routes.Get("/subjects/{subject}/metadata", store.Query(FindByMetadata));
-        routes.Get("/contexts", store.Query(request => Responses.Strings(request.Page(_state.Contexts))));
+        routes.Get("/contexts", store.Query(ListContexts));
         routes.Delete("/subjects/{subject}", DeleteSubjectAsync);
         routes.Delete("/subjects/{subject}/versions/{version}", DeleteVersionAsync);
         routes.Delete("/contexts/{name}", DeleteContextAsync);
@@ -31,6 +31,12 @@ internal sealed class SubjectRoutes(SchemaStore store)
         _table.Versions(request.Subject(_state), request.IncludesDeleted()) is { Count: > 0 } versions
             ? versions
             : throw RegistryException.SubjectNotFound(request.Subject(_state));
+
+    private byte[] ListContexts(RestContext request)
+    {
+        var prefix = Requests.ParseContext(request.QueryValue("contextPrefix") ?? "");
+        return Responses.Strings(request.Page(_state.Contexts.Where(context => context.StartsWith(prefix, StringComparison.Ordinal))));
+    }
 
     private byte[] ListSubjects(RestContext request)
     {

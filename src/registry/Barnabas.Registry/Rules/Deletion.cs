@@ -7,7 +7,9 @@ internal static class Deletion
 {
     public static Change<int> OfVersion(RegistryState state, string subject, int number, bool isPermanent)
     {
-        var version = state.Schemas.Require(subject, number, includeDeleted: isPermanent || number != -1);
+        // While the subject has active versions, "latest" must not select a hidden one for an irreversible delete.
+        var includeDeleted = number != -1 || (isPermanent && state.Schemas.Latest(subject, includeDeleted: false) is null);
+        var version = state.Schemas.Require(subject, number, includeDeleted);
         state.RequireWritable(subject);
         if (version.IsDeleted != isPermanent)
             throw isPermanent ? RegistryException.VersionNotSoftDeleted(subject, version.Version) : RegistryException.VersionSoftDeleted(subject, number);

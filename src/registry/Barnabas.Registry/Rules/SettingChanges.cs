@@ -25,10 +25,8 @@ internal static class SettingChanges
         return new(state.ConfigOf(scope), [new ConfigRecord(scope, null)]);
     }
 
-    public static Change<string> SetMode(RegistryState state, string scope, string? mode, bool force)
+    public static Change<string> SetMode(RegistryState state, string scope, string mode, bool force)
     {
-        if (mode is not (Modes.ReadWrite or Modes.ReadOnly or Modes.ReadOnlyOverride or Modes.Import))
-            throw RegistryException.InvalidMode();
         SubjectNames.Validate(scope);
         if (mode == Modes.Import && !force && state.ModeOf(scope) != mode && state.Schemas.SubjectsInScope(scope, includeDeleted: false).Count > 0)
             throw RegistryException.NotPermitted("Cannot import, because subjects exist. Add force=true to import anyway.");

@@ -5,11 +5,11 @@ namespace Barnabas.Schemas.Json;
 /// <summary>The compatibility rules for bounds, patterns and enums. The reader may relax or remove each of them.</summary>
 internal sealed class JsonValueRules(JsonCompatibility comparison, JsonSchemaPart reader, JsonSchemaPart writer, JsonLocation at)
 {
-    /// <summary>Checks a pair of keywords such as <c>maxLength</c> and <c>minLength</c>.</summary>
+    /// <summary>Checks a pair of keywords such as <c>maxLength</c> and <c>minLength</c>. A minimum of 0 is the default.</summary>
     public JsonProblem[] CheckSize(string unit) =>
         [
             .. CheckBound($"max{unit}", $"MAX_{unit.ToUpperInvariant()}", isUpper: true),
-            .. CheckBound($"min{unit}", $"MIN_{unit.ToUpperInvariant()}", isUpper: false),
+            .. reader[$"min{unit}"]?.Integer == 0 ? [] : CheckBound($"min{unit}", $"MIN_{unit.ToUpperInvariant()}", isUpper: false),
         ];
 
     public JsonProblem[] CheckNumber() =>

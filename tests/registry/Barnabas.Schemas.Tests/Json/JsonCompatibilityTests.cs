@@ -53,6 +53,13 @@ public sealed class JsonCompatibilityTests
     public void Lenient_policy_allows_optional_properties_to_be_added_and_removed(string reader, string writer, string rules) =>
         Assert.Equal(rules, Rules(reader, writer, lenient: true));
 
+    [Theory]
+    [InlineData("string", "minLength")]
+    [InlineData("array", "minItems")]
+    [InlineData("object", "minProperties")]
+    public void A_minimum_size_of_zero_is_not_a_constraint(string type, string keyword) =>
+        Assert.Empty(ParseJson($"{{'type':'{type}','{keyword}':0}}").CheckCanRead(ParseJson($"{{'type':'{type}'}}"), false));
+
     [Fact]
     public void Connect_bytes_may_change_from_number_to_string() =>
         Assert.Equal("", Rules("{'type':'string','connect.type':'bytes'}", "{'type':'number','connect.type':'bytes'}", lenient: false));
