@@ -81,9 +81,12 @@ public sealed class AccessTests
         await visit.ChooseAsync("Operation", "DESCRIBE");
         await visit.Field("Resource name (end with * for a prefix)").FillAsync("ord*");
         await visit.Button("Add").ClickAsync();
-        await visit.Row("TOPIC ord*").WaitForAsync();
+        await visit.Row("TOPIC ord* (PREFIXED)").WaitForAsync();
         await page.GetByRole(AriaRole.Tab, new() { Name = "Quotas" }).ClickAsync();
         await visit.Field("Name (blank for the default quota)").FillAsync("bob");
+        await visit.Field("Value (blank: unset)").FillAsync("10MB");
+        await visit.Button("Set").ClickAsync();
+        await visit.WaitForTextAsync("Use a number without a unit");
         await visit.Field("Value (blank: unset)").FillAsync("1000000");
         await visit.Button("Set").ClickAsync();
         await visit.Row("producer_byte_rate 1,000,000").WaitForAsync();

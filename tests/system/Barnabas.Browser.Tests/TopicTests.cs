@@ -78,6 +78,8 @@ public sealed class TopicTests
         await visit.Field("retention.ms").FillAsync("2000000000");
         await visit.Button("Save").ClickAsync();
         await visit.Row("2000000000").WaitForAsync();
+        await page.GetByLabel("Reset to default retention.ms").ClickAsync();
+        await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
         Assert.Contains("retention.ms=2000000000", await cluster.RunAsync("kafka-configs", null, "--describe", "--topic", "orders"), StringComparison.Ordinal);
 
         await visit.Button("Manage topic").ClickAsync();

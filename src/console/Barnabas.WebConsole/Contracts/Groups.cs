@@ -78,7 +78,11 @@ public sealed record SharePartition(long? Locked, long Redelivered, int MostDeli
 /// <param name="Topic">The topic, or null for all topics with committed offsets.</param>
 /// <param name="Partition">The partition; null for all.</param>
 /// <param name="IsPreview">Whether this is a dry run.</param>
-public sealed record GroupReset(ResetTo To, long Number, string? Topic, int? Partition, bool IsPreview);
+public sealed record GroupReset(ResetTo To, long Number, string? Topic, int? Partition, bool IsPreview)
+{
+    /// <summary>The preview that the user confirmed. It replaces the strategy, so that new records or a repeated request do not change the result.</summary>
+    public IReadOnlyList<ResetRow>? Confirmed { get; init; }
+}
 
 /// <summary>The offset reset strategies, as in <c>kafka-consumer-groups.sh --reset-offsets</c>.</summary>
 public enum ResetTo

@@ -262,6 +262,7 @@ internal static class Korean
             ["User deleted."] = "사용자를 삭제했습니다.",
             ["Users"] = "사용자",
             ["Value"] = "값",
+            ["Use a number without a unit, such as 1048576."] = "1048576처럼 단위 없이 숫자만 입력하세요.",
             ["Value (blank: unset)"] = "값(비워 두면 제한 없음)",
             ["View"] = "보기",
             ["active controller"] = "활성 컨트롤러",
@@ -290,6 +291,8 @@ internal static class Korean
             ["source"] = "소스",
             ["the connector will be deleted. Its topics are kept."] = "커넥터를 삭제합니다. 토픽은 그대로 남습니다.",
             ["the connector will restart from the beginning. It must be stopped first."] = "처음부터 다시 시작합니다. 먼저 중지해야 합니다.",
+            ["the broker default will apply. A different retention or cleanup policy can permanently delete records."] =
+                "브로커 기본값이 적용됩니다. 보존 설정이나 정리 정책이 바뀌면 레코드가 영구 삭제될 수 있습니다.",
             ["the group and its committed offsets will be deleted."] = "그룹과 커밋된 오프셋이 함께 삭제됩니다.",
             ["the marker on each bar shows the threshold"] = "막대의 표시는 임계값입니다",
             ["the producer chose this partition, but the key hashes (murmur2) to partition"] = "프로듀서가 해시와 다른 파티션을 선택함, 해시 기준:",

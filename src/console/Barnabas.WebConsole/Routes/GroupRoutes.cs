@@ -202,6 +202,8 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
 
     public static async Task<HttpAnswer?> ResetAsync(RouteContext context)
     {
+        // The group may have committed offsets or stopped since the last poll.
+        await context.Clients.Watch.RefreshAsync(context.Stop);
         if (await FindGroupAsync(context) is not var (view, group))
             return null;
         var reset = context.Read(ConsoleJson.Default.GroupReset);

@@ -33,6 +33,14 @@ internal sealed class ProduceRoutes(RegistryCodec? codec)
         var record = context.Read(ConsoleJson.Default.NewRecordForm);
         if (record.Headers?.Any(header => header?.Key is null) == true)
             throw new FormatException("A header needs a key.");
+        if (record.Partition is { } partition)
+        {
+            // The producer would wait max.block.ms for the partition to appear.
+            string[] topics = [topic];
+            var count = (await context.Clients.Admin.DescribeTopicsAsync(topics, cancellationToken: context.Stop))[topic].Value.Partitions.Count;
+            if (partition < 0 || partition >= count)
+                throw new FormatException($"Topic {topic} has no partition {partition}. Its partitions are 0 to {count - 1}.");
+        }
         return await SchemaRoutes.CallAsync(context, async timeout =>
         {
             var key = await SerializeAsync(context, record, isValue: false, timeout);

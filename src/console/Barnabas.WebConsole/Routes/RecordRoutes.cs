@@ -142,6 +142,7 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
     {
         if (await FindTopicAsync(context) is not { } topic)
             return null;
+        await TopicRoutes.RejectInternalAsync(context);
         var partitions = (await context.GetViewAsync())
             .Sample.Topics[topic]
             .Partitions.ToDictionary(partition => new TopicPartition(topic, partition.Partition), _ => OffsetSpec.Latest);
@@ -150,7 +151,11 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
             end => end.Value.Value.Offset
         );
         foreach (var deleted in (await context.Clients.Admin.DeleteRecordsAsync(ends, cancellationToken: context.Stop)).Values)
+        {
+            if (deleted.Error is { ErrorCode: ErrorCode.PolicyViolation })
+                throw new KafkaException(ErrorCode.PolicyViolation, $"Cannot purge {topic}, because its cleanup.policy does not include delete.");
             _ = deleted.Value;
+        }
         await context.Clients.Watch.RefreshAsync(context.Stop);
         return ApiResults.Done(topic);
     }

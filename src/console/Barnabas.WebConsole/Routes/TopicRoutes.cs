@@ -101,6 +101,8 @@ internal static class TopicRoutes
     {
         var topic = context["topic"];
         var change = context.Read(ConsoleJson.Default.TopicChange);
+        if (change.Partitions is not null)
+            await RejectInternalAsync(context);
         if (change.Partitions is { } partitions)
             _ = (
                 await context.Clients.Admin.CreatePartitionsAsync(
@@ -133,10 +135,22 @@ internal static class TopicRoutes
     public static async Task<HttpAnswer?> DeleteAsync(RouteContext context)
     {
         var topic = context["topic"];
+        await RejectInternalAsync(context);
         string[] topics = [topic];
         _ = (await context.Clients.Admin.DeleteTopicsAsync(topics, cancellationToken: context.Stop))[topic].Value;
         await context.Clients.Watch.RefreshAsync(context.Stop);
         return ApiResults.Done(topic);
+    }
+
+    /// <summary>Protects the coordinators' state. Brokers accept these operations, but offsets and transactions are lost by them.</summary>
+    /// <exception cref="FormatException">The route's topic is internal.</exception>
+    public static async Task RejectInternalAsync(RouteContext context)
+    {
+        if (
+            await RecordRoutes.FindTopicAsync(context) is { } topic
+            && (await context.GetViewAsync()).Sample.Topics.GetValueOrDefault(topic) is { IsInternal: true }
+        )
+            throw new FormatException($"{topic} is an internal topic. The console does not delete it, purge it or add partitions to it.");
     }
 }
 

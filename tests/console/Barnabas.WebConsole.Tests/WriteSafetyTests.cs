@@ -1,0 +1,109 @@
+using System.Net;
+using System.Text.Json;
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
+using Barnabas.WebConsole.Contracts;
+
+namespace Barnabas.WebConsole.Tests;
+
+public sealed class WriteSafetyTests : IAsyncLifetime
+{
+    private static readonly GroupReset Shift = new(ResetTo.Shift, 1, null, null, IsPreview: true);
+
+    private TestConsole _console = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _console = await TestConsole.StartAsync();
+        await _console.ChangeAsync(HttpMethod.Post, "topics", new NewTopicForm("orders", 2, 1, null), ConsoleJson.Default.NewTopicForm);
+        for (var count = 0; count < 3; count++)
+            await ProduceAsync(0);
+        await CommitAsync(0);
+    }
+
+    public ValueTask DisposeAsync() => _console.DisposeAsync();
+
+    [Theory]
+    [InlineData(ResetTo.Shift, 1)]
+    [InlineData(ResetTo.Latest, 3)]
+    public async Task Reset_applies_the_preview_despite_new_records_and_repeated_requests(ResetTo to, long expected)
+    {
+        var reset = Shift with { To = to };
+        var confirmed = reset with { IsPreview = false, Confirmed = [await ResetAsync(reset)] };
+        await ProduceAsync(0);
+        await ResetAsync(confirmed);
+        await ResetAsync(confirmed);
+        Assert.Equal(expected, (await ResetAsync(Shift)).Offset);
+    }
+
+    [Fact]
+    public async Task Shift_starts_from_an_offset_committed_after_the_last_poll()
+    {
+        await ResetAsync(Shift);
+        await CommitAsync(2);
+        Assert.Equal(new ResetRow("orders", 0, 2, 3), await ResetAsync(Shift));
+    }
+
+    [Fact]
+    public async Task Reset_is_rejected_if_it_cannot_be_applied()
+    {
+        AssertRejected("no partition 9", await SendAsync(Shift with { Topic = "orders", Partition = 9 }));
+        AssertRejected("no matching committed offsets", await SendAsync(Shift with { Partition = 1 }));
+        AssertRejected("Cannot shift partition 1", await SendAsync(Shift with { Topic = "orders" }));
+        AssertRejected("negative", await SendAsync(Shift with { To = ResetTo.Ago, Number = -60_000 }));
+        AssertRejected("since the preview", await SendAsync(Shift with { IsPreview = false, Confirmed = [new("orders", 1, 0, 0)] }));
+    }
+
+    [Fact]
+    public async Task Internal_topics_cannot_be_deleted_purged_or_given_more_partitions()
+    {
+        const string Path = "topics/__consumer_offsets";
+        AssertRejected("internal topic", await DeleteAsync(Path));
+        AssertRejected("internal topic", await DeleteAsync($"{Path}/records"));
+        AssertRejected("internal topic", await _console.ChangeAsync(HttpMethod.Patch, Path, new TopicChange(60, null), ConsoleJson.Default.TopicChange));
+    }
+
+    [Fact]
+    public async Task Invalid_writes_are_rejected_with_their_cause()
+    {
+        AssertRejected("no partition 2", await ProduceAsync(2));
+        var compacted = new NewTopicForm("prices", 1, 1, new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+        await _console.ChangeAsync(HttpMethod.Post, "topics", compacted, ConsoleJson.Default.NewTopicForm);
+        AssertRejected("cleanup.policy", await DeleteAsync("topics/prices/records"));
+        AssertRejected("space", await _console.ChangeAsync(HttpMethod.Post, "access/users", new NewUser("bob ", "secret"), ConsoleJson.Default.NewUser));
+        var acl = new AclRow("User: bob", "*", "DENY", "READ", "TOPIC", "orders", "LITERAL");
+        AssertRejected("space", await _console.ChangeAsync(HttpMethod.Post, "access/acls", acl, ConsoleJson.Default.AclRow));
+    }
+
+    private static void AssertRejected(string cause, (HttpStatusCode Status, string Text) response)
+    {
+        Assert.Contains(cause, response.Text, StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.BadRequest, response.Status);
+    }
+
+    private async Task CommitAsync(long offset)
+    {
+        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [_console.Broker.BootstrapServers] });
+        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(offset) };
+        _ = (await admin.AlterGroupOffsetsAsync("billing", offsets, cancellationToken: TestContext.Current.CancellationToken)).Values.Single().Value;
+    }
+
+    private async Task<ResetRow> ResetAsync(GroupReset reset)
+    {
+        var (status, text) = await SendAsync(reset);
+        Assert.True(status == HttpStatusCode.OK, text);
+        return Assert.Single(JsonSerializer.Deserialize(text, ConsoleJson.Default.ResetRows)!);
+    }
+
+    private Task<(HttpStatusCode Status, string Text)> SendAsync(GroupReset reset) =>
+        _console.ChangeAsync(HttpMethod.Post, "groups/billing/offsets", reset, ConsoleJson.Default.GroupReset);
+
+    private Task<(HttpStatusCode Status, string Text)> ProduceAsync(int partition) =>
+        _console.ChangeAsync(HttpMethod.Post, "topics/orders/records", new(partition, null, "tea", RecordForm.Text, null), ConsoleJson.Default.NewRecordForm);
+
+    private async Task<(HttpStatusCode Status, string Text)> DeleteAsync(string path)
+    {
+        using var response = await _console.SendAsync($"/api/{path}", HttpMethod.Delete);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
+    }
+}
