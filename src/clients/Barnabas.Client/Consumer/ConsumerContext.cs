@@ -20,13 +20,13 @@ internal sealed class ConsumerContext(ConsumerOptions options, ClusterClient clu
     /// <summary>Cancelled when the consumer is disposed.</summary>
     public CancellationTokenSource Stopping { get; } = new();
 
-    /// <summary>Queues an error for the next poll to throw.</summary>
+    /// <summary>Queues an error for the next poll to throw, unless the same error is already queued.</summary>
     public void Report(Exception error)
     {
         lock (_errors)
         {
             // Each poll dequeues one error. Bound the queue in case the caller never polls.
-            if (_errors.Count < 16)
+            if (_errors.Count < 16 && !_errors.Any(queued => queued.GetType() == error.GetType() && queued.Message == error.Message))
                 _errors.Enqueue(error);
         }
 

@@ -190,15 +190,11 @@ public sealed partial class ClusterMetadata
 
     private static KafkaException Refused(ErrorCode error, IEnumerable<string> topics)
     {
-        var names = string.Join(", ", topics.Order(StringComparer.Ordinal));
-        return error.ToException(
-            error switch
-            {
-                ErrorCode.InvalidTopicException => $"Invalid topics: [{names}]",
-                ErrorCode.TopicAuthorizationFailed => $"Not authorized to access topics: [{names}]",
-                _ => $"{ErrorCodes.Message(error)} ({names})",
-            }
-        );
+        var sorted = topics.Order(StringComparer.Ordinal);
+        if (error == ErrorCode.TopicAuthorizationFailed)
+            return ErrorClassification.TopicsNotAuthorized(sorted);
+        var names = string.Join(", ", sorted);
+        return error.ToException(error == ErrorCode.InvalidTopicException ? $"Invalid topics: [{names}]" : $"{ErrorCodes.Message(error)} ({names})");
     }
 
     internal void Stop()

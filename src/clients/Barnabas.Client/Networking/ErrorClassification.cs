@@ -5,6 +5,8 @@ namespace Barnabas.Client.Networking;
 /// <summary>Classifies errors according to Kafka's exception hierarchy.</summary>
 public static class ErrorClassification
 {
+    private const string UnauthorizedTopicsKey = "UnauthorizedTopics";
+
     /// <summary>Whether the same request may succeed later.</summary>
     public static bool IsRetriable(Exception error) =>
         error is KafkaException kafka && ErrorCodes.IsRetriable(kafka.ErrorCode) && error is not KafkaTimeoutException;
@@ -26,8 +28,20 @@ public static class ErrorClassification
                 or ErrorCode.BrokerNotAvailable;
 
     /// <summary>Creates the error for denied topics, with the message of Kafka's TopicAuthorizationException.</summary>
-    internal static KafkaException TopicsNotAuthorized(params IEnumerable<string> topics) =>
-        ErrorCode.TopicAuthorizationFailed.ToException($"Not authorized to access topics: [{string.Join(", ", topics)}]");
+    internal static KafkaException TopicsNotAuthorized(params IEnumerable<string> topics)
+    {
+        string[] names = [.. topics];
+        var error = ErrorCode.TopicAuthorizationFailed.ToException($"Not authorized to access topics: [{string.Join(", ", names)}]");
+        error.Data[UnauthorizedTopicsKey] = names;
+        return error;
+    }
+
+    /// <summary>Returns the topics of an error from <see cref="TopicsNotAuthorized"/>, and none for any other error.</summary>
+    internal static IReadOnlyList<string> UnauthorizedTopicsOf(KafkaException error) => error.Data[UnauthorizedTopicsKey] as string[] ?? [];
+
+    /// <summary>Creates the error for one partition of a response.</summary>
+    internal static KafkaException PartitionFailed(ErrorCode error, TopicPartition partition) =>
+        error == ErrorCode.TopicAuthorizationFailed ? TopicsNotAuthorized(partition.Topic) : error.ToException($"{ErrorCodes.Message(error)} ({partition})");
 
     /// <summary>Whether the error requires rediscovering the coordinator.</summary>
     public static bool NeedsCoordinatorLookup(ErrorCode code) =>

@@ -123,7 +123,7 @@ internal sealed class OffsetLookup(ConsumerContext context)
                 }
                 else
                 {
-                    throw result.ErrorCode.ToException($"{ErrorCodes.Message(result.ErrorCode)} ({partition})");
+                    throw ErrorClassification.PartitionFailed(result.ErrorCode, partition);
                 }
             }
         }

@@ -264,9 +264,11 @@ internal sealed class PositionUpdater(
         if (result.ErrorCode != ErrorCode.None)
         {
             context.Cluster.Metadata.RequestUpdate();
-            if (ErrorCodes.IsRetriable(result.ErrorCode))
-                return;
-            throw result.ErrorCode.ToException($"{ErrorCodes.Message(result.ErrorCode)} ({state.Partition})");
+
+            // Throwing would leave the remaining partitions without validation, so they would never be fetched.
+            if (!ErrorCodes.IsRetriable(result.ErrorCode))
+                context.Report(ErrorClassification.PartitionFailed(result.ErrorCode, state.Partition));
+            return;
         }
 
         lock (context.Subscription.Gate)
