@@ -35,6 +35,28 @@ public sealed class DeniedTopicTests
         async Task AllowAsync(params AclOperation[] operations) => (await flow.Source.CreateAclsAsync([.. operations.Select(Allow)])).ThrowIfAnyFailed();
     }
 
+    [Fact]
+    public async Task A_topic_that_loses_Describe_does_not_stall_other_topics_after_a_broker_restart()
+    {
+        await using var flow = await CreateAsync(
+            exactlyOnce: true,
+            ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+            ("allow.everyone.if.no.acl.found", "true")
+        );
+        await flow.ProduceAsync("secret", ["0"]);
+        await flow.ProduceAsync("trades", ["0"]);
+        await flow.StartAsync(("sync.topic.acls.enabled", "false"));
+        await flow.Worker.ReadValuesAsync("a.secret", 1);
+        await flow.Worker.ReadValuesAsync("a.trades", 1);
+
+        (await flow.Source.CreateAclsAsync([Allow(AclOperation.DescribeConfigs)])).ThrowIfAnyFailed();
+        await flow.RestartSourceAsync();
+        await flow.ProduceAsync("trades", ["1"]);
+
+        Assert.Equal(Numbers(0, 2), await flow.Worker.ReadValuesAsync("a.trades", 2));
+        await flow.Worker.WaitUntilAsync("the status names the topic", () => flow.TaskTrace.Contains(Warning));
+    }
+
     private static AclBinding Allow(AclOperation operation) =>
         new(ResourceType.Topic, "secret", PatternType.Literal, "User:ANONYMOUS", "*", operation, AclPermissionType.Allow);
 }

@@ -21,7 +21,7 @@ public sealed class OtherProducerTests
         long Commit(params long[] offsets)
         {
             runs.AddRange(offsets.Select(offset => new OffsetRun(offset, offset, 1)));
-            var foreign = continuity.Add(new IndexBlock(new(Orders, Uuid.Zero, Uuid.Zero), 0, 20, [.. runs]));
+            var foreign = continuity.Add(new IndexBlock(new(Orders, Uuid.Zero, Uuid.Zero), 0, 20, [.. runs])).Sum(gap => gap.Unexplained);
             continuity.EndWrite();
             return foreign;
         }
@@ -54,6 +54,24 @@ public sealed class OtherProducerTests
         await flow.Worker.WaitUntilAsync("the restarted task fails too", () => flow.Worker.Log.Contains("Another producer has written to a.orders-0"));
         await flow.Worker.DeleteAsync();
         Assert.Equal(["1", "2", "other"], await flow.Worker.ReadValuesAsync("a.orders", 3));
+    }
+
+    [Theory]
+    [InlineData("false")]
+    [InlineData("true")]
+    public async Task A_repeated_transaction_marker_is_not_another_producer(string isExclusive)
+    {
+        await using var flow = await CreateAsync(exactlyOnce: true);
+        await flow.CreateTopicAsync("orders");
+        await flow.ProduceAsync("orders", ["1"]);
+        await flow.StartAsync((ExclusiveTarget.Key, isExclusive));
+        await flow.Worker.ReadValuesAsync("a.orders", 1);
+
+        await flow.Target.AbortTransactionAsync(new TopicPartition("a.orders", 0), producerId: 999, producerEpoch: 0, coordinatorEpoch: 0);
+        await flow.ProduceAsync("orders", ["2"]);
+
+        Assert.Equal([4], await flow.TranslateExactlyAsync(Orders, 2));
+        Assert.DoesNotContain("Another producer", flow.Worker.Log);
     }
 
     private static async Task InterleaveAsync(TestFlow flow)

@@ -24,6 +24,9 @@ internal interface IDeliveryJournal
     /// <summary>Removes and returns the entries for the records that were delivered so far.</summary>
     IReadOnlyList<ProducerRecord<byte[]?, byte[]?>> TakeEntries();
 
+    /// <summary>With exactly-once delivery, called between <see cref="TakeEntries"/> and the commit. An exception aborts the transaction.</summary>
+    ValueTask BeforeCommitAsync(CancellationToken cancellationToken);
+
     /// <summary>Called when the last entries that were taken are written and, with exactly-once delivery, committed.</summary>
     /// <param name="error">Null on success. With exactly-once delivery, an error fails the task instead.</param>
     void OnWritten(KafkaException? error);

@@ -276,6 +276,7 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
                     await Setup.Producer.FlushAsync(cancellationToken);
                     foreach (var entry in Journal.TakeEntries())
                         await Setup.Producer.EnqueueAsync(entry, cancellationToken);
+                    await Journal.BeforeCommitAsync(cancellationToken);
                 }
 
                 // A transaction that is interrupted while its records are in flight can still be aborted.

@@ -10,6 +10,13 @@ internal static partial class MirrorLogMessages
     [LoggerMessage(Level = LogLevel.Information, Message = "{Flow}: Created topic {Topic} with {Partitions} partitions and replication factor {Replicas}.")]
     public static partial void TopicCreated(ILogger logger, string flow, string topic, int partitions, short replicas);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Flow}: Topic {Topic} has replication factor {Replicas} and min.insync.replicas={MinIsr}, so its replication stops while one of its "
+            + "brokers is down. Add replicas to it, and raise replication.factor."
+    )]
+    public static partial void TooFewReplicas(ILogger logger, string flow, string topic, short replicas, int minIsr);
+
     [LoggerMessage(Level = LogLevel.Information, Message = "{Flow}: Increased the partition count of {Topic} to {Partitions}.")]
     public static partial void PartitionsCreated(ILogger logger, string flow, string topic, int partitions);
 

@@ -28,7 +28,7 @@ internal static class MirrorKeys
             .Define(Patterns("config.properties.exclude", ExcludedProperties, "the topic configuration keys that are not copied"))
             .Define(BuiltInClass("config.property.filter.class", "DefaultConfigPropertyFilter"))
             .Define(Choice("use.defaults.from", "target", "The cluster whose broker defaults apply to remote topics."))
-            .Define(Replicas(TopicReplicas, "2", "remote topics"))
+            .Define(Replicas(TopicReplicas, "2", "remote topics", "raised above min.insync.replicas and "))
             .Define(Replicas(SyncsReplicas, "3", "the offset syncs topic"))
             .Define(Number("offset.lag.max", "100", "The number of records between two offset syncs."))
             .Define(Flag("heartbeats.replication.enabled", true, "Whether to replicate heartbeat topics that the topic filter does not include."))
@@ -96,12 +96,12 @@ internal static class MirrorKeys
             Documentation = documentation,
         };
 
-    private static ConnectKey Replicas(string name, string fallback, string topics) =>
+    private static ConnectKey Replicas(string name, string fallback, string topics, string adjustment = "") =>
         new(name, ConfigType.Short)
         {
             Default = fallback,
             Validator = ConfigValidators.AtLeast("-1"),
-            Documentation = $"The replication factor of {topics}; -1 for the cluster's default. If unset, it is limited to the number of brokers.",
+            Documentation = $"The replication factor of {topics}; -1 for the cluster's default. If unset, it is {adjustment}limited to the number of brokers.",
         };
 
     private static ConnectKey Patterns(string name, string fallback, string subject) =>

@@ -3,36 +3,33 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Mirror.Source;
 
-/// <summary>Tracks the source topics that a task is not authorized to read, reports them, and decides when to retry them. Not thread-safe.</summary>
-internal sealed class DeniedTopics(string cluster, StatusWarnings warnings, TimeProvider time)
+/// <summary>Pauses the source topics that a task is not authorized to read, reports them, and retries them periodically. Not thread-safe.</summary>
+internal sealed class DeniedTopics(FlowSession session, ILookup<string, TopicPartition> partitions, PausedPartitions paused)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
-    private readonly Schedule _retries = new(RetryInterval, time);
-    private readonly HashSet<string> _paused = [];
+    private readonly Schedule _retries = new(RetryInterval, session.Time);
+    private readonly HashSet<string> _denied = [];
     private string[] _retried = [];
-
-    /// <summary>Returns the topics of an authorization error. The consumer names them only in the message, in Kafka's format.</summary>
-    public static string[] NamedBy(KafkaException error) =>
-        error.ErrorCode == ErrorCode.TopicAuthorizationFailed && error.Message.Split('[', ']') is [_, var names, _] ? names.Split(", ") : [];
 
     public void Add(string topic)
     {
-        _paused.Add(topic);
-        SetWarning(topic, $"Not authorized to read topic {topic} on cluster {cluster}. Its replication resumes when Read is granted.");
+        _denied.Add(topic);
+        paused.Add(PauseReason.ReadDenied, partitions[topic]);
+        SetWarning(topic, $"Not authorized to read topic {topic} on cluster {session.Source.Alias}. Its replication resumes when Read is granted.");
     }
 
-    /// <summary>Returns the topics to resume now. An idle topic returns no records, so its warning is cleared after one interval without a denial.</summary>
-    public string[] TakeDue()
+    /// <summary>Resumes the denied topics. An idle topic returns no records, so its warning is cleared after one interval without a denial.</summary>
+    public void RetryIfDue()
     {
         if (!_retries.TryBegin())
-            return [];
-        foreach (var topic in _retried.Except(_paused))
+            return;
+        foreach (var topic in _retried.Except(_denied))
             SetWarning(topic, null);
-        _retried = [.. _paused];
-        _paused.Clear();
-        return _retried;
+        _retried = [.. _denied];
+        _denied.Clear();
+        paused.Remove(PauseReason.ReadDenied, _retried.SelectMany(topic => partitions[topic]));
     }
 
-    private void SetWarning(string topic, string? problem) => warnings.Set($"denied {topic}", problem);
+    private void SetWarning(string topic, string? problem) => session.Warnings.Set($"denied {topic}", problem);
 }

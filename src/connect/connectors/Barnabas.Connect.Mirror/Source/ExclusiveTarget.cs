@@ -10,6 +10,21 @@ using Barnabas.Protocol.Records;
 
 namespace Barnabas.Connect.Mirror.Source;
 
+/// <summary>The state of a remote partition after the flow's last record.</summary>
+internal enum TargetTail
+{
+    Exclusive,
+
+    /// <summary>Another producer has committed records.</summary>
+    Shared,
+
+    /// <summary>Offsets after the flow's last transaction were deleted before they were checked.</summary>
+    DeletedAfterCopy,
+
+    /// <summary>The flow has committed no record, and the partition's first offsets were deleted before they were checked.</summary>
+    DeletedBeforeCopy,
+}
+
 /// <summary>
 /// Finds the committed records that other producers have appended to the remote partitions of an exclusive flow. Such a flow is exactly-once, and never
 /// commits a record after another producer's (see <see cref="TargetContinuity"/>), so only the offsets after the last indexed record are read. Not thread-safe.
@@ -31,57 +46,65 @@ internal sealed class ExclusiveTarget(FlowSession session) : IAsyncDisposable
     /// <summary>The offset before which a partition is known to have no records of other producers.</summary>
     public long CheckedEnd(TopicPartition remote, Uuid topicId) => _checkedEnds.GetValueOrDefault((remote, topicId));
 
-    /// <summary>Returns the partitions that have records of other producers before their last stable offset. The flow may be running.</summary>
-    /// <param name="partitions">The remote partitions, with the IDs of their topics.</param>
+    /// <summary>Checks partitions up to their last stable offsets. The result omits those that cannot be read. The flow may be running.</summary>
+    /// <param name="partitions">The remote partitions that have a leader, with the IDs of their topics.</param>
     /// <param name="cancellationToken">Cancels the check.</param>
-    /// <exception cref="KafkaException">A partition is unavailable.</exception>
-    public async Task<List<TopicPartition>> FindSharedAsync(IReadOnlyDictionary<TopicPartition, Uuid> partitions, CancellationToken cancellationToken)
+    /// <exception cref="KafkaException">The offset index is unavailable.</exception>
+    public async Task<Dictionary<TopicPartition, TargetTail>> CheckAsync(
+        IReadOnlyDictionary<TopicPartition, Uuid> partitions,
+        CancellationToken cancellationToken
+    )
     {
         if (partitions.Count == 0)
             return [];
+        var starts = await session.Target.ListOffsetsAsync(partitions.Keys, OffsetSpec.Earliest, IsolationLevel.ReadUncommitted, cancellationToken);
 
         // A transaction writes its blocks before it commits, so the index then covers all of the flow's records before these offsets.
-        var ends = await ListEndsAsync(partitions.Keys, IsolationLevel.ReadCommitted, cancellationToken);
+        var ends = await ListEndsAsync(starts.Keys, IsolationLevel.ReadCommitted, cancellationToken);
         await ReadIndexAsync(cancellationToken);
-        Dictionary<TopicPartition, long> starts = [];
-        foreach (var (partition, id) in partitions)
+        Dictionary<TopicPartition, TargetTail> tails = [];
+        Dictionary<TopicPartition, (long From, long To)> unread = [];
+        foreach (var (partition, end) in ends)
         {
-            var isIndexed = _indexedEnds.TryGetValue((partition, id), out var indexed);
-            var hasOnlyMarker = isIndexed && ends[partition] == indexed + 1;
-            if (!hasOnlyMarker && Math.Max(indexed, CheckedEnd(partition, id)) is var start && start < ends[partition])
-                starts[partition] = start;
+            var markers = _indexedEnds.TryGetValue((partition, partitions[partition]), out var indexed) ? 1 : 0;
+            var checkedEnd = CheckedEnd(partition, partitions[partition]);
+            var explained = Math.Max(indexed + markers, checkedEnd);
+            tails[partition] =
+                Math.Min(starts[partition], end) <= explained ? TargetTail.Exclusive
+                : explained == 0 ? TargetTail.DeletedBeforeCopy
+                : TargetTail.DeletedAfterCopy;
+            if (Math.Max(explained, starts[partition]) < end)
+                unread[partition] = (Math.Max(indexed, checkedEnd), end);
         }
 
-        var shared = starts.Count == 0 ? [] : await FindRecordsAsync(starts, ends, cancellationToken);
-        foreach (var partition in partitions.Keys.Except(shared))
+        foreach (var (partition, contents) in await SearchAsync(unread, cancellationToken))
+        {
+            if (contents == RangeContents.Records)
+                tails[partition] = TargetTail.Shared;
+            else if (contents == RangeContents.Unknown)
+                tails.Remove(partition);
+        }
+
+        foreach (var partition in tails.Keys.Where(partition => tails[partition] != TargetTail.Shared))
             _checkedEnds[(partition, partitions[partition])] = ends[partition];
-        return shared;
+        return tails;
     }
 
-    /// <summary>Requires that the markers of earlier transactions have been written. A late marker would look like another producer's record.</summary>
-    /// <exception cref="KafkaException">A partition is unavailable, or has an open transaction.</exception>
-    public async Task RequireNoTransactionAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
+    /// <summary>Returns the partitions that are known to have no open transaction, whose records <see cref="CheckAsync"/> would not see.</summary>
+    public async Task<List<TopicPartition>> FindStableAsync(IEnumerable<TopicPartition> partitions, CancellationToken cancellationToken)
     {
         var ends = await ListEndsAsync(partitions, IsolationLevel.ReadUncommitted, cancellationToken);
-        foreach (var (partition, stable) in await ListEndsAsync(partitions, IsolationLevel.ReadCommitted, cancellationToken))
-        {
-            if (stable < ends[partition])
-                throw new KafkaException(ErrorCode.ConcurrentTransactions, $"{partition} has an open transaction on the target.");
-        }
+        var stable = await ListEndsAsync(ends.Keys, IsolationLevel.ReadCommitted, cancellationToken);
+        return [.. stable.Keys.Where(partition => stable[partition] >= ends[partition])];
     }
 
     public ValueTask DisposeAsync() => _index?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private async Task<Dictionary<TopicPartition, long>> ListEndsAsync(
+    private Task<Dictionary<TopicPartition, long>> ListEndsAsync(
         IEnumerable<TopicPartition> partitions,
         IsolationLevel isolation,
         CancellationToken cancellationToken
-    )
-    {
-        var specs = partitions.ToDictionary(partition => partition, _ => OffsetSpec.Latest);
-        var listed = await session.Target.Client.ListOffsetsAsync(specs, isolation, cancellationToken: cancellationToken);
-        return listed.ToDictionary(pair => pair.Key, pair => pair.Value.Value.Offset);
-    }
+    ) => session.Target.ListOffsetsAsync(partitions, OffsetSpec.Latest, isolation, cancellationToken);
 
     // Reads up to the high watermark, because the markers of a transaction do not reach all of its partitions at the same time.
     private async Task ReadIndexAsync(CancellationToken cancellationToken)
@@ -90,7 +113,8 @@ internal sealed class ExclusiveTarget(FlowSession session) : IAsyncDisposable
         if (_index is null && (await session.Target.DescribeAsync([partition.Topic], cancellationToken)).Count == 0)
             return;
         _index ??= session.CreateReader(partition.Topic, _config.Target);
-        var end = (await ListEndsAsync([partition], IsolationLevel.ReadUncommitted, cancellationToken))[partition];
+        var latest = new Dictionary<TopicPartition, OffsetSpec> { [partition] = OffsetSpec.Latest };
+        var end = (await session.Target.Client.ListOffsetsAsync(latest, cancellationToken: cancellationToken))[partition].Value.Offset;
         for (var begin = session.Time.GetTimestamp(); ; await Task.Delay(PollTimeout, session.Time, cancellationToken))
         {
             await _index.ReadNewAsync(Add, _indexedEnds.Clear, cancellationToken);
@@ -107,34 +131,15 @@ internal sealed class ExclusiveTarget(FlowSession session) : IAsyncDisposable
             _indexedEnds[(new TopicPartition(_config.RemoteTopic(log.Partition.Topic), log.Partition.Partition), log.TargetId)] = last.DownstreamEnd;
     }
 
-    private async Task<List<TopicPartition>> FindRecordsAsync(
-        Dictionary<TopicPartition, long> starts,
-        Dictionary<TopicPartition, long> ends,
+    private async Task<Dictionary<TopicPartition, RangeContents>> SearchAsync(
+        Dictionary<TopicPartition, (long From, long To)> ranges,
         CancellationToken cancellationToken
     )
     {
+        if (ranges.Count == 0)
+            return [];
         var options = InternalTopicReader.OptionsFor(_config.Target);
         await using var consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, session.Environment);
-        consumer.Assign(starts.Keys);
-        foreach (var (partition, start) in starts)
-            consumer.Seek(partition, start);
-        HashSet<TopicPartition> pending = [.. starts.Keys];
-        HashSet<TopicPartition> found = [];
-        for (var begin = session.Time.GetTimestamp(); pending.Count > 0; )
-        {
-            if (session.Time.GetElapsedTime(begin) > _config.AdminTimeout)
-                throw new KafkaTimeoutException($"Timed out reading {pending.First()} from the target.");
-            foreach (var record in await consumer.PollAsync(PollTimeout, cancellationToken))
-            {
-                if (record.Offset < ends[record.TopicPartition])
-                    found.Add(record.TopicPartition);
-            }
-
-            var finished = pending.Where(partition => found.Contains(partition) || consumer.OffsetsOf(partition)?.Position >= ends[partition]).ToList();
-            consumer.Pause(finished);
-            pending.ExceptWith(finished);
-        }
-
-        return [.. found];
+        return await RecordSearch.RunAsync(consumer, ranges, session.Time, cancellationToken);
     }
 }

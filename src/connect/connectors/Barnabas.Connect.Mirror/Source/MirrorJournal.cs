@@ -1,7 +1,6 @@
 using Barnabas.Client.Producer;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Mirror.Formats;
-using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Connect.Sdk;
 using Barnabas.Protocol;
@@ -12,16 +11,16 @@ namespace Barnabas.Connect.Mirror.Source;
 /// Turns a source task's acknowledgements into index blocks, offset syncs and statistics. The worker writes the blocks. The syncs are released afterwards, so
 /// that none refers to an aborted transaction. Thread-safe: the producer's thread, the task's loop and the worker's journal writer call it.
 /// </summary>
-internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWriter, StatusWarnings warnings, TimeProvider time, bool isExactlyOnce)
-    : IDeliveryJournal
+internal sealed class MirrorJournal(FlowSession session, OffsetSyncWriter? syncWriter, bool isExactlyOnce) : IDeliveryJournal
 {
     private readonly Lock _gate = new();
-    private readonly long _maxLag = config.Values.GetLong("offset.lag.max");
+    private readonly long _maxLag = session.Config.Values.GetLong("offset.lag.max");
     private readonly Dictionary<string, Uuid> _targetIds = [];
     private readonly List<LogPass> _changed = [];
     private readonly List<LogPass> _unannounced = [];
     private readonly TargetContinuity _continuity = new(isExactlyOnce);
-    private readonly bool _isExclusive = ExclusiveTarget.IsRequiredBy(config);
+    private readonly OtherProducers _otherProducers = new(session);
+    private readonly bool _isExclusive = ExclusiveTarget.IsRequiredBy(session.Config);
     private List<OffsetSync> _unreleased = [];
     private bool _hasTakenBlocks;
 
@@ -83,7 +82,7 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
         var position = (SourcePosition)sourceOffset!;
         var (pass, partition) = (position.Pass, position.Pass.Partition);
         if (position.SampledTimestamp is >= 0 and var timestamp)
-            partition.LatencyMs = time.GetUtcNow().ToUnixTimeMilliseconds() - timestamp;
+            partition.LatencyMs = session.Time.GetUtcNow().ToUnixTimeMilliseconds() - timestamp;
         var isRegression = false;
         lock (_gate)
         {
@@ -107,7 +106,7 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
         if (isRegression)
         {
             partition.TargetResets++;
-            warnings.Set(
+            session.Warnings.Set(
                 $"regression {partition.Target}",
                 $"The remote partition {partition.Target} was re-created or truncated, and lacks records from before offset {position.Offset} of "
                     + $"{partition.Source}. To replicate them again, reset the connector's offsets."
@@ -131,7 +130,7 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
         // The first hundred are reported one by one. After that, the log would be flooded.
         if (skipped <= 100 || skipped % 1000 == 0)
         {
-            warnings.Set(
+            session.Warnings.Set(
                 $"skipped {partition.Source}",
                 $"Skipped the record at offset {position.Offset} of {partition.Source} because of errors.tolerance=all ({skipped} so far): {error.Message}"
             );
@@ -141,7 +140,7 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
     public IReadOnlyList<ProducerRecord<byte[]?, byte[]?>> TakeEntries()
     {
         List<IndexBlock> blocks = [];
-        List<ReplicatedPartition> shared = [];
+        List<(ReplicatedPartition, TargetGap)> gaps = [];
         lock (_gate)
         {
             _unannounced.RemoveAll(pass =>
@@ -156,7 +155,7 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
                 pass.IsChanged = false;
                 _unreleased.AddRange(pass.Syncs.Take());
                 if (LogOf(pass) is { } log)
-                    blocks.AddRange(TakeBlocks(pass, log, shared));
+                    blocks.AddRange(TakeBlocks(pass, log, gaps));
                 else if (_isExclusive)
                     throw new ConnectException($"The target partition {pass.Partition.Target} was deleted or truncated, or its offset index is not writable.");
                 else if (!HasRegressed)
@@ -168,10 +167,13 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
             _hasTakenBlocks = blocks.Count > 0;
         }
 
-        shared.ForEach(ReportOtherProducer);
-        var topic = config.OffsetIndexTopic;
+        foreach (var (partition, gap) in gaps)
+            _otherProducers.Add(partition, gap);
+        var topic = session.Config.OffsetIndexTopic;
         return [.. blocks.Select(block => new ProducerRecord<byte[]?, byte[]?>(topic, block.Key(), block.Value()) { Partition = 0 })];
     }
+
+    public ValueTask BeforeCommitAsync(CancellationToken cancellationToken) => _otherProducers.ReadGapsAsync(cancellationToken);
 
     public void OnWritten(KafkaException? error)
     {
@@ -181,31 +183,17 @@ internal sealed class MirrorJournal(FlowConfig config, OffsetSyncWriter? syncWri
         if (syncs.Count > 0)
             syncWriter!.Add(syncs);
         if (_hasTakenBlocks)
-            warnings.Set(
+            session.Warnings.Set(
                 "index write",
-                error is null ? null : $"Failed to write to {config.OffsetIndexTopic}, so offset translation may be inexact: {error.Message}"
+                error is null ? null : $"Failed to write to {session.Config.OffsetIndexTopic}, so offset translation may be inexact: {error.Message}"
             );
     }
 
-    private List<IndexBlock> TakeBlocks(LogPass pass, ReplicatedLog log, List<ReplicatedPartition> shared)
+    private List<IndexBlock> TakeBlocks(LogPass pass, ReplicatedLog log, List<(ReplicatedPartition, TargetGap)> gaps)
     {
         var blocks = pass.Runs.Take(log);
-        if (blocks.Sum(_continuity.Add) is > 0 and var foreign)
-        {
-            pass.Partition.ForeignOffsets += foreign;
-            shared.Add(pass.Partition);
-        }
-
+        gaps.AddRange(blocks.SelectMany(_continuity.Add).Select(gap => (pass.Partition, gap)));
         return blocks;
-    }
-
-    // The exception aborts the transaction. If the gap was only a repeated transaction marker, the next task finds no record in it and continues.
-    private void ReportOtherProducer(ReplicatedPartition partition)
-    {
-        var problem = $"Another producer appears to have written to {partition.Target} on the target.";
-        if (_isExclusive)
-            throw new ConnectException(problem);
-        warnings.Set($"shared {partition.Target}", $"{problem} A group that resumes at a translated offset skips that producer's earlier records.");
     }
 
     private void MarkChanged(LogPass pass)

@@ -20,6 +20,7 @@ internal sealed class MirrorSourceTask : SourceTask
     private SourceReader _reader = null!;
     private MirrorJournal _journal = null!;
     private OffsetIndexSetup _index = null!;
+    private TargetAvailability _target = null!;
     private LoopDetector _loops = null!;
     private Action<string?> _waitsFor = null!;
     private IReadOnlyList<SourceRecord> _startOffsets = [];
@@ -42,22 +43,30 @@ internal sealed class MirrorSourceTask : SourceTask
                 .Select(text => new ReplicatedPartition(config, Parse(text))),
         ];
         var syncs = config.UsesOffsetSyncs ? session.Own(new OffsetSyncWriter(session)) : null;
-        _journal = new MirrorJournal(config, syncs, session.Warnings, session.Time, context.IsExactlyOnce);
+        _journal = new MirrorJournal(session, syncs, context.IsExactlyOnce);
         var forwarding = config.Values.GetBoolean(MirrorKeys.ForwardsBatches) ? context.Forwarding : null;
         _reader = session.Own(new SourceReader(session, partitions, _journal, forwarding));
         _index = new OffsetIndexSetup(session, partitions, _journal);
+        _target = new TargetAvailability(session, partitions, _journal, _index);
         (_loops, _waitsFor) = (new LoopDetector(session, partitions), context.WaitsFor);
 
         await VerifyTargetAsync(context, cancellationToken);
         var stored = await context.Offsets.ReadAsync([.. partitions.Select(partition => partition.SourcePartition)], cancellationToken);
         LossHistory.Restore(partitions, stored, session.Warnings);
-        _startOffsets = await session.Jobs.RetryAsync("find the start offsets", token => _reader.SeekAsync(stored, token), context.WaitsFor, cancellationToken);
+        _startOffsets = await session.Jobs.RetryAsync(
+            "find the start offsets",
+            token => _reader.Seeker.SeekAsync(stored, token),
+            context.WaitsFor,
+            cancellationToken
+        );
 
         // Checked before this flow announces itself, so that it does not stop the opposite flow at that flow's next restart.
         var looping = await ExcludeLoopsAsync(cancellationToken);
         await _index.StartAsync(partitions.Except(looping), TopicIdsInterval, context.WaitsFor, cancellationToken);
-        SourceMetrics.Register(context.Metrics, config, partitions, _reader.LagOf);
-        session.Jobs.Repeat("list the source's end offsets", EndOffsetsInterval, _reader.RefreshEndOffsetsAsync);
+        await _target.StartAsync(context.WaitsFor, cancellationToken);
+        _target.Apply(_reader.Paused);
+        SourceMetrics.Register(context.Metrics, config, partitions, _reader.Lag.LagOf);
+        session.Jobs.Repeat("list the source's end offsets", EndOffsetsInterval, _reader.Lag.RefreshEndOffsetsAsync);
     }
 
     public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellationToken)
@@ -67,6 +76,7 @@ internal sealed class MirrorSourceTask : SourceTask
             await ExcludeLoopsAsync(cancellationToken);
         _hasPolled = true;
         await _index.RefreshAfterRegressionAsync(cancellationToken);
+        _target.Apply(_reader.Paused);
         return await _reader.PollAsync(cancellationToken);
     }
 
@@ -93,7 +103,7 @@ internal sealed class MirrorSourceTask : SourceTask
     private async Task<IReadOnlyCollection<ReplicatedPartition>> ExcludeLoopsAsync(CancellationToken cancellationToken)
     {
         var looping = await _session!.Jobs.RetryAsync("check for replication loops", _loops.FindAsync, _waitsFor, cancellationToken);
-        _reader.Pause(looping);
+        _reader.Paused.Add(PauseReason.ReplicationLoop, looping.Select(partition => partition.Source));
         return looping;
     }
 

@@ -1,9 +1,7 @@
 using Barnabas.Client.Admin;
-using Barnabas.Connect.Errors;
 using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Acls;
 
 namespace Barnabas.Connect.Mirror.Source;
 
@@ -35,8 +33,6 @@ internal sealed class OffsetIndexSetup(FlowSession session, IReadOnlyList<Replic
         foreach (var partition in announced)
             journal.Announce(partition.Pass);
         await session.Jobs.StartAsync(Action, interval, RefreshAsync, waitsFor, cancellationToken);
-        if (ExclusiveTarget.IsRequiredBy(_config))
-            await session.Jobs.StartAsync("check the target for other producers", interval: null, RequireExclusiveAsync, waitsFor, cancellationToken);
     }
 
     /// <summary>Looks up the topic IDs without waiting for the interval, if a remote topic may have been re-created.</summary>
@@ -46,22 +42,11 @@ internal sealed class OffsetIndexSetup(FlowSession session, IReadOnlyList<Replic
             await session.Jobs.RunOnceAsync(Action, RefreshAsync, cancellationToken);
     }
 
-    private async Task<IReadOnlyList<string>> RequireExclusiveAsync(CancellationToken cancellationToken)
+    /// <summary>Looks up the topic IDs without waiting for the interval, because a remote topic has appeared.</summary>
+    public async Task RefreshNowAsync(CancellationToken cancellationToken)
     {
-        var topics = await DescribeRemoteTopicsAsync(cancellationToken);
-        var ids = partitions.ToDictionary(
-            partition => partition.Target,
-            partition =>
-                topics.GetValueOrDefault(partition.Target.Topic)?.TopicId
-                ?? throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic {partition.Target.Topic} does not exist on the target.")
-        );
-        await using var target = new ExclusiveTarget(session);
-        await target.RequireNoTransactionAsync(ids.Keys, cancellationToken);
-        if (await target.FindSharedAsync(ids, cancellationToken) is [var shared, ..])
-            throw new ConnectException($"Another producer has written to {shared} on the target.");
-        foreach (var partition in partitions)
-            journal.StartAt(partition.Source, ids[partition.Target], target.CheckedEnd(partition.Target, ids[partition.Target]));
-        return [];
+        if (_config.Values.GetBoolean(MirrorKeys.IndexEnabled))
+            session.Warnings.SetAll(Action, await RefreshAsync(cancellationToken));
     }
 
     private async Task<IReadOnlyList<string>> RefreshAsync(CancellationToken cancellationToken)
@@ -113,9 +98,7 @@ internal sealed class OffsetIndexSetup(FlowSession session, IReadOnlyList<Replic
         }
 
         // Brokers before 2.3 do not report the authorized operations.
-        var isDenied =
-            described.Error?.ErrorCode == ErrorCode.TopicAuthorizationFailed
-            || (described.Value.AuthorizedOperations is not int.MinValue and var operations && (operations & (1 << (int)AclOperation.Write)) == 0);
+        var isDenied = described.Error?.ErrorCode == ErrorCode.TopicAuthorizationFailed || ClusterAdmin.DeniesWrite(described.Value);
         return isDenied ? $"The connector needs the Create, Write and Read operations on topic {name} of cluster {target.Alias}." : null;
 
         async Task<Outcome<TopicDescription>> DescribeAsync()

@@ -88,4 +88,7 @@ internal sealed class LogPass(ReplicatedPartition partition, Uuid topicId, long 
 
     /// <summary>Whether the journal has listed this pass as changed. Guarded by the journal's lock.</summary>
     public bool IsChanged { get; set; }
+
+    /// <summary>Makes the offset before <see cref="Position"/> the partition's last polled offset, and returns it.</summary>
+    public SourcePosition MarkPolled(int leaderEpoch) => partition.LastPolled = new SourcePosition(this, Position - 1, leaderEpoch);
 }

@@ -3,6 +3,13 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Mirror.Source;
 
+/// <summary>A range of target offsets that the task's records did not receive.</summary>
+/// <param name="From">The first offset.</param>
+/// <param name="To">The offset of the task's next record.</param>
+/// <param name="Unexplained">The number of offsets, without the expected transaction marker.</param>
+/// <param name="MayBeMarkers">Whether the gap precedes a transaction. A coordinator that retries can write a marker more than once.</param>
+internal readonly record struct TargetGap(long From, long To, long Unexplained, bool MayBeMarkers);
+
 /// <summary>Detects other producers from the gaps between the offsets that a task's records receive on the target. No I/O; not thread-safe.</summary>
 /// <param name="isTransactional">Whether the task uses transactions. Each is followed by one marker in every partition that it wrote to.</param>
 internal sealed class TargetContinuity(bool isTransactional)
@@ -13,11 +20,11 @@ internal sealed class TargetContinuity(bool isTransactional)
     /// <summary>Sets the target offset that the first record of a source partition must receive. Otherwise, any offset is accepted for that record.</summary>
     public void StartAt(TopicPartition source, Uuid targetId, long offset) => _logs[(source, targetId)] = (offset, long.MaxValue);
 
-    /// <summary>Returns the number of offsets that other producers took before the block's new records. A block may repeat the runs of earlier calls.</summary>
-    public long Add(IndexBlock block)
+    /// <summary>Returns the unexpected gaps before the block's new records. A block may repeat the runs of earlier calls.</summary>
+    public List<TargetGap> Add(IndexBlock block)
     {
         var key = (block.Log.Partition, block.Log.TargetId);
-        var foreign = 0L;
+        List<TargetGap> gaps = [];
         foreach (var run in block.Runs)
         {
             if (_logs.TryGetValue(key, out var last))
@@ -25,13 +32,14 @@ internal sealed class TargetContinuity(bool isTransactional)
                 if (run.DownstreamEnd <= last.End)
                     continue;
                 var markers = isTransactional && last.Write < _write ? 1 : 0;
-                foreign += Math.Max(0, run.Downstream - last.End - markers);
+                if (run.Downstream - last.End - markers is > 0 and var unexplained)
+                    gaps.Add(new TargetGap(last.End, run.Downstream, unexplained, MayBeMarkers: isTransactional && last.Write != _write));
             }
 
             _logs[key] = (run.DownstreamEnd, _write);
         }
 
-        return foreign;
+        return gaps;
     }
 
     /// <summary>Ends one write of the index, which is one transaction if the task uses transactions.</summary>

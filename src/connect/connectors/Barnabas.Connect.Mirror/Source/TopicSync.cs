@@ -114,6 +114,8 @@ internal sealed class TopicSync(FlowSession session)
             return;
         var configs = await DescribeConfigsAsync(session.Source, topics.Select(topic => topic.Name), cancellationToken);
         var replicas = await session.Target.ReplicationFactorAsync(MirrorKeys.TopicReplicas, cancellationToken);
+        var brokers = await ClusterAdmin.CountBrokersAsync(session.Target.Client, cancellationToken);
+        var defaultMinIsr = await MinIsr.FindDefaultAsync(session.Target, topics.Select(topic => _config.RemoteTopic(topic.Name)), replicas, cancellationToken);
         var requests = new Dictionary<string, NewTopic>();
         foreach (var topic in topics)
         {
@@ -124,12 +126,14 @@ internal sealed class TopicSync(FlowSession session)
                 continue;
             }
 
+            var settings = _policy.ForNewTopic(described.Value);
+            var faultTolerant = Math.Min(MinIsrOf(settings) + 1L, brokers);
             requests[topic.Name] = new NewTopic
             {
                 Name = _config.RemoteTopic(topic.Name),
                 PartitionCount = topic.Partitions.Count,
-                ReplicationFactor = replicas,
-                Configs = _policy.ForNewTopic(described.Value),
+                ReplicationFactor = _config.Values.IsGiven(MirrorKeys.TopicReplicas) ? replicas : (short)Math.Max(replicas, faultTolerant),
+                Configs = settings,
             };
         }
 
@@ -144,8 +148,12 @@ internal sealed class TopicSync(FlowSession session)
                     error = await CreateWithKnownConfigsAsync(request, error, cancellationToken);
                 if (error is not null)
                     problems[topic] = session.Target.DescribeFailure(request.Name, error, MirrorKeys.TopicReplicas) + " Its records are not replicated yet.";
+                else if (MinIsrOf(request.Configs) is > 1 and var minIsr && request.ReplicationFactor > 0 && request.ReplicationFactor <= minIsr)
+                    MirrorLogMessages.TooFewReplicas(session.Logger, _config.Name, request.Name, request.ReplicationFactor, minIsr);
             }
         }
+
+        int MinIsrOf(IReadOnlyDictionary<string, string?> overrides) => MinIsr.OverrideIn(overrides) ?? defaultMinIsr;
     }
 
     // Older brokers and other vendors have keys that the target rejects, such as message.format.version.

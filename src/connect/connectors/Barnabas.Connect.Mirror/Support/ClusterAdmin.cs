@@ -2,6 +2,7 @@ using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Acls;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Mirror.Support;
@@ -9,6 +10,9 @@ namespace Barnabas.Connect.Mirror.Support;
 /// <summary>The admin client for one cluster of a flow, with the calls that the connectors share. Thread-safe.</summary>
 internal sealed class ClusterAdmin(FlowConfig flow, ClusterSettings cluster, ClientEnvironment environment, ILogger logger) : IAsyncDisposable
 {
+    /// <summary>The longest time for which a partition that has just lost its leader delays an offset lookup for the others.</summary>
+    public static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(10);
+
     public AdminClient Client { get; } = flow.CreateAdmin(cluster, environment);
 
     public string Alias => cluster.Alias;
@@ -28,6 +32,22 @@ internal sealed class ClusterAdmin(FlowConfig flow, ClusterSettings cluster, Cli
             .ToDictionary(pair => pair.Key, pair => pair.Value.Value);
     }
 
+    /// <summary>Whether a partition of the described topics exists and has a leader.</summary>
+    public static bool IsOnline(IReadOnlyDictionary<string, TopicDescription> topics, TopicPartition partition) =>
+        topics.GetValueOrDefault(partition.Topic)?.Partitions.ElementAtOrDefault(partition.Partition)?.Leader is not null;
+
+    /// <summary>Returns the topics for which the principal lacks Write. Brokers before 2.3 do not report this.</summary>
+    public async Task<HashSet<string>> FindReadOnlyAsync(IReadOnlyCollection<string> topics, CancellationToken cancellationToken)
+    {
+        if (topics.Count == 0)
+            return [];
+        var described = await Client.DescribeTopicsAsync([.. topics], includeAuthorizedOperations: true, cancellationToken: cancellationToken);
+        return [.. topics.Where(topic => described[topic].IsSuccess && DeniesWrite(described[topic].Value))];
+    }
+
+    public static bool DeniesWrite(TopicDescription topic) =>
+        topic.AuthorizedOperations is not int.MinValue and var operations && (operations & (1 << (int)AclOperation.Write)) == 0;
+
     /// <summary>Looks up one offset of each partition. The result omits the partitions that have an error, such as offline ones.</summary>
     public async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(
         IEnumerable<TopicPartition> partitions,
@@ -39,7 +59,7 @@ internal sealed class ClusterAdmin(FlowConfig flow, ClusterSettings cluster, Cli
         var specs = partitions.Distinct().ToDictionary(partition => partition, _ => spec);
         if (specs.Count == 0)
             return [];
-        var listed = await Client.ListOffsetsAsync(specs, isolation, cancellationToken: cancellationToken);
+        var listed = await Client.ListOffsetsAsync(specs, isolation, flow.AdminTimeout < LookupTimeout ? flow.AdminTimeout : LookupTimeout, cancellationToken);
         return listed.Where(pair => pair.Value.IsSuccess).ToDictionary(pair => pair.Key, pair => pair.Value.Value.Offset);
     }
 

@@ -39,7 +39,7 @@ internal sealed class OffsetTranslator(FlowSession session)
         var targets = await session.Target.DescribeAsync(sources.Keys.Select(_config.RemoteTopic), cancellationToken);
         var logs = new Dictionary<TopicPartition, ReplicatedLog>();
         foreach (var partition in partitions.Where(partition => sources.ContainsKey(partition.Topic)))
-            if (targets.GetValueOrDefault(_config.RemoteTopic(partition.Topic)) is { } target && HasLeader(target, partition.Partition))
+            if (targets.GetValueOrDefault(_config.RemoteTopic(partition.Topic)) is { } target && ClusterAdmin.IsOnline(targets, RemoteOf(partition)))
                 logs[partition] = new ReplicatedLog(partition, sources[partition.Topic].TopicId, target.TopicId);
 
         List<SourceOffset> known = [.. offsets.Distinct().Where(offset => logs.ContainsKey(offset.Partition))];
@@ -50,7 +50,7 @@ internal sealed class OffsetTranslator(FlowSession session)
         var undecided = known
             .Where(offset => lookups.GetValueOrDefault((logs[offset.Partition], offset.Offset)) is not { IsDecided: true })
             .Select(offset => offset.Partition)
-            .Where(partition => HasLeader(sources[partition.Topic], partition.Partition));
+            .Where(partition => ClusterAdmin.IsOnline(sources, partition));
         var sourceEnds = await session.Source.ListOffsetsAsync(undecided, OffsetSpec.Latest, IsolationLevel.ReadUncommitted, cancellationToken);
         var starts = await session.Target.ListOffsetsAsync(logs.Keys.Select(RemoteOf), OffsetSpec.Earliest, IsolationLevel.ReadUncommitted, cancellationToken);
         var ends = await session.Target.ListOffsetsAsync(logs.Keys.Select(RemoteOf), OffsetSpec.Latest, IsolationLevel.ReadUncommitted, cancellationToken);
@@ -88,8 +88,6 @@ internal sealed class OffsetTranslator(FlowSession session)
         indexed is { IsExact: true, Offset: var exact } && exact <= logEnd
             ? new TranslatedOffset(Math.Max(exact, logStart), IsExact: true)
             : new TranslatedOffset(lowerBounds.Append(indexed?.Offset).OfType<long>().Where(bound => bound <= logEnd).Append(logStart).Max(), IsExact: false);
-
-    private static bool HasLeader(TopicDescription topic, int partition) => topic.Partitions.ElementAtOrDefault(partition)?.Leader is not null;
 
     private TopicPartition RemoteOf(TopicPartition partition) => new(_config.RemoteTopic(partition.Topic), partition.Partition);
 
@@ -130,9 +128,11 @@ internal sealed class OffsetTranslator(FlowSession session)
     {
         try
         {
-            if ((await cluster.DescribeAsync([topic], cancellationToken)).Count > 0)
+            var described = await cluster.DescribeAsync([topic], cancellationToken);
+            var isOnline = ClusterAdmin.IsOnline(described, new TopicPartition(topic, 0));
+            if (isOnline)
                 await read();
-            session.Warnings.Set(topic, null);
+            session.Warnings.Set(topic, isOnline || described.Count == 0 ? null : $"Topic {topic} is offline, so offset translation may repeat records.");
         }
         catch (KafkaException error) when (error.ErrorCode == ErrorCode.TopicAuthorizationFailed)
         {

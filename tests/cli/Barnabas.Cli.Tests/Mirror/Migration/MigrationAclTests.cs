@@ -41,4 +41,37 @@ public sealed class MigrationAclTests
             (await source.Admin.CreateAclsAsync([acl])).ThrowIfAnyFailed();
         }
     }
+
+    [Theory]
+    [InlineData(true, AclOperation.DescribeConfigs)]
+    [InlineData(false, AclOperation.All)]
+    [InlineData(false, AclOperation.Write)]
+    public async Task A_copied_topic_that_is_denied_is_deferred_and_resumes_without_duplicates(bool isOnSource, AclOperation operation)
+    {
+        await using var secured = await MirroredCluster.StartAsync(
+            ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+            ("allow.everyone.if.no.acl.found", "true")
+        );
+        await using var open = await MirroredCluster.StartAsync();
+        var (source, target) = isOnSource ? (secured, open) : (open, secured);
+        await source.WriteAsync("secret", "1");
+        string[] clusters = ["--from", source.Servers, "--to", target.Servers];
+        await using (var first = RunningMirror.Migration(clusters))
+            await target.UntilCountAsync(first, "secret", 1);
+        await source.WriteAsync("secret", "2");
+        await source.WriteAsync("orders", "1");
+        (await secured.Admin.CreateAclsAsync([Acl(operation, AclPermissionType.Deny), Acl(AclOperation.All, AclPermissionType.Allow)])).ThrowIfAnyFailed();
+
+        await using var mirror = RunningMirror.Migration(clusters);
+        await mirror.UntilPrintedAsync("secret");
+        await target.UntilCountAsync(mirror, "orders", 1);
+        _ = await secured.Admin.DeleteAclsAsync([AclBindingFilter.Any]);
+
+        await target.UntilCountAsync(mirror, "secret", 2);
+        await mirror.StopAsync();
+        Assert.Equal(["1", "2"], await target.ValuesAsync("secret"));
+
+        static AclBinding Acl(AclOperation operation, AclPermissionType permission) =>
+            new(ResourceType.Topic, "secret", PatternType.Literal, "User:ANONYMOUS", "*", operation, permission);
+    }
 }

@@ -188,6 +188,16 @@ public sealed class PartitionComparisonTests
         }
     }
 
+    [Theory]
+    [InlineData(2, Timestamp + 1, "Behind")]
+    [InlineData(1, Timestamp + 1, "Different")]
+    [InlineData(2, Timestamp - 1, "Different")]
+    public async Task A_target_that_ends_before_the_start_of_the_source_is_behind(long start, long timestamp, string state)
+    {
+        var source = new PartitionLog(start, start + 1, new[] { Digest(start, "c", "3", timestamp) }.ToAsyncEnumerable());
+        Assert.Equal(state, $"{(await PartitionComparison.RunAsync(new PartitionPair(source, Log("a=1 b=2"), Keep, []))).State}");
+    }
+
     // Removes records up to a random point, as compaction or retention would, and adds random gaps.
     private static List<string> Clean(List<string> history, bool isCompacted, Random random)
     {

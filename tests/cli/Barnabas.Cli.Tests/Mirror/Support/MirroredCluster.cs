@@ -10,22 +10,28 @@ namespace Barnabas.Cli.Tests.Mirror.Support;
 /// <summary>A broker with helpers that write and read numbered text records.</summary>
 internal sealed class MirroredCluster : IAsyncDisposable
 {
-    private readonly TestBroker _broker;
+    private readonly IAsyncDisposable _broker;
     private readonly Dictionary<string, string> _client;
 
-    private MirroredCluster(TestBroker broker)
+    private MirroredCluster(IAsyncDisposable broker, string servers)
     {
-        _broker = broker;
+        (_broker, Servers) = (broker, servers);
         _client = new() { ["bootstrap.servers"] = Servers };
         Admin = new AdminClient(AdminClientOptions.Parse(_client));
     }
 
-    public string Servers => _broker.BootstrapServers;
+    public string Servers { get; }
 
     public AdminClient Admin { get; }
 
-    public static async Task<MirroredCluster> StartAsync(params (string Key, string Value)[] properties) =>
-        new(await TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = properties.ToDictionary() }));
+    public static async Task<MirroredCluster> StartAsync(params (string Key, string Value)[] properties)
+    {
+        var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = properties.ToDictionary() });
+        return new(broker, broker.BootstrapServers);
+    }
+
+    /// <summary>Takes ownership of a cluster with several nodes.</summary>
+    public static MirroredCluster Of(TestCluster cluster) => new(cluster, cluster.BootstrapServers);
 
     public static string[] Numbers(int from, int count) => [.. Enumerable.Range(from, count).Select(number => $"{number}")];
 

@@ -9,6 +9,11 @@ internal sealed record TopicSnapshot(string Name, Uuid Id, int PartitionCount, i
     public bool IsCompacted => Configs.GetValueOrDefault("cleanup.policy")?.Value?.Contains("compact", StringComparison.Ordinal) == true;
 
     public IEnumerable<TopicPartition> Partitions => Enumerable.Range(0, PartitionCount).Select(partition => new TopicPartition(Name, partition));
+
+    /// <summary>The numbers of the partitions that have no leader.</summary>
+    public IReadOnlySet<int> Offline { get; init; } = new HashSet<int>();
+
+    public IEnumerable<TopicPartition> OnlinePartitions => Partitions.Where(partition => !Offline.Contains(partition.Partition));
 }
 
 /// <summary>The log start offset, the last stable offset and the high watermark of a partition.</summary>
@@ -30,4 +35,8 @@ internal sealed record ClusterSnapshot(
     IReadOnlyDictionary<string, TopicSnapshot> Topics,
     IReadOnlyDictionary<TopicPartition, OffsetRange> Offsets,
     IReadOnlyDictionary<string, GroupSnapshot> Groups
-);
+)
+{
+    /// <summary>The partitions whose offsets could not be listed.</summary>
+    public IEnumerable<TopicPartition> Unavailable => Topics.Values.SelectMany(topic => topic.Partitions).Except(Offsets.Keys);
+}

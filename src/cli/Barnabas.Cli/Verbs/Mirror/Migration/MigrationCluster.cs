@@ -9,7 +9,7 @@ using Barnabas.Protocol.Acls;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration;
 
-/// <summary>The source or the target of a migration. Its methods only read, and throw rather than return a partial result.</summary>
+/// <summary>The source or the target of a migration. Its methods only read.</summary>
 internal sealed class MigrationCluster : IAsyncDisposable
 {
     private MigrationCluster(IReadOnlyDictionary<string, string> properties, ClientEnvironment environment, AdminClient admin, ClusterDescription description)
@@ -104,12 +104,12 @@ internal sealed class MigrationCluster : IAsyncDisposable
 
     /// <summary>Describes the selected topics, except for those that are deleted meanwhile.</summary>
     public async Task<Dictionary<string, TopicSnapshot>> ReadTopicsAsync(Func<string, bool> isSelected, CancellationToken stop) =>
-        (await ReadAuthorizedTopicsAsync(isSelected, maySkip: _ => false, stop)).Topics;
+        (await ReadAuthorizedTopicsAsync(isSelected, maySkip: false, stop)).Topics;
 
-    /// <summary>Like <see cref="ReadTopicsAsync"/>, but lists a denied topic instead of throwing if <paramref name="maySkip"/> accepts it.</summary>
+    /// <summary>Like <see cref="ReadTopicsAsync"/>, but lists a denied topic instead of throwing if <paramref name="maySkip"/> is true.</summary>
     public async Task<(Dictionary<string, TopicSnapshot> Topics, List<string> Denied)> ReadAuthorizedTopicsAsync(
         Func<string, bool> isSelected,
-        Func<string, bool> maySkip,
+        bool maySkip,
         CancellationToken stop
     )
     {
@@ -126,7 +126,7 @@ internal sealed class MigrationCluster : IAsyncDisposable
             var error = (description.Error ?? entries.Error)?.ErrorCode;
             if (error == ErrorCode.UnknownTopicOrPartition)
                 continue;
-            if (error == ErrorCode.TopicAuthorizationFailed && maySkip(name))
+            if (error == ErrorCode.TopicAuthorizationFailed && maySkip)
             {
                 denied.Add(name);
                 continue;
@@ -134,35 +134,29 @@ internal sealed class MigrationCluster : IAsyncDisposable
 
             var partitions = Require(description, $"describe topic {name}").Partitions;
             var values = Require(entries, $"describe the configuration of topic {name}").ToDictionary(entry => entry.Name);
-            topics[name] = new TopicSnapshot(name, description.Value.TopicId, partitions.Count, partitions.Min(partition => partition.Replicas.Count), values);
+            topics[name] = new TopicSnapshot(name, description.Value.TopicId, partitions.Count, partitions.Min(partition => partition.Replicas.Count), values)
+            {
+                Offline = partitions.Where(partition => partition.Leader is null).Select(partition => partition.Partition).ToHashSet(),
+            };
         }
 
         return (topics, denied);
     }
 
-    public async Task<Dictionary<TopicPartition, OffsetRange>> ReadOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken stop)
-    {
-        var all = partitions.ToList();
-        if (all.Count == 0)
-            return [];
-        var starts = await ListAsync(OffsetSpec.Earliest, IsolationLevel.ReadUncommitted);
-        var stable = await ListAsync(OffsetSpec.Latest, IsolationLevel.ReadCommitted);
-        var ends = await ListAsync(OffsetSpec.Latest, IsolationLevel.ReadUncommitted);
-        return all.ToDictionary(partition => partition, partition => new OffsetRange(starts[partition], stable[partition], ends[partition]));
+    /// <summary>Lists the offsets of one partition, and waits for its leader if necessary.</summary>
+    public async Task<OffsetRange> ReadOffsetsAsync(TopicPartition partition, CancellationToken stop) =>
+        (await ListRangesAsync([partition], isRequired: true, stop))[partition];
 
-        async Task<Dictionary<TopicPartition, long>> ListAsync(OffsetSpec spec, IsolationLevel isolation) =>
-            (await Admin.ListOffsetsAsync(all.ToDictionary(partition => partition, _ => spec), isolation, cancellationToken: stop)).ToDictionary(
-                result => result.Key,
-                result => Require(result.Value, $"list the offsets of {result.Key}").Offset
-            );
-    }
+    /// <summary>Lists the offsets of topics. The result omits the partitions that are offline, deleted or denied.</summary>
+    public Task<Dictionary<TopicPartition, OffsetRange>> ReadAvailableOffsetsAsync(IEnumerable<TopicSnapshot> topics, CancellationToken stop) =>
+        ListRangesAsync(topics.SelectMany(topic => topic.OnlinePartitions), isRequired: false, stop);
 
     public async Task<ClusterSnapshot> ReadAsync(MigrationScope scope, CancellationToken stop)
     {
         // Groups come first, so that their offsets are not beyond the partitions' end offsets.
         var groups = await ReadGroupsAsync(scope, stop);
         var topics = await ReadTopicsAsync(scope.HasTopic, stop);
-        return new ClusterSnapshot(topics, await ReadOffsetsAsync(topics.Values.SelectMany(topic => topic.Partitions), stop), groups);
+        return new ClusterSnapshot(topics, await ReadAvailableOffsetsAsync(topics.Values, stop), groups);
     }
 
     /// <summary>Returns the value of an outcome, or throws an error that names the action and the cluster.</summary>
@@ -172,6 +166,25 @@ internal sealed class MigrationCluster : IAsyncDisposable
     public static bool IsShareGroup(GroupListing group) => IsOfType(group, "share");
 
     public ValueTask DisposeAsync() => Admin.DisposeAsync();
+
+    private async Task<Dictionary<TopicPartition, OffsetRange>> ListRangesAsync(IEnumerable<TopicPartition> partitions, bool isRequired, CancellationToken stop)
+    {
+        var starts = await ListAsync(partitions, OffsetSpec.Earliest, IsolationLevel.ReadUncommitted);
+        var stable = await ListAsync(starts.Keys, OffsetSpec.Latest, IsolationLevel.ReadCommitted);
+        var ends = await ListAsync(stable.Keys, OffsetSpec.Latest, IsolationLevel.ReadUncommitted);
+        return ends.ToDictionary(end => end.Key, end => new OffsetRange(starts[end.Key], stable[end.Key], end.Value));
+
+        async Task<Dictionary<TopicPartition, long>> ListAsync(IEnumerable<TopicPartition> keys, OffsetSpec spec, IsolationLevel isolation)
+        {
+            var specs = keys.ToDictionary(partition => partition, _ => spec);
+            if (specs.Count == 0)
+                return [];
+            var listed = await Admin.ListOffsetsAsync(specs, isolation, isRequired ? null : ClusterAdmin.LookupTimeout, stop);
+            return listed
+                .Where(result => isRequired || result.Value.IsSuccess)
+                .ToDictionary(result => result.Key, result => Require(result.Value, $"list the offsets of {result.Key}").Offset);
+        }
+    }
 
     private async Task<Dictionary<string, GroupSnapshot>> ReadGroupsAsync(MigrationScope scope, CancellationToken stop)
     {

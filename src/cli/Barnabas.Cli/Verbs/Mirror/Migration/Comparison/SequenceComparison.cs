@@ -47,6 +47,8 @@ internal static class SequenceComparison
             var (original, copy) = (source.Current, target.Current);
             if (!original.IsCopiedBy(copy))
             {
+                if (matched == 0 && await EndsBeforeAsync(target, original, pair.Source.Start))
+                    return (new(ContentState.Behind, 0, $"from source offset {original.Offset}, and the source has deleted all earlier records"), 0, 0);
                 var part = original.Content == copy.Content ? "timestamp" : "record";
                 return (new(ContentState.Different, matched, $"the {part} at source offset {original.Offset} differs from target offset {copy.Offset}"), 0, 0);
             }
@@ -75,6 +77,18 @@ internal static class SequenceComparison
             GroupProblems = groups.Problems(),
         };
         return (equal, 0, 0);
+    }
+
+    // The logs do not overlap if the target's records are all older than the source's first, and the source has deleted at least as many.
+    private static async Task<bool> EndsBeforeAsync(IAsyncEnumerator<RecordDigest> target, RecordDigest first, long sourceStart)
+    {
+        for (var count = 1L; count <= sourceStart && target.Current.Timestamp < first.Timestamp; count++)
+        {
+            if (!await target.MoveNextAsync())
+                return true;
+        }
+
+        return false;
     }
 
     // Counts the current record and the following ones. The count matters only if the other log has been truncated.

@@ -43,7 +43,7 @@ internal sealed class MigrationLedger(MigrationCluster origin, MigrationCluster 
         if (_consumer is null && !(await destination.Admin.ListTopicsAsync(cancellationToken: stop)).Any(topic => topic.Name == Topic))
             return;
         var partition = new TopicPartition(Topic, 0);
-        var range = (await destination.ReadOffsetsAsync([partition], stop))[partition];
+        var range = await destination.ReadOffsetsAsync(partition, stop);
         _consumer ??= destination.CreateConsumer();
         _position = Math.Max(_position, range.Start);
         if (_position >= range.End)
@@ -86,15 +86,14 @@ internal sealed class MigrationLedger(MigrationCluster origin, MigrationCluster 
 
     public async Task WriteAsync(IReadOnlyDictionary<string, TopicClaim> claims, CancellationToken stop)
     {
-        await WriteAsync(
-            [.. claims.Select(claim => (ClaimPrefix + claim.Key, $"{claim.Value.SourceId} {claim.Value.TargetId} {claim.Value.Generation}"))],
-            stop
-        );
+        await WriteAsync([.. claims.Select(claim => (ClaimPrefix + claim.Key, Format(claim.Value)))], stop);
         foreach (var (topic, claim) in claims)
             _claims[topic] = claim;
     }
 
     public ValueTask DisposeAsync() => _consumer?.DisposeAsync() ?? ValueTask.CompletedTask;
+
+    private static string Format(TopicClaim claim) => $"{claim.SourceId} {claim.TargetId} {claim.Generation} {claim.WasUnused}";
 
     private async Task WriteAsync(List<(string Key, string Value)> records, CancellationToken stop)
     {
@@ -114,12 +113,17 @@ internal sealed class MigrationLedger(MigrationCluster origin, MigrationCluster 
         var key = Encoding.UTF8.GetString(record.Key ?? []);
         try
         {
-            if (Encoding.UTF8.GetString(record.Value ?? []).Split(' ') is not [var first, var second, var third, ..])
+            if (Encoding.UTF8.GetString(record.Value ?? []).Split(' ') is not [var first, var second, var third, .. var rest])
                 throw new FormatException("It has fewer than three fields.");
             if (key == RunKey)
                 Run = new(first, int.Parse(second, CultureInfo.InvariantCulture), bool.Parse(third));
             else if (key.StartsWith(ClaimPrefix, StringComparison.Ordinal))
-                _claims[key[ClaimPrefix.Length..]] = new(Uuid.Parse(first), Uuid.Parse(second), int.Parse(third, CultureInfo.InvariantCulture));
+                _claims[key[ClaimPrefix.Length..]] = new(
+                    Uuid.Parse(first),
+                    Uuid.Parse(second),
+                    int.Parse(third, CultureInfo.InvariantCulture),
+                    rest is [var fourth, ..] && bool.Parse(fourth)
+                );
         }
         catch (Exception error) when (error is FormatException or OverflowException or ArgumentException)
         {

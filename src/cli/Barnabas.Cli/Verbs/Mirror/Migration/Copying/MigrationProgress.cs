@@ -13,7 +13,7 @@ internal sealed class MigrationProgress(VerbContext context, StatusLine status)
     // WatchAsync writes while its operation runs.
     private readonly Lock _gate = new();
     private Dictionary<TopicPartition, long>? _positions;
-    private IReadOnlyList<string> _denied = [];
+    private IReadOnlyList<(string Topic, string Reason)> _deferred = [];
     private long _measuredAt;
     private long _copied;
     private string? _printed;
@@ -32,17 +32,23 @@ internal sealed class MigrationProgress(VerbContext context, StatusLine status)
     }
 
     /// <summary>Prints a warning for each topic that the previous call did not list.</summary>
-    public void ReportDenied(IReadOnlyList<string> topics)
+    public void ReportDeferred(IReadOnlyList<(string Topic, string Reason)> topics)
     {
-        foreach (var topic in topics.Except(_denied))
-            Print($"Skipped topic {topic}: not authorized. Grant Read and DescribeConfigs on the source, or leave it out with --exclude-topics.");
-        _denied = topics;
+        foreach (var (topic, reason) in topics.Except(_deferred))
+            Print($"Skipped topic {topic}: {reason}, or leave it out with --exclude-topics.");
+        _deferred = topics;
     }
 
-    /// <param name="source">The source's partitions.</param>
+    /// <param name="source">The source's available partitions.</param>
     /// <param name="stored">The source offsets up to which records are copied.</param>
-    /// <param name="warnings">The number of skipped topics, and of connectors and tasks that report a problem.</param>
-    public void Update(IReadOnlyDictionary<TopicPartition, OffsetRange> source, IReadOnlyDictionary<TopicPartition, long> stored, int warnings)
+    /// <param name="warnings">The number of connectors and tasks that report a problem.</param>
+    /// <param name="unavailable">The partitions and topics that cannot be copied now.</param>
+    public void Update(
+        IReadOnlyDictionary<TopicPartition, OffsetRange> source,
+        IReadOnlyDictionary<TopicPartition, long> stored,
+        int warnings,
+        IReadOnlyList<string> unavailable
+    )
     {
         var positions = source.ToDictionary(range => range.Key, range => Math.Max(range.Value.Start, stored.GetValueOrDefault(range.Key)));
         var lag = source.Sum(range => Math.Max(0, range.Value.Stable - positions[range.Key]));
@@ -50,12 +56,18 @@ internal sealed class MigrationProgress(VerbContext context, StatusLine status)
             ? 0
             : stored.Keys.Where(source.ContainsKey).Sum(key => Math.Max(0, stored[key] - last.GetValueOrDefault(key, source[key].Start)));
         var rate = _positions is null ? 0 : advance / context.Time.GetElapsedTime(_measuredAt).TotalSeconds;
+
+        // An unavailable partition keeps its position, so that its earlier records are not counted again.
+        foreach (var (partition, position) in stored)
+            positions.TryAdd(partition, position);
         (_positions, _measuredAt, _copied) = (positions, context.Time.GetTimestamp(), _copied + advance);
         var topics = source.Keys.DistinctBy(partition => partition.Topic).Count();
+        var isCaughtUp = lag == 0 && unavailable.Count == 0;
         Show(
-            $"{(lag == 0 ? "Caught up" : "Copying")}: {Summaries.Count(topics, "topic")}, lag {lag:N0}, copied {_copied:N0} ({rate:N0}/s)"
-                + (warnings > 0 ? $", {Summaries.Count(warnings, "warning")}" : ""),
-            isCaughtUp: lag == 0
+            $"{(isCaughtUp ? "Caught up" : "Copying")}: {Summaries.Count(topics, "topic")}, lag {lag:N0}, copied {_copied:N0} ({rate:N0}/s)"
+                + (warnings > 0 ? $", {Summaries.Count(warnings, "warning")}" : "")
+                + (unavailable.Count > 0 ? $", waiting for {Summaries.Of(unavailable)}" : ""),
+            isCaughtUp
         );
     }
 

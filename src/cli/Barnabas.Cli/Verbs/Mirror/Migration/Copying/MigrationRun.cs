@@ -32,11 +32,11 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         await ledger.RefreshAsync(stop);
         await RequireNoReverseRunAsync(reverse, stop);
         var plan = await topics.PlanAsync(stop);
-        _progress.ReportDenied(plan.Denied);
-        if (plan.Sources.Count == 0 && plan.Denied.Count == 0 && options.Scope.Topics is not null)
+        _progress.ReportDeferred(plan.Deferred);
+        if (plan.Sources.Count == 0 && plan.Deferred.Count == 0 && options.Scope.Topics is not null)
             throw new VerbException($"No topic on {source.Address} matches --topics.");
         var settings = new FlowSettings(ledger.Alias, source.Properties, target.Properties, await target.CountBrokersAsync(stop), options.Tasks);
-        await using var moved = new MovedTopics(target, settings);
+        await using var moved = new MovedTopics(target, settings, ledger);
         await moved.CheckBeforeFencingAsync(plan, stop);
         MovedTopics.RequireRetentionKept(plan, options.Scope);
         await TakeOverAsync(ledger, settings, stop);
@@ -89,13 +89,16 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
 
         async Task RefreshAsync(MigrationFlow flow)
         {
-            await SuperviseAsync(ledger, flow, stop);
+            await RequireCurrentRunAsync(ledger, stop);
             var next = await topics.PlanAsync(stop);
-            _progress.ReportDenied(next.Denied);
+            _progress.ReportDeferred(next.Deferred);
             await moved.RequireNoneAsync(next, stop);
             plan = await topics.ApplyAsync(next, flow, stop);
             if (plan.New.Count > 0)
                 _progress.Print($"Added {Summaries.Count(plan.New.Count, "topic")}: {Summaries.Of(plan.New.Select(topic => topic.Name))}.");
+
+            // A task that restarted before the plan was applied would continue from its stored offset in a re-created target topic.
+            await SuperviseAsync(ledger, flow, stop);
             await ShowProgressAsync(plan, flow, stop);
         }
     }
@@ -172,13 +175,19 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
             : null;
     }
 
+    private async Task RequireCurrentRunAsync(MigrationLedger ledger, CancellationToken stop)
+    {
+        await ledger.RefreshAsync(stop);
+        if (ledger.Run?.Id != _run.Id)
+            throw new VerbException("Another barnabas mirror between the same clusters has taken over.");
+    }
+
     private async Task SuperviseAsync(MigrationLedger ledger, MigrationFlow flow, CancellationToken stop)
     {
         // A task that a later run has fenced must not be restarted, so the ledger is read after the statuses.
         var failed = flow.Statuses.Where(entry => entry.Status.State == RunState.Failed).ToList();
-        await ledger.RefreshAsync(stop);
-        if (ledger.Run?.Id != _run.Id)
-            throw new VerbException("Another barnabas mirror between the same clusters has taken over.");
+        if (failed.Count > 0)
+            await RequireCurrentRunAsync(ledger, stop);
         foreach (var (connector, subject, failure) in failed)
         {
             if (!_failures.ShouldRestart(subject, context.Time.GetElapsedTime(_begin)))
@@ -198,8 +207,14 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
     {
         // The positions are read first, so that the lag is never understated.
         var positions = await flow.ReadPositionsAsync(stop);
-        var ranges = await source.ReadOffsetsAsync(plan.Sources.SelectMany(topic => topic.Partitions), stop);
-        _progress.Update(ranges, positions, flow.Statuses.Count(entry => entry.Status.Trace is not null) + plan.Denied.Count);
+        var ranges = await source.ReadAvailableOffsetsAsync(plan.Sources, stop);
+        var unavailable = plan
+            .Sources.SelectMany(topic => topic.Partitions)
+            .Except(ranges.Keys)
+            .Select(partition => $"{partition} on the source")
+            .Concat(plan.Targets.Values.SelectMany(topic => topic.Partitions.Except(topic.OnlinePartitions)).Select(partition => $"{partition} on the target"))
+            .Concat(plan.Deferred.Select(deferred => $"topic {deferred.Topic}"));
+        _progress.Update(ranges, positions, flow.Statuses.Count(entry => entry.Status.Trace is not null), [.. unavailable]);
     }
 
     // Returns false if the target is not ready for producers.

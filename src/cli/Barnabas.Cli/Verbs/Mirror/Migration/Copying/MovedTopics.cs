@@ -15,11 +15,13 @@ internal sealed class MovedTopics : IAsyncDisposable
 {
     private static readonly TimeSpan UnfencedTimeout = TimeSpan.FromSeconds(10);
 
+    private readonly MigrationLedger _ledger;
     private readonly FlowSession _session;
     private readonly ExclusiveTarget _target;
 
-    public MovedTopics(MigrationCluster target, FlowSettings settings)
+    public MovedTopics(MigrationCluster target, FlowSettings settings, MigrationLedger ledger)
     {
+        _ledger = ledger;
         _session = new FlowSession(new FlowConfig(MirrorKeys.Source, settings.Source([], long.MaxValue)), target.Environment, _ => { }, NullLogger.Instance);
         _target = _session.Own(new ExclusiveTarget(_session));
     }
@@ -54,14 +56,14 @@ internal sealed class MovedTopics : IAsyncDisposable
         }
     }
 
-    /// <summary>Checks the topics that a plan resumes. <see cref="TopicReconciler"/> requires the others to be empty.</summary>
+    /// <summary>Checks the online partitions that a plan resumes. <see cref="TopicReconciler"/> requires the other topics to be empty.</summary>
     /// <exception cref="VerbException">Another producer has written to one of them.</exception>
     public async Task RequireNoneAsync(TopicPlan plan, CancellationToken stop)
     {
         var resumed = plan.Targets.Values.ExceptBy(plan.New.Select(topic => topic.Name), topic => topic.Name);
-        var partitions = resumed.SelectMany(topic => topic.Partitions, (topic, partition) => (partition, topic.Id)).ToDictionary();
-        var moved = (await _target.FindSharedAsync(partitions, stop)).Select(partition => partition.Topic).Distinct().Order(StringComparer.Ordinal).ToList();
-        if (moved.Count > 0)
+        var partitions = resumed.SelectMany(topic => topic.OnlinePartitions, (topic, partition) => (partition, topic.Id)).ToDictionary();
+        var tails = await _target.CheckAsync(partitions, stop);
+        if (TopicsWhere((_, tail) => tail == TargetTail.Shared) is { Count: > 0 } moved)
         {
             throw new VerbException(
                 $"Other producers have written to {Summaries.Count(moved.Count, "topic")} on the target: {Summaries.Of(moved)}. "
@@ -69,6 +71,21 @@ internal sealed class MovedTopics : IAsyncDisposable
                     + "If those records are not needed, delete the topic on the target to copy it from the beginning."
             );
         }
+
+        var emptied = TopicsWhere(
+            (topic, tail) => tail == TargetTail.DeletedAfterCopy || (tail == TargetTail.DeletedBeforeCopy && _ledger.Claims[topic].WasUnused)
+        );
+        if (emptied.Count > 0)
+        {
+            throw new VerbException(
+                $"Other producers may have written to {Summaries.Count(emptied.Count, "topic")} on the target: {Summaries.Of(emptied)}. "
+                    + "Offsets that the mirror did not commit have been deleted there. If such a topic has been cut over, leave it out with "
+                    + "--exclude-topics. Otherwise, delete the topic on the target to copy it from the beginning."
+            );
+        }
+
+        List<string> TopicsWhere(Func<string, TargetTail, bool> matches) =>
+            [.. tails.Where(pair => matches(pair.Key.Topic, pair.Value)).Select(pair => pair.Key.Topic).Distinct().Order(StringComparer.Ordinal)];
     }
 
     public ValueTask DisposeAsync() => _session.DisposeAsync();

@@ -13,6 +13,30 @@ internal sealed class TargetTopics(MigrationCluster target, CopyOptions options)
 {
     private static readonly TimeSpan PropagationTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>Of the topics that the target does not list, returns those that the user may not create, or that exist but are not visible.</summary>
+    public async Task<List<string>> FindInaccessibleAsync(IEnumerable<string> topics, CancellationToken stop)
+    {
+        List<string> inaccessible = [];
+        foreach (
+            var chunk in topics
+                .Select(name => new NewTopic
+                {
+                    Name = name,
+                    PartitionCount = 1,
+                    ReplicationFactor = 1,
+                })
+                .Chunk(50)
+        )
+        {
+            var outcomes = await target.Admin.CreateTopicsAsync(chunk, validateOnly: true, cancellationToken: stop);
+            inaccessible.AddRange(
+                outcomes.Keys.Where(name => outcomes[name].Error?.ErrorCode is ErrorCode.TopicAuthorizationFailed or ErrorCode.TopicAlreadyExists)
+            );
+        }
+
+        return inaccessible;
+    }
+
     /// <summary>Creates empty copies of source topics, and returns them once the brokers describe them.</summary>
     public async Task<Dictionary<string, TopicSnapshot>> CreateAsync(IReadOnlyList<TopicSnapshot> topics, CancellationToken stop)
     {

@@ -6,7 +6,8 @@ namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 /// <param name="SourceId">The source topic's ID, or zero if its cluster has no topic IDs.</param>
 /// <param name="TargetId">The target topic's ID, likewise.</param>
 /// <param name="Generation">Higher than that of the claim that the opposite direction had at the time.</param>
-internal sealed record TopicClaim(Uuid SourceId, Uuid TargetId, int Generation);
+/// <param name="WasUnused">Whether every target partition is known to have ended at offset 0.</param>
+internal sealed record TopicClaim(Uuid SourceId, Uuid TargetId, int Generation, bool WasUnused = false);
 
 /// <summary>Decides whether the mirror may write to a target topic, without I/O.</summary>
 internal static class TopicAdmission

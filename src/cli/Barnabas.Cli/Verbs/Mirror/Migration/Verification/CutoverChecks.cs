@@ -61,6 +61,14 @@ internal static class CutoverChecks
         return findings.OfType<Finding>();
     }
 
+    /// <summary>Checks that every partition was available in every snapshot of the source or the target. The other checks skip those that were not.</summary>
+    public static IEnumerable<Finding> OfAvailability(string role, params ClusterSnapshot[] snapshots)
+    {
+        var partitions = snapshots.SelectMany(snapshot => snapshot.Unavailable).Distinct();
+        var finding = ForPartitions($"{role}-unavailable", $"Partitions are unavailable on the {role}", partitions, "Restore their leaders, and verify again.");
+        return finding is null ? [] : [finding];
+    }
+
     /// <summary>Checks that no client has used the source between two snapshots.</summary>
     public static IEnumerable<Finding> OfSourceActivity(ClusterSnapshot before, ClusterSnapshot after)
     {

@@ -37,6 +37,8 @@ internal sealed class CutoverVerifier(MigrationCluster source, MigrationCluster 
         var (lastCopy, last) = (await target.ReadAsync(scope, stop), await source.ReadAsync(scope, stop));
         return new CutoverReport(
             [
+                .. CutoverChecks.OfAvailability("source", first, original, last),
+                .. CutoverChecks.OfAvailability("target", copy, lastCopy),
                 .. CutoverChecks.OfTargetActivity(copy, lastCopy, original),
                 .. CutoverChecks.OfSourceActivity(first, last),
                 .. CutoverChecks.OfMetadata(original, copy, scope),
@@ -81,8 +83,8 @@ internal sealed class CutoverVerifier(MigrationCluster source, MigrationCluster 
                     catch (OffsetOutOfRangeException) when (attempt < MaxAttempts)
                     {
                         // Retention has advanced since the snapshot.
-                        sourceRange = sourceRange with { Start = (await source.ReadOffsetsAsync([partition], token))[partition].Start };
-                        targetRange = targetRange with { Start = (await target.ReadOffsetsAsync([partition], token))[partition].Start };
+                        sourceRange = sourceRange with { Start = (await source.ReadOffsetsAsync(partition, token)).Start };
+                        targetRange = targetRange with { Start = (await target.ReadOffsetsAsync(partition, token)).Start };
                     }
                 }
             }
