@@ -8,7 +8,7 @@ namespace Barnabas.Registry;
 internal sealed class RegistrySettings(IReadOnlyDictionary<string, string> properties)
 {
     // Instances never connect to each other, and errors never include stack traces. Nearly every existing file has some of these keys.
-    private static readonly string[] Unneeded = ["host.name", "host.port", "debug", "inter.instance.protocol", "schema.registry.inter.instance.protocol"];
+    private static readonly string[] Unneeded = ["host.port", "debug", "inter.instance.protocol", "schema.registry.inter.instance.protocol"];
 
     private static readonly string[] SecurityWords = ["auth", "extension", "initializor", "ssl.client"];
 

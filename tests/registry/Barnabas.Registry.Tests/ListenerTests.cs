@@ -10,13 +10,17 @@ namespace Barnabas.Registry.Tests;
 public sealed class ListenerTests
 {
     [Theory]
-    [InlineData("", "LOCALHOST:1 [::1]:2 127.0.0.1 app.localhost host.docker.internal", "rebound.example:8081 localhost.example 127.0.0.1.example")]
-    [InlineData("a.example, b.example", "localhost B.example:443", "c.example")]
+    [InlineData(
+        "",
+        "LOCALHOST:1 registry1:8081 [::1]:2 127.0.0.1 app.localhost host.docker.internal",
+        "rebound.example:8081 localhost.example 127.0.0.1.example"
+    )]
+    [InlineData("a.example, b.example", "localhost registry1 B.example:443", "c.example")]
     [InlineData("*", "any.example", "")]
     public async Task A_loopback_listener_accepts_only_known_host_names(string setting, string accepted, string rejected)
     {
         await using var broker = await TestBroker.StartAsync();
-        await using var api = await RegistryApi.StartAsync(broker, $"{HostPolicy.Key}={setting}");
+        await using var api = await RegistryApi.StartAsync(broker, $"{HostPolicy.Key}={setting}", "host.name=registry1");
         foreach (var host in $"{accepted} {rejected}".Trim().Split(' '))
         {
             api.Http.DefaultRequestHeaders.Host = host;

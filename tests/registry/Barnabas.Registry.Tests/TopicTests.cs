@@ -124,6 +124,21 @@ public sealed class TopicTests
 
         Assert.Equal(1, await api.RegisterAsync("s", """{"type":"int"}"""));
         Assert.Equal(["50002", "50002"], await Task.WhenAll(api.CallAsync("GET /schemas/ids/2"), api.CallAsync("DELETE /subjects/s")));
+        Assert.Equal("\"int\"", await api.CallAsync("GET /schemas/ids/1/schema?subject=other"));
+    }
+
+    [Fact]
+    public async Task A_new_id_in_another_context_resolves_by_subject_on_every_instance()
+    {
+        var ids = Enumerable.Range(1, 50).ToList();
+        await using var broker = await SchemasTopic.StartBrokerAsync([.. ids.Select(id => Schema($"old{id}", $$"""{"id":{{id}},"schema":"\"int\""}"""))]);
+        await using var writer = await StartAsync(broker);
+        await using var reader = await StartAsync(broker);
+        foreach (var name in ids.Select(id => $"new{id}"))
+        {
+            var id = await writer.RegisterAsync($":.eu:{name}", $$"""{"type":"fixed","name":"{{name}}","size":1}""");
+            Assert.Contains(name, await reader.CallAsync($"GET /schemas/ids/{id}/schema?subject={name}"));
+        }
     }
 
     [Fact]

@@ -32,7 +32,10 @@ internal sealed record RestOptions(
             ReadUsers(settings),
             ResponseHeaders.Parse(settings.Find(ResponseHeaders.Key) ?? ""),
             CorsPolicy.Of(settings.Find(CorsPolicy.OriginsKey) ?? "", settings.Find(CorsPolicy.MethodsKey) ?? ""),
-            HostPolicy.Parse(settings.List(HostPolicy.Key))
+            HostPolicy.Parse(settings.List(HostPolicy.Key)) with
+            {
+                AdvertisedHost = settings.Find("host.name"),
+            }
         );
     }
 

@@ -8,26 +8,41 @@ namespace Barnabas.Registry.Rest;
 /// <summary>The routes under <c>/schemas</c>.</summary>
 internal sealed class SchemaRoutes(SchemaStore store)
 {
+    // Short, because loaded schemas are still served while Kafka is unavailable.
+    private static readonly TimeSpan SubjectCatchUpTimeout = TimeSpan.FromSeconds(1);
+
     private readonly SchemaTable _table = store.State.Schemas;
 
     public void Map(RouteTable routes)
     {
-        routes.Get("/schemas/ids/{id}", store.Query(request => Describe(request, ById(request))));
-        routes.Get("/schemas/ids/{id}/schema", store.Query(request => request.Format(_table, ById(request)).Utf8Text));
-        routes.Get("/schemas/ids/{id}/subjects", store.Query(request => Responses.Strings(request.Page(Uses(request).Select(use => use.Subject).Distinct()))));
-        routes.Get("/schemas/ids/{id}/versions", store.Query(ListVersions));
+        routes.Get("/schemas/ids/{id}", QueryById(request => Describe(request, ById(request))));
+        routes.Get("/schemas/ids/{id}/schema", QueryById(request => request.Format(_table, ById(request)).Utf8Text));
+        routes.Get("/schemas/ids/{id}/subjects", QueryById(request => Responses.Strings(request.Page(Uses(request).Select(use => use.Subject).Distinct()))));
+        routes.Get("/schemas/ids/{id}/versions", QueryById(ListVersions));
         routes.Get("/schemas/guids/{guid}", store.Query(DescribeByGuid));
         routes.Get("/schemas/guids/{guid}/ids", store.Query(ListIds));
         routes.Get("/schemas/types", store.Query(_ => Responses.Strings([SchemaContent.Json, SchemaContent.Protobuf, SchemaContent.Avro])));
         routes.Get("/schemas", ListAsync);
     }
 
+    private static (string Context, string Name) SubjectHint(RestContext request) => SubjectNames.Split(request.Qualify(request.QueryValue("subject") ?? ""));
+
+    // If the ID belongs only to other subjects, another instance may just have assigned it to the caller's subject in a different context.
+    private Func<RestContext, Task> QueryById(Func<RestContext, byte[]> read) =>
+        async request =>
+        {
+            var found = await store.ReadAsync(() => ById(request));
+            if (SubjectHint(request) is (SubjectNames.DefaultContext, { Length: > 0 } name) && SubjectNames.Split(found.Subject).Name != name)
+                await store.TryCatchUpAsync(SubjectCatchUpTimeout);
+            request.Response.Body = read(request);
+        };
+
     private SchemaVersion ById(RestContext request)
     {
         var text = request.Parameter("id");
         if (!int.TryParse(text, out var id))
             throw new Web.HttpException(404, "HTTP 404 Not Found");
-        var (context, name) = SubjectNames.Split(request.Qualify(request.QueryValue("subject") ?? ""));
+        var (context, name) = SubjectHint(request);
         var found = _table.FindById(context, id);
 
         // A deserializer sends its subject without a context. The context in which that subject has the ID takes precedence.

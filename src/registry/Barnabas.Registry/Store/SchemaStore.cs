@@ -87,14 +87,22 @@ internal sealed class SchemaStore : IAsyncDisposable
     /// <summary>Waits until the state contains the writes that other instances have acknowledged.</summary>
     public async Task CatchUpAsync()
     {
-        using var timeout = new CancellationTokenSource(CatchUpTimeout, _time);
+        if (!await TryCatchUpAsync(CatchUpTimeout))
+            throw RegistryException.TimedOut($"Timed out reading the topic {_options.Topic}. Until Kafka is available, only loaded schemas are served.");
+    }
+
+    /// <summary>Like <see cref="CatchUpAsync"/>, but returns false on a timeout.</summary>
+    public async Task<bool> TryCatchUpAsync(TimeSpan limit)
+    {
+        using var timeout = new CancellationTokenSource(limit, _time);
         try
         {
             await _reader.ReadAvailableAsync(timeout.Token);
+            return true;
         }
         catch (Exception) when (timeout.IsCancellationRequested)
         {
-            throw RegistryException.TimedOut($"Timed out reading the topic {_options.Topic}. Until Kafka is available, only loaded schemas are served.");
+            return false;
         }
     }
 
