@@ -41,6 +41,17 @@ public sealed class AvroConverterTests() : ConverterTest("AvroConverter", Schema
         Assert.Contains(reason, (await Assert.ThrowsAsync<DataException>(() => written)).Message);
     }
 
+    [Theory]
+    [InlineData("time-micros")]
+    [InlineData("timestamp-nanos")]
+    [InlineData("local-timestamp-micros")]
+    public async Task A_time_that_is_read_as_int64_retains_its_unit(string type)
+    {
+        var read = await ReadAsync(await FrameAsync("['null',{'type':'long','logicalType':'" + type + "'}]", [2, 2]));
+        Assert.Equal(1L, read.Value);
+        Assert.Equal(type, read.Schema!.Parameters["logicalType"]);
+    }
+
     [Fact]
     public async Task Duplicate_map_keys_are_rejected()
     {

@@ -56,6 +56,11 @@ public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConver
         "{'n':1}",
         "Struct{1=Struct{n=1}}"
     )]
+    [InlineData(
+        "{'oneOf':[{'properties':{'m':{'items':{'type':'integer'}}},'additionalProperties':false},{'properties':{'m':{},'e':{'type':'string'}}}]}",
+        "{'m':[1,2],'e':'x'}",
+        "Struct{1=Struct{m=[1,2],e=x}}"
+    )]
     [InlineData("true", "[1]", "[1]")]
     public async Task A_handwritten_schema_is_read(string property, string value, string expected)
     {
@@ -216,6 +221,7 @@ public sealed class JsonSchemaConverterTests() : ConverterTest("JsonSchemaConver
 
     [Theory]
     [InlineData("{'properties':{'a':{}}}", "{'a':1,'b':2}", "ignore.undeclared.fields=true")]
+    [InlineData("{'oneOf':[{'type':'string'},{'properties':{'a':{}}}]}", "{'a':1,'b':2}", "ignore.undeclared.fields=true")]
     [InlineData("{'type':'number'}", "9007199254740993", "allow.number.rounding=true")]
     [InlineData("{}", "{'a':[18446744073709551615]}", "allow.number.rounding=true")]
     public async Task A_lossy_read_requires_a_setting(string schema, string json, string setting)

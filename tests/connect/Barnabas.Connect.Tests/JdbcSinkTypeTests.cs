@@ -115,6 +115,10 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
         ("timestamptz", Debezium("MicroTimestamp"), 1_720_094_400_000_001L, "2024-07-04 12:00:00.000001+00"),
         ("timestamp", Debezium("NanoTimestamp"), 1_720_094_400_000_001_000L, "2024-07-04 08:00:00.000001"),
         ("bigint", Debezium("MicroTimestamp"), 5L, "5"),
+        ("time", Avro("time-micros"), 45_296_000_001L, "12:34:56.000001"),
+        ("timestamptz", Avro("timestamp-micros"), 1_720_094_400_000_001L, "2024-07-04 12:00:00.000001+00"),
+        ("timestamptz", Avro("local-timestamp-nanos"), 1_720_094_400_000_001_000L, "2024-07-04 12:00:00.000001+00"),
+        ("bigint", Avro("timestamp-micros"), 5L, "5"),
         ("timestamptz", LogicalTypes.TimestampSchema, Noon, "2024-07-04 12:00:00.5+00"),
         ("timestamptz", LogicalTypes.DateSchema, Noon.Date, "2024-07-04 04:00:00+00"),
         ("timestamptz", Schema.String, "-infinity", "-infinity"),
@@ -188,7 +192,7 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
             url,
             isTolerant: false,
             ("auto.create", "true"),
-            ("timestamp.fields.list", "a,b,c"),
+            ("timestamp.fields.list", "a,b,c,e"),
             ("timestamp.precision.mode", precision)
         );
         await sink.PutAsync(
@@ -197,10 +201,14 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
                 ("a", Schema.Int64, count),
                 ("b", Schema.OptionalString, count.ToString(CultureInfo.InvariantCulture)),
                 ("c", Schema.OptionalInt64, null),
-                ("d", Schema.Int64, 1L)
+                ("d", Schema.Int64, 1L),
+                ("e", Avro("local-timestamp-millis"), 1000L)
             )
         );
-        Assert.Equal("(\"2024-07-04 12:00:00.123456\",\"2024-07-04 12:00:00.123456\",,1)", await PostgreSql.QueryAsync(database, "select t::text from t"));
+        Assert.Equal(
+            "(\"2024-07-04 12:00:00.123456\",\"2024-07-04 12:00:00.123456\",,1,\"1970-01-01 00:00:01\")",
+            await PostgreSql.QueryAsync(database, "select t::text from t")
+        );
     }
 
     [Fact]
@@ -234,6 +242,8 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
         var config = new JdbcSinkConfig(new Dictionary<string, string> { ["connection.url"] = "jdbc:postgresql://db/shop", ["db.timezone"] = zone });
         Assert.Equal($"'{shown}'", DialectCatalog.Create(config.Values).Sink.Literal(Noon, LogicalTypes.TimestampSchema));
     }
+
+    private static Schema Avro(string logicalType) => SchemaBuilder.OfType(SchemaType.Int64).Parameter("logicalType", logicalType).Build();
 
     private static Schema Debezium(string type) => SchemaBuilder.OfType(SchemaType.Int64).Named("io.debezium.time." + type).Build();
 

@@ -15,22 +15,25 @@ internal static class EpochTime
 
     /// <summary>
     /// Interprets a number for a temporal column and returns the time and its logical type, or null if it is not a time. An unnamed schema uses the units of
-    /// Connect's Date, Time and Timestamp; a Debezium schema name specifies its unit.
+    /// Connect's Date, Time and Timestamp; a Debezium schema name or an Avro logical type specifies its unit.
     /// </summary>
     /// <exception cref="OverflowException">The value is outside the range of DateTime.</exception>
-    public static (DateTime Time, string LogicalType)? Of(object value, string? schema, string column) =>
-        (value, schema) switch
+    public static (DateTime Time, string LogicalType)? Of(object value, Schema? schema, string column) =>
+        (value, AvroTypeOf(schema) ?? schema?.Name) switch
         {
             (int days, _) when column == "date" => (OfTicks((Int128)days * TimeSpan.TicksPerDay), LogicalTypes.Date),
             (int milliseconds, _) when column is "time" or "timetz" => (OfTicks((Int128)milliseconds * TimeSpan.TicksPerMillisecond), LogicalTypes.Time),
             (long, _) when column is not ("timestamp" or "timestamptz" or "date" or "time" or "timetz") => null,
-            (long count, Debezium + "MicroTime") => (OfMicroseconds(count), LogicalTypes.Time),
+            (long count, Debezium + "MicroTime" or "time-micros") => (OfMicroseconds(count), LogicalTypes.Time),
             (long count, Debezium + "NanoTime") => (OfNanoseconds(count), LogicalTypes.Time),
-            (long count, Debezium + "MicroTimestamp") => (OfMicroseconds(count), LogicalTypes.Timestamp),
-            (long count, Debezium + "NanoTimestamp") => (OfNanoseconds(count), LogicalTypes.Timestamp),
+            (long count, Debezium + "MicroTimestamp" or "timestamp-micros" or "local-timestamp-micros") => (OfMicroseconds(count), LogicalTypes.Timestamp),
+            (long count, Debezium + "NanoTimestamp" or "timestamp-nanos" or "local-timestamp-nanos") => (OfNanoseconds(count), LogicalTypes.Timestamp),
             (long milliseconds, _) => (OfTicks((Int128)milliseconds * TimeSpan.TicksPerMillisecond), LogicalTypes.Timestamp),
             _ => null,
         };
+
+    /// <summary>Returns the logical type that AvroConverter recorded for an int64, or null if there is none.</summary>
+    public static string? AvroTypeOf(Schema? schema) => schema?.Parameters.GetValueOrDefault("logicalType");
 
     private static DateTime OfTicks(Int128 sinceEpoch)
     {

@@ -122,7 +122,7 @@ internal sealed class MySqlValues(TimeZoneInfo zone, TimeSpan sessionOffset)
         {
             DateTime given => (given, column.Schema.Name),
             string text => (ParseInstant(text), LogicalTypes.Timestamp),
-            _ => ((DateTime?, string?)?)EpochTime.Of(value, column.Schema.Name, type == "datetime" ? "timestamp" : type) ?? throw Mismatch(column),
+            _ => ((DateTime?, string?)?)EpochTime.Of(value, column.Schema, type == "datetime" ? "timestamp" : type) ?? throw Mismatch(column),
         };
         if (time is not { } instant)
             return MySqlText.AppendLiteral(sql, (string)value);

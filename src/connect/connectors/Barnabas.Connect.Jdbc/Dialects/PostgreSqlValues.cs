@@ -24,7 +24,7 @@ internal static class PostgreSqlValues
         {
             string text => text,
             byte[] bytes => "\\x" + Convert.ToHexString(bytes),
-            int or long when EpochTime.Of(value, schema?.Name, type) is var (time, logicalType) => Time(time, logicalType, type, zone),
+            int or long when EpochTime.Of(value, schema, type) is var (time, logicalType) => Time(time, logicalType, type, zone),
             IReadOnlyDictionary<object, object?> map when type == "hstore" => string.Join(
                 ',',
                 map.Select(pair => Pair(pair.Key, pair.Value, schema?.ValueSchema, zone))

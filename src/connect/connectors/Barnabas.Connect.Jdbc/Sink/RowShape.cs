@@ -139,6 +139,7 @@ internal sealed class RowShape
             {
                 null => null,
                 string digits => time(Int128.Parse(digits, CultureInfo.InvariantCulture)),
+                long count when EpochTime.AvroTypeOf(field.Schema) is not null => EpochTime.Of(count, field.Schema, "timestamp")?.Time,
                 var count => time((long)count),
             });
     }

@@ -20,6 +20,9 @@ internal sealed class ConfluentDialect : AvroDialect
     public const string InternalTypeProperty = "connect.internal.type";
     public const int DefaultPrecision = 64;
 
+    /// <summary>The Avro time type of an int64 for which Connect has no logical type. The JDBC sink reads the unit from it.</summary>
+    public const string LogicalTypeParameter = "logicalType";
+
     private const string Prefix = AvroSchemaWriter.DefaultNamespace + ".";
 
     public required bool HasMetadata { get; init; }

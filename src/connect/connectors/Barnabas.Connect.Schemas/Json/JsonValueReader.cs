@@ -99,13 +99,19 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
 
     private void RequireDeclared(JsonElement json, Func<string, bool> isDeclared)
     {
-        if (options.IgnoresUndeclared)
-            return;
+        if (!options.IgnoresUndeclared && FindUndeclared(json, isDeclared) is { } name)
+            throw LossChecks.Undeclared(name);
+    }
+
+    private static string? FindUndeclared(JsonElement json, Func<string, bool> isDeclared)
+    {
         foreach (var member in json.EnumerateObject())
         {
             if (member.Value.ValueKind != JsonValueKind.Null && !isDeclared(member.Name))
-                throw LossChecks.Undeclared(member.Name);
+                return member.Name;
         }
+
+        return null;
     }
 
     private Struct ReadStruct(JsonShape shape, JsonElement json)
@@ -150,7 +156,10 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
 
     private Struct ReadUnion(JsonShape shape, JsonElement json)
     {
-        var scores = shape.Parts.Select(branch => Score(branch, json)).ToList();
+        var scores = shape.Parts.Select(branch => Score(branch, json, allowsUndeclared: false)).ToList();
+        // Reading the closest branch then reports or drops the undeclared property.
+        if (scores.Max() == NoMatch)
+            scores = [.. shape.Parts.Select(branch => Score(branch, json, allowsUndeclared: true))];
         var score = scores.Max();
         var index = scores.IndexOf(score);
         if (score != NoMatch && json.ValueKind == JsonValueKind.Object && scores.LastIndexOf(score) != index)
@@ -167,7 +176,7 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
     }
 
     // Counts the JSON values that a shape would retain. A type that may round a number has a small penalty, which breaks a tie.
-    private long Score(JsonShape shape, JsonElement json)
+    private long Score(JsonShape shape, JsonElement json, bool allowsUndeclared)
     {
         CountValues(1);
         var scores = (shape.Schema.Type, json.ValueKind) switch
@@ -175,11 +184,12 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
             (_, JsonValueKind.Undefined) => shape.IsRequired ? [NoMatch] : null,
             (_, JsonValueKind.Null) => shape.Schema.IsOptional ? [] : [NoMatch],
             _ when shape.IsUntyped => [],
-            _ when shape.IsUnion => [shape.Parts.Max(branch => Score(branch, json))],
+            _ when shape.IsUnion => [shape.Parts.Max(branch => Score(branch, json, allowsUndeclared))],
             _ when !HasKind(shape.Schema, json) => [NoMatch],
-            (SchemaType.Struct, _) => shape.Schema.Fields.Select(field => Score(shape.Parts[field.Index], Member(json, field.Name))),
-            (SchemaType.Array, _) => json.EnumerateArray().Select(item => Score(shape.Parts[0], item)),
-            (SchemaType.Map, JsonValueKind.Object) => json.EnumerateObject().Select(member => Score(shape.Parts[1], member.Value)),
+            (SchemaType.Struct, _) when !allowsUndeclared && FindUndeclared(json, name => shape.Schema.Field(name) is not null) is not null => [NoMatch],
+            (SchemaType.Struct, _) => shape.Schema.Fields.Select(field => Score(shape.Parts[field.Index], Member(json, field.Name), allowsUndeclared)),
+            (SchemaType.Array, _) => json.EnumerateArray().Select(item => Score(shape.Parts[0], item, allowsUndeclared)),
+            (SchemaType.Map, JsonValueKind.Object) => json.EnumerateObject().Select(member => Score(shape.Parts[1], member.Value, allowsUndeclared)),
             _ => shape.Constants.Count == 0 || shape.Constants.Any(constant => JsonElement.DeepEquals(constant, json)) ? [] : [NoMatch],
         };
         var penalty = shape.Schema.Type switch
