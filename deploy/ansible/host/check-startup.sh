@@ -1,32 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# Runs the release's own startup validation in the service's environment. Sourced by check.sh, which sets the variables.
-
-# override_values KEY: prints the key's values in the unit's overrides. An empty value resets the list.
-override_values() {
-  local file
-  for file in "$unit".d/*.conf; do
-    [ ! -f "$file" ] || { config=$file config_lines; echo; }
-  done | sed -nE "s/\s+$//; s/^\s*$1\s*=\s*//p" | tac | sed '/^$/,$d' | tac
-}
-
-# Prints NAME=VALUE lines. Returns 1 if the service has credentials, specifiers or escapes that only systemd can resolve.
-service_environment() {
-  local values file status=0
-  [ -z "$(override_values '((Load|Set|Import)Credential\w*|(Pass|Unset)Environment)')" ] || status=1
-  values=$(override_values Environment)
-  [[ $values != *[%\\]* ]] || status=1
-  xargs -r printf '%s\n' <<< "$values" 2> /dev/null || status=1
-  while read -r file; do
-    [[ $file != -* || $file == *[%*?]* || -e ${file#-} ]] || continue
-    file=${file#-}
-    # The check runs as root, so it must not take variables such as LD_PRELOAD from another user.
-    if [ -z "$(find -L "$file" -maxdepth 0 -type f -user root ! -perm /022 2> /dev/null)" ]; then status=1; continue; fi
-    values=$(sed -nE "s/\s+$//; s/^\s*(\w+)\s*=\s*/\1=/; T; s/^(\w+=)([\"'])(.*)\2$/\1\3/; p" "$file")
-    if grep -qE "[\\]|^\w+=[\"']" <<< "$values"; then status=1; fi
-    echo "$values"
-  done < <(override_values EnvironmentFile)
-  return $status
-}
+# Runs the release's own startup validation in the service's environment. The caller sets release and config.
 
 # with_environment VARIABLES COMMAND...: the service does not inherit the caller's variables. Standard input keeps secrets out of the process list.
 with_environment() {

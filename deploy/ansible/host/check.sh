@@ -61,6 +61,8 @@ check_release_change() {
     done
   done < <(
     named_paths
+    environment_paths
+    override_values EnvironmentFile | sed 's/^-//'
     [ ! -f "${COMMAND_CONFIG-}" ] || { echo "$COMMAND_CONFIG"; config=$COMMAND_CONFIG named_paths; }
     # Dynamic settings can name these.
     find "$INSTALL_DIR/" -regextype posix-extended -regex '.*\.(jks|p12|pfx|pem|keytab|keystore|truststore)'

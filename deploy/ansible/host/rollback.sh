@@ -19,7 +19,8 @@ check_rollback() {
   local key
   [ -d "$previous_snapshot" ] || fail "The node has exited. Nothing was restored, because no running configuration was recorded."
   ! has_same_output "$previous_snapshot/config" config_lines ||
-    fail "The node has exited, although its configuration is unchanged. To return to an earlier release, install its archive."
+    fail "The node has exited, although its configuration is unchanged. Check the files that it names, and the unit's overrides." \
+      "To return to an earlier release, install its archive."
   for key in log.dirs log.dir metadata.log.dir node.id broker.id process.roles controller.quorum.{voters,bootstrap.servers} zookeeper.connect; do
     has_same_output "$previous_snapshot/config" config_list "$key" ||
       fail "The node has exited. The previous configuration, $previous_snapshot/config, was not restored, because reverting $key could lose data."
@@ -30,14 +31,37 @@ check_rollback() {
 # shellcheck source=/dev/null
 serves_after_rollback() { (. "$previous_snapshot/settings"; serves) || serves; }
 
+# Otherwise, status and the next installer run would use the client settings of the rejected listeners.
+restore_client_settings() {
+  local keys='^(ADDRESS|COMMAND_CONFIG)='
+  ! serves || return 0
+  { grep -vE "$keys" "$settings"; grep -E "$keys" "$previous_snapshot/settings"; } | install -m 644 /dev/stdin "$settings.new"
+  mv "$settings.new" "$settings"
+  cp "$settings" "$snapshot/settings"
+}
+
+# A rollback cannot repair a JAAS file or a key store, so these are validated while the node still runs.
+check_restart() {
+  check_named_files
+  release=$INSTALL_DIR check_startup
+}
+
+# Ctrl+C or a lost SSH session must not leave the node stopped. Writing to a closed terminal would fail.
+stop_and_start() {
+  trap 'exit 130' INT
+  (trap '' HUP INT; stop; start) > /dev/null
+  trap - INT
+  printf '%s\n' stopped started
+}
+
 # restart_or_roll_back NEW_CONFIGURATION: the argument is empty if the file was edited in place.
 # A node that runs without responding is left alone: it may be recovering its logs, or accepting records under the new settings.
 restart_or_roll_back() {
+  if is_running; then config=${1:-$config} check_restart; fi
   rm -rf "$previous_snapshot"
   if is_running_with_snapshot; then cp -a "$snapshot" "$previous_snapshot"; fi
   [ -z "$1" ] || replace_config "$1"
-  stop
-  start
+  stop_and_start
   if serves_or_exits serves; then rm -rf "$previous_snapshot"; return; fi
   check_rollback
   # Cancels systemd's automatic restart.
@@ -47,6 +71,7 @@ restart_or_roll_back() {
   echo "Restored the previous configuration. The rejected one is in $config.rejected." >&2
   start
   serves_or_exits serves_after_rollback || fail "The node has also exited with the previous configuration."
+  restore_client_settings
   rm -r "$previous_snapshot"
   fail "The node failed to start with the new configuration; the cause is above. It is running with the previous one again."
 }

@@ -9,7 +9,7 @@ public sealed class InstallerRollbackTests
         var output = await IsolatedShell.RunAsync(
             """
             mount -t tmpfs none /run
-            run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz > output 2>&1; }
+            run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz "$@" > output 2>&1; }
             expect() { grep -om 1 "$1" output || { cat output; exit 1; }; }
             config=/etc/barnabas.properties
             run; cp $config working
@@ -18,7 +18,9 @@ public sealed class InstallerRollbackTests
             { cat working; echo barnabas.metrics.listener=localhost:9093; } > broken
 
             cp broken $config
-            run || { expect 'failed to bind'; expect 'previous one again'; }
+            echo security.protocol=SSL > client
+            run --command-config client || { expect 'failed to bind'; expect 'previous one again'; }
+            barnabas-service status > output
             cmp working $config; cmp broken $config.rejected
             stat -c %a $config $config.rejected /var/lib/barnabas-service.snapshot | paste -sd ' '
             kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic orders --partition 0 --offset 0 --max-messages 1
@@ -39,5 +41,56 @@ public sealed class InstallerRollbackTests
             """
         );
         Assert.Equal("failed to bind\nprevious one again\n640 600 700\nkept\nreverting log.dirs\nNothing was restored\n", output);
+    }
+
+    [Fact]
+    public async Task Files_that_a_rollback_cannot_restore_are_checked_first_and_a_hangup_does_not_leave_the_node_stopped()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz > output
+            set -a; . /etc/default/barnabas-service; set +a
+            . /usr/local/lib/barnabas-service/common.sh
+            jaas=/opt/kafka/config/jaas.conf
+            echo 'KafkaServer { org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b"; };' | install -m 600 /dev/stdin $jaas
+            mkdir $unit.d; printf '[Service]\nEnvironment=KAFKA_OPTS=-Djava.security.auth.login.config=%s\n' $jaas > $unit.d/override.conf
+            barnabas-service restart-now 2>&1 | grep -o 'cannot read'
+            chmod 644 $jaas
+            mkdir next; $scripts/check.sh $PWD/next $config 2>&1 | grep -o 'inside the active release'
+            echo num.partitions=many >> $config
+            barnabas-service restart-now 2>&1 | grep -o 'was rejected'
+            sed -i s/=many/=3/ $config
+
+            # The suspended node keeps SIGTERM pending, so the hangup arrives during the shutdown.
+            pid=$(node_pids); kill -STOP $pid
+            setsid barnabas-service restart-now > output 2>&1 &
+            await /proc/$pid/status '^ShdPnd:.*4000$'
+            kill -HUP -- -$!; kill -CONT $pid
+            await $snapshot/config num.partitions=3
+            for _ in $(seq 600); do ! barnabas-service status > output || break; sleep 0.1; done
+            barnabas-service state
+            sed -i s/user_a/user_c/ $jaas; barnabas-service state
+            """
+        );
+        Assert.Equal("cannot read\ninside the active release\nwas rejected\ncurrent\noutdated\n", output);
+    }
+
+    [Fact]
+    public async Task A_package_upgrade_restarts_a_running_node_only_with_valid_settings()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            dpkg -i $packages/barnabas_*_amd64.deb > installed
+            mkdir -p /run/systemd/system
+            ln -s /bin/true /usr/local/bin/systemctl; ln -s /bin/echo /usr/local/bin/deb-systemd-invoke
+            upgrade() { sh ../deploy/debian/postinst configure 0.0.1 2>&1 | grep -oE '^restart|NOT restarted'; }
+            upgrade
+            echo num.partitions=many >> /etc/barnabas/server.properties
+            upgrade
+            """
+        );
+        Assert.Equal("restart\nNOT restarted\n", output);
     }
 }

@@ -13,11 +13,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Barnabas.Broker.Node;
 
 /// <summary>The validation that startup and <c>kafka-server-start --check</c> share. It writes nothing, so it is safe while the node is running.</summary>
-public static class StartupValidation
+internal static class StartupValidation
 {
     /// <summary>Runs before a node opens its log directories. Every check that needs neither the metadata log nor another node belongs here.</summary>
     /// <exception cref="ConfigException">The node cannot start with this configuration.</exception>
-    internal static async Task RunAsync(BrokerConfig config, NodeEnvironment environment, ILogger logger)
+    public static async Task RunAsync(BrokerConfig config, NodeEnvironment environment, ILogger logger)
     {
         if (config.IsBroker)
             TieredStorageCheck.Run(config, environment.Disk, MetadataImage.Empty);
