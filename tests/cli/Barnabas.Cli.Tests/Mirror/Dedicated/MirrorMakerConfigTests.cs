@@ -108,6 +108,29 @@ public sealed class MirrorMakerConfigTests
         Assert.DoesNotContain(worker.Connectors.Values.SelectMany(values => values!.Values), value => value.Contains("s3cret", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("A.ssl.keystore.password")]
+    [InlineData("B.ssl.truststore.password")]
+    [InlineData("ssl.key.password")]
+    public void A_TLS_password_can_use_only_a_declared_provider_and_is_stored_unresolved(string key)
+    {
+        using var secrets = new TemporaryFile("password=s3cret");
+        var setting = $"{key}=${{file:{secrets.Path}:password}}";
+
+        var worker = Plan(Parse(setting, "config.providers=file", "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider"))[0];
+
+        Assert.DoesNotContain("s3cret", worker.Connectors[MirrorMakerKeys.SourceConnector]!.Values);
+        Assert.Contains("not listed in config.providers", Assert.Throws<ConfigException>(() => Plan(Parse(setting))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_exempted_password_may_look_like_a_placeholder()
+    {
+        var worker = Plan(Parse("emit.heartbeats.enabled=false", "A.ssl.key.password=${text}", "barnabas.unchecked.security.keys=ssl.key.password"))[0];
+
+        Assert.Equal("${text}", worker.Connectors[MirrorMakerKeys.SourceConnector]!["source.cluster.ssl.key.password"]);
+    }
+
     private static MirrorMakerConfig Parse(params string[] lines)
     {
         using var file = new TemporaryFile(string.Join('\n', [.. Basis, .. lines]));

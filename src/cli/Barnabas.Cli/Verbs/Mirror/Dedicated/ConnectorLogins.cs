@@ -1,4 +1,6 @@
 using Barnabas.Configuration;
+using Barnabas.Configuration.Providers;
+using Barnabas.Configuration.Security;
 using Barnabas.Server.Jvm;
 using static Barnabas.Cli.Verbs.Mirror.Dedicated.MirrorMakerKeys;
 
@@ -13,10 +15,13 @@ internal static class ConnectorLogins
     {
         var logins = new Dictionary<string, string>();
         var connector = config.ConnectorProperties(flow, SourceConnector);
+
+        // The worker resolves the connectors' variables, so its declarations decide whether a password is a placeholder.
+        var declarations = config.WorkerProperties(flow).Where(pair => pair.Key is ConfigVariables.Key or PasswordPlaceholders.UncheckedKeys).ToList();
         foreach (var side in (string[])["source.", "target."])
         foreach (var type in ClientTypes)
         {
-            var client = SettingsOf(connector, side, type);
+            var client = SettingsOf(connector, side, type).Concat(declarations).ToDictionary();
             if (client.ContainsKey(LoginFile.JaasKey))
                 continue;
             if (LoginFile.Complete(client, jvm).TryGetValue(LoginFile.JaasKey, out var login))

@@ -1,4 +1,5 @@
 using Barnabas.Configuration;
+using Barnabas.Configuration.Security;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Plugins;
 
@@ -57,6 +58,7 @@ internal sealed class MirrorMakerKeys
         "worker",
         "replication.policy",
         "config.providers",
+        PasswordPlaceholders.UncheckedKeys,
     ];
 
     /// <summary>The prefixes of the top-level keys that apply to all connectors, in addition to <see cref="OfAllFlows"/>.</summary>
