@@ -92,6 +92,9 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
     /// <summary>The levels of this worker's loggers.</summary>
     public ILoggerLevels Loggers => _options.Loggers;
 
+    /// <summary>The ID that this worker writes into statuses.</summary>
+    internal string WorkerId => _options.WorkerId;
+
     /// <summary>Reads the stores and joins the group. Connectors and tasks start in the background.</summary>
     /// <exception cref="ConnectException">A store cannot be read.</exception>
     public async Task StartAsync(CancellationToken cancellationToken)

@@ -107,6 +107,10 @@ public sealed class WorkerProcessTests : IAsyncDisposable
         var metrics = await _http.GetStringAsync($"http://{_metrics}/metrics", _timeout.Token);
         Assert.Contains("""messagesin_total{topic="served"} 3""", metrics, StringComparison.Ordinal);
         Assert.Contains("""kafka_connect_plugins_starts_total{connector="c",task="7"} 1""", metrics, StringComparison.Ordinal);
+
+        var invalid = new Dictionary<string, string> { ["connector.class"] = "BlockingConnector", ["port"] = "invalid" };
+        (await _http.PutAsJsonAsync($"{_rest}/connectors/failing/config", invalid, _timeout.Token)).EnsureSuccessStatusCode();
+        await UntilExportedAsync("""kafka_connect_worker_connector_failed_task_count{connector="failing"} 1""");
     }
 
     [Fact]
@@ -130,6 +134,7 @@ public sealed class WorkerProcessTests : IAsyncDisposable
         Start("connect-standalone", file);
         await BlockTasksAsync(count: 1);
         Assert.True(await HasSeriesAsync());
+        await UntilExportedAsync("""kafka_connect_worker_connector_running_task_count{connector="c"} 1""");
         (await _http.DeleteAsync($"{_rest}/connectors/c", _timeout.Token)).EnsureSuccessStatusCode();
         while (await HasSeriesAsync())
             await Task.Delay(20, _timeout.Token);
@@ -157,6 +162,12 @@ public sealed class WorkerProcessTests : IAsyncDisposable
         _http.Dispose();
         _timeout.Dispose();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task UntilExportedAsync(string sample)
+    {
+        while (!(await _http.GetStringAsync($"http://{_metrics}/metrics", _timeout.Token)).Contains(sample, StringComparison.Ordinal))
+            await Task.Delay(20, _timeout.Token);
     }
 
     private string CompilePlugin()

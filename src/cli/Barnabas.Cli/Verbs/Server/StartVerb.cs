@@ -193,9 +193,10 @@ internal sealed class StartVerb : Verb
             }
             if (options.Has(connect))
             {
-                others.Add(WorkerTelemetry.StartOn(node, config, context.Time, loggers));
+                var telemetry = WorkerTelemetry.StartOn(node, config, context.Time, loggers);
+                others.Add(telemetry);
                 var listener = isPublished && !options.Has(connectListener) ? "http://:8083" : options.Required(connectListener);
-                var (worker, problem) = await StartWorkerAsync(context, node, listener, options.ValueOf(pluginPath), clients.Transport, loggers);
+                var (worker, problem) = await StartWorkerAsync(context, node, listener, options.ValueOf(pluginPath), clients.Transport, telemetry, loggers);
                 others.Add(worker);
                 connectPart = problem is null ? $"  connect  {options.Required(connectListener)}\n" : $"  connect  does not run: {problem}\n";
             }
@@ -248,12 +249,15 @@ internal sealed class StartVerb : Verb
         string listener,
         string? pluginPath,
         ITransport transport,
+        WorkerTelemetry? telemetry,
         NodeLoggerFactory loggers
     )
     {
         try
         {
-            return (await ConnectRunner.StartEmbeddedAsync(context, node.Endpoints, listener, pluginPath, transport, loggers), null);
+            var worker = await ConnectRunner.StartEmbeddedAsync(context, node.Endpoints, listener, pluginPath, transport, loggers);
+            telemetry?.ExportTaskStates(worker.Herder);
+            return (worker, null);
         }
         catch (ConfigException error)
         {

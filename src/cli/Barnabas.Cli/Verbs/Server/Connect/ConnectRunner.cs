@@ -38,7 +38,7 @@ internal static class ConnectRunner
         ).WithConverters(SchemaConverters.All);
 
     /// <summary>Starts a worker embedded in a node's process and connected to that node, with the topics, group and port used in the tutorials.</summary>
-    public static async Task<IAsyncDisposable> StartEmbeddedAsync(
+    public static async Task<ConnectNode> StartEmbeddedAsync(
         VerbContext context,
         IReadOnlyList<NodeEndpoint> endpoints,
         string listener,
@@ -121,6 +121,7 @@ internal static class ConnectRunner
                 ClientEnvironment.ForProgram(new ConnectLoggers(loggers, context.Time)),
                 context.Stop
             );
+            telemetry?.ExportTaskStates(node.Herder);
             foreach (var connector in connectors)
             {
                 source = connector.Path;

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Telemetry;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Connect.Herding;
 using Barnabas.Connect.Worker;
 using Barnabas.Server.Otlp;
 using Barnabas.Transport.Sockets;
@@ -13,7 +14,7 @@ namespace Barnabas.Cli.Verbs.Server.Connect.Metrics;
 internal sealed class WorkerTelemetry : IAsyncDisposable
 {
     private readonly PluginMetrics _metrics;
-    private Func<IEnumerable<MetricSample>>? _additional;
+    private volatile Func<IEnumerable<MetricSample>>? _additional;
     private IAsyncDisposable? _endpoint;
     private IAsyncDisposable? _export;
 
@@ -70,11 +71,14 @@ internal sealed class WorkerTelemetry : IAsyncDisposable
             return null;
         var logger = loggers.CreateLogger("Barnabas.Telemetry");
         var telemetry = new WorkerTelemetry(logger);
-        node.ServeAdditionalMetrics(telemetry._metrics.Read);
+        node.ServeAdditionalMetrics(telemetry.Read);
         if (otlp is not null)
             telemetry.StartExport(otlp with { TracesRatio = 0, IsWorker = true }, time, logger);
         return telemetry;
     }
+
+    /// <summary>Exports the states of a started worker's tasks as the additional metrics.</summary>
+    public void ExportTaskStates(Herder herder) => _additional = () => TaskStateMetrics.Read(herder);
 
     public async ValueTask DisposeAsync()
     {
