@@ -14,6 +14,9 @@ public sealed record SourceRecord : ConnectRecord
     /// <summary>Whether only the offset is committed: the record is neither transformed nor sent.</summary>
     internal bool IsOffsetOnly { get; init; }
 
+    /// <summary>Whether the offset is a start position that a restart would not find again. It is committed without waiting for the commit interval.</summary>
+    internal bool IsStartOffset { get; init; }
+
     /// <summary>The batch that is sent instead of a key and a value, or null. <see cref="SourceOffset"/> is then the offset of its last record.</summary>
     internal SourceBatch? Batch { get; init; }
 }

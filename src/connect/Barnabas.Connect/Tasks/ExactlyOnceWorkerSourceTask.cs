@@ -153,7 +153,7 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
         _isBatchIncomplete = false;
         if (_context is not null)
             await EndIfRequestedAsync(_context.TakeBatch());
-        else if (_transactions.Boundary == TransactionBoundary.Poll || IsIntervalOver)
+        else if (_transactions.Boundary == TransactionBoundary.Poll || IsIntervalOver || records.Any(static record => record.IsStartOffset))
             await CommitAsync(Sending);
         await ConvertOffsetsAsync();
     }

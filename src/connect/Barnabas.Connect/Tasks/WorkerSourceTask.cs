@@ -29,6 +29,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
     private Task _commitLoop = Task.CompletedTask;
     private SubmittedBatches.Batch? _lastRejectedBatch;
     private bool _hasSentOffsetOnly;
+    private bool _hasPendingStartOffset;
     private volatile ConnectException? _sendFailure;
     private volatile bool _isClosing;
 
@@ -42,7 +43,8 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
 
     // A poll may wait for the plugin's own CommitRecordAsync, and calls must not overlap, so the previous poll is acknowledged first.
     // CommitAsync may acknowledge everything that was polled, so it waits for those records too.
-    private bool MustDrain => WantsRecordCommits || (WantsCommits && _committer!.HasCommitted);
+    // A start offset is committable only after the records before it.
+    private bool MustDrain => WantsRecordCommits || _hasPendingStartOffset || (WantsCommits && _committer!.HasCommitted);
 
     private bool AwaitsRecords => _batches.HasTooManyRecords || (MustDrain && !_batches.IsDrained);
 
@@ -94,6 +96,12 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
                     await _progress.WaitAsync(Timeout.InfiniteTimeSpan, Stopping);
         }
 
+        if (_hasPendingStartOffset && _batches.IsDrained)
+        {
+            _hasPendingStartOffset = false;
+            _committer!.RequestCommit();
+        }
+
         if (AwaitsCommit)
         {
             using (Watch("source offsets to be committed: the task has reached its limit of uncommitted offsets"))
@@ -120,6 +128,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
             if (_sendFailure is { } failure)
                 throw failure;
             batch.Offsets.Add(records[i]);
+            _hasPendingStartOffset |= records[i].IsStartOffset;
             if (records[i].Batch is not null)
             {
                 await ForwardAsync(records[i], batch);

@@ -61,16 +61,7 @@ public sealed class UnavailablePartitionTests
         var nodes = await StartNodesAsync();
         await using var target = MirroredCluster.Of(nodes);
         await using var source = await MirroredCluster.StartAsync();
-        string[] flow =
-        [
-            "clusters=a,b",
-            $"a.bootstrap.servers={source.Servers}",
-            $"b.bootstrap.servers={target.Servers}",
-            "a->b.enabled=true",
-            "emit.heartbeats.enabled=false",
-            "offset.storage.partitions=1",
-            "status.storage.partitions=1",
-        ];
+        var flow = Flow(source, target);
         await source.CreateAsync("fragile");
         await using (var first = RunningMirror.Dedicated([.. flow, "replication.factor=2"]))
             await first.UntilPrintedAsync("Topic a.fragile has replication factor 2 and min.insync.replicas=2");
@@ -84,6 +75,43 @@ public sealed class UnavailablePartitionTests
         await mirror.UntilPrintedAsync("Partition a.fragile-0 is below min.insync.replicas");
         await target.UntilCountAsync(mirror, "a.orders", 1);
     }
+
+    [Fact]
+    public async Task Auto_offset_reset_latest_keeps_the_new_records_of_a_returning_partition_and_stores_its_start()
+    {
+        var nodes = await StartNodesAsync();
+        await using var source = MirroredCluster.Of(nodes);
+        await using var target = await MirroredCluster.StartAsync();
+        var fragile = new NewTopic
+        {
+            Name = "fragile",
+            Assignments = new Dictionary<int, IReadOnlyList<int>> { [0] = [2] },
+        };
+        (await source.Admin.CreateTopicsAsync([fragile])).ThrowIfAnyFailed();
+
+        // The second timestamp simulates a producer that reaches the returning partition before the mirror does.
+        var later = DateTimeOffset.UtcNow.AddMinutes(30).ToUnixTimeMilliseconds();
+        await source.WriteAsync([new("fragile", null, "old"), new("fragile", null, "new") { Timestamp = later }]);
+        await nodes.StopAsync(2);
+        await using var mirror = RunningMirror.Dedicated([.. Flow(source, target), "a.consumer.auto.offset.reset=latest", "b.offset.flush.interval.ms=600000"]);
+        await mirror.UntilPrintedAsync("such as fragile-0, are offline");
+        await nodes.RestartAsync(2);
+
+        await target.UntilCountAsync(mirror, "a.fragile", 1);
+        await target.UntilCountAsync(mirror, "mm2-offsets.a.internal", 1);
+        Assert.Equal(["new"], await target.ValuesAsync("a.fragile"));
+    }
+
+    private static string[] Flow(MirroredCluster source, MirroredCluster target) =>
+        [
+            "clusters=a,b",
+            $"a.bootstrap.servers={source.Servers}",
+            $"b.bootstrap.servers={target.Servers}",
+            "a->b.enabled=true",
+            "emit.heartbeats.enabled=false",
+            "offset.storage.partitions=1",
+            "status.storage.partitions=1",
+        ];
 
     private static Task<TestCluster> StartNodesAsync() =>
         TestCluster.StartAsync(new TestClusterOptions { Properties = new Dictionary<string, string> { ["min.insync.replicas"] = "2" } });

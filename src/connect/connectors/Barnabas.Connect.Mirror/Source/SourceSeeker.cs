@@ -22,6 +22,7 @@ internal sealed class SourceSeeker(
 )
 {
     private readonly Schedule _lookups = new(TimeSpan.FromSeconds(1), session.Time);
+    private readonly DateTimeOffset _startedAt = session.Time.GetUtcNow();
 
     // The value is null if the partition has no position yet.
     private readonly Dictionary<TopicPartition, InvalidPosition?> _unresolved = [];
@@ -61,7 +62,7 @@ internal sealed class SourceSeeker(
             throw new ConnectException($"No offset is stored for {unstarted[0].Source}, and consumer.auto.offset.reset is none.");
         foreach (var partition in unstarted.Where(partition => topics.ContainsKey(partition.Source.Topic)))
             Invalidate(partition.Source, null);
-        return await ApplyResetPolicyAsync(topics, cancellationToken);
+        return await ApplyResetPolicyAsync(topics, reset.Duration, cancellationToken);
     }
 
     /// <summary>Pauses a partition until <see cref="ResolveAsync"/> has found its position.</summary>
@@ -77,7 +78,9 @@ internal sealed class SourceSeeker(
         if (!_lookups.TryBegin())
             return;
         var topics = await session.Source.DescribeAsync(_unresolved.Keys.Select(partition => partition.Topic), cancellationToken);
-        records.AddRange(await ApplyResetPolicyAsync(topics, cancellationToken));
+
+        // Producers can reach a returning partition first, so its log end would skip records that are newer than the task.
+        records.AddRange(await ApplyResetPolicyAsync(topics, reset.Duration ?? TimeSpan.Zero, cancellationToken));
         List<TopicPartition> online = [.. _unresolved.Keys.Where(partition => ClusterAdmin.IsOnline(topics, partition))];
         var starts = await session.Source.ListOffsetsAsync(online, OffsetSpec.Earliest, IsolationLevel.ReadUncommitted, cancellationToken);
         var ends = await session.Source.ListOffsetsAsync(starts.Keys, OffsetSpec.Latest, IsolationLevel.ReadUncommitted, cancellationToken);
@@ -110,26 +113,35 @@ internal sealed class SourceSeeker(
         return [.. starts.Select(start => SourceRecords.OffsetOnly(partitions[start.Key].Pass, start.Value))];
     }
 
-    private async Task<IReadOnlyList<SourceRecord>> ApplyResetPolicyAsync(Dictionary<string, TopicDescription> topics, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<SourceRecord>> ApplyResetPolicyAsync(
+        Dictionary<string, TopicDescription> topics,
+        TimeSpan? maxAge,
+        CancellationToken cancellationToken
+    )
     {
         List<TopicPartition> online = [.. _unresolved.Keys.Where(key => _unresolved[key] is null && ClusterAdmin.IsOnline(topics, key))];
         if (online.Count == 0)
             return [];
-        foreach (var (key, start) in await FindResetOffsetsAsync(online, cancellationToken))
+        foreach (var (key, start) in await FindResetOffsetsAsync(online, maxAge, cancellationToken))
         {
             BeginPass(partitions[key], topics[key.Topic].TopicId, start);
             Resume(key);
         }
 
-        return [.. online.Select(key => SourceRecords.OffsetOnly(partitions[key].Pass))];
+        return [.. online.Select(key => SourceRecords.OffsetOnly(partitions[key].Pass) with { IsStartOffset = true })];
     }
 
-    private async Task<Dictionary<TopicPartition, long>> FindResetOffsetsAsync(List<TopicPartition> online, CancellationToken cancellationToken)
+    // The age is measured at the task's start. Without one, the result is the log end.
+    private async Task<Dictionary<TopicPartition, long>> FindResetOffsetsAsync(
+        List<TopicPartition> online,
+        TimeSpan? maxAge,
+        CancellationToken cancellationToken
+    )
     {
         var offsets = (await consumer.EndOffsetsAsync(online, cancellationToken: cancellationToken)).ToDictionary();
-        if (reset.Duration is not { } duration)
+        if (maxAge is not { } duration)
             return offsets;
-        var since = Math.Max(0, (session.Time.GetUtcNow() - duration).ToUnixTimeMilliseconds());
+        var since = Math.Max(0, (_startedAt - duration).ToUnixTimeMilliseconds());
         var found = await consumer.OffsetsForTimesAsync(online.ToDictionary(partition => partition, _ => since), cancellationToken: cancellationToken);
         return offsets.ToDictionary(pair => pair.Key, pair => found[pair.Key]?.Offset ?? pair.Value);
     }
