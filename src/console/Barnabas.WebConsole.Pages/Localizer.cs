@@ -14,6 +14,8 @@ internal static class Localizer
     /// <summary>The name of the browser's time zone, in which all times are shown.</summary>
     public static string Zone => TimeZoneInfo.Local.Id;
 
+    public static FormParser Parser => new(IsKorean);
+
     public static string Of(string english) => Wording.Of(english, IsKorean);
 
     /// <summary>Fills the placeholders of a localized label, whose word order depends on the language.</summary>

@@ -10,6 +10,21 @@ internal sealed class SessionState(Api api, ISnackbar messages)
 
     public bool MayChange => !Session.IsReadOnly;
 
+    /// <summary>Reads a form. If a field is invalid, shows the error in a snackbar and returns null.</summary>
+    public T? ReadForm<T>(Func<T> read)
+        where T : class
+    {
+        try
+        {
+            return read();
+        }
+        catch (FormatException error)
+        {
+            messages.Add(error.Message, Severity.Error);
+            return null;
+        }
+    }
+
     /// <summary>Runs an API call and shows its outcome in a snackbar.</summary>
     /// <param name="what">The call. It returns an error message, or null on success.</param>
     /// <param name="done">The success message.</param>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
 using Barnabas.Protocol;
 using Barnabas.WebConsole.Contracts;
 
@@ -73,6 +74,50 @@ public sealed class WriteSafetyTests : IAsyncLifetime
         AssertRejected("space", await _console.ChangeAsync(HttpMethod.Post, "access/users", new NewUser("bob ", "secret"), ConsoleJson.Default.NewUser));
         var acl = new AclRow("User: bob", "*", "DENY", "READ", "TOPIC", "orders", "LITERAL");
         AssertRejected("space", await _console.ChangeAsync(HttpMethod.Post, "access/acls", acl, ConsoleJson.Default.AclRow));
+        AssertRejected("one ACL", await _console.ChangeAsync(HttpMethod.Delete, "access/acls", acl with { Operation = "ANY" }, ConsoleJson.Default.AclRow));
+    }
+
+    [Fact]
+    public async Task Changes_to_a_recreated_topic_are_rejected()
+    {
+        var query = "?topicId=" + (await _console.AskAsync("topics/orders", ConsoleJson.Default.TopicDetail)).TopicId;
+        Assert.Equal(HttpStatusCode.OK, (await DeleteAsync("topics/orders" + query)).Status);
+        await _console.ChangeAsync(HttpMethod.Post, "topics", new NewTopicForm("orders", 2, 1, null), ConsoleJson.Default.NewTopicForm);
+        await ProduceAsync(0);
+        AssertRejected("re-created", await DeleteAsync("topics/orders" + query));
+        AssertRejected("re-created", await DeleteAsync("topics/orders/records" + query));
+        AssertRejected("re-created", await _console.ChangeAsync(HttpMethod.Patch, "topics/orders" + query, new(3, null), ConsoleJson.Default.TopicChange));
+        var copy = new RecordCopy(0, 0, null) { Timestamp = 1 };
+        AssertRejected("different record", await _console.ChangeAsync(HttpMethod.Post, "topics/orders/copies", copy, ConsoleJson.Default.RecordCopy));
+    }
+
+    [Fact]
+    public async Task A_configuration_change_is_rejected_if_the_user_saw_another_value()
+    {
+        var change = new TopicChange(null, new Dictionary<string, string?> { ["retention.ms"] = "2000" })
+        {
+            Expected = new Dictionary<string, string?> { ["retention.ms"] = "1000" },
+        };
+        AssertRejected("retention.ms was changed", await _console.ChangeAsync(HttpMethod.Patch, "topics/orders", change, ConsoleJson.Default.TopicChange));
+    }
+
+    [Fact]
+    public async Task Assigned_partitions_without_a_committed_offset_are_listed()
+    {
+        await using var consumer = new Consumer<string, string>(
+            new()
+            {
+                BootstrapServers = [_console.Broker.BootstrapServers],
+                GroupId = "billing",
+                EnableAutoCommit = false,
+            }
+        );
+        consumer.Subscribe("orders");
+        await consumer.ReadAllAsync(TestContext.Current.CancellationToken).FirstAsync(TestContext.Current.CancellationToken);
+        // A preview refreshes the console's view.
+        await ResetAsync(Shift);
+        var group = await _console.AskAsync("groups/billing", ConsoleJson.Default.GroupDetail);
+        Assert.Equal([(0, 3), (-1, null)], group.Partitions.Select(row => (row.Offset, row.Lag)));
     }
 
     private static void AssertRejected(string cause, (HttpStatusCode Status, string Text) response)

@@ -90,6 +90,10 @@ public sealed class AccessTests
         await visit.Field("Value (blank: unset)").FillAsync("1000000");
         await visit.Button("Set").ClickAsync();
         await visit.Row("producer_byte_rate 1,000,000").WaitForAsync();
+        await visit.Field("Value (blank: unset)").FillAsync("");
+        await visit.Button("Set").ClickAsync();
+        await visit.WaitForTextAsync("user bob producer_byte_rate: the quota will be removed.");
+        await visit.Button("Cancel").ClickAsync();
     }
 
     private static async Task SignInAsync(BrowserSession visit, string user, string password)

@@ -72,6 +72,19 @@ internal sealed class BrowserSession : IAsyncDisposable
         await Page.Locator("#app h1").WaitForAsync();
     }
 
+    /// <summary>Delays the requests that match a URL pattern until the returned action is called.</summary>
+    public async Task<Action> HoldAsync(string pattern, Action<IRequest>? onRequest = null)
+    {
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Page.RouteAsync(pattern, async route =>
+        {
+            onRequest?.Invoke(route.Request);
+            await gate.Task;
+            await route.ContinueAsync();
+        });
+        return gate.SetResult;
+    }
+
     public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
 
     public ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true });

@@ -18,8 +18,16 @@ public sealed class GroupTests
         await visit.Page.GetByRole(AriaRole.Link, new() { Name = "billing" }).ClickAsync();
         await visit.Button("Reset offsets").ClickAsync();
         var dialog = visit.Page.GetByRole(AriaRole.Dialog);
+        // A preview that arrives after the form has changed is discarded.
+        var release = await visit.HoldAsync("**/offsets");
+        await visit.Button("Preview").ClickAsync();
         await visit.ChooseAsync("Reset to", "Specific offset");
         await visit.Field("Offset").FillAsync("2");
+        await visit.Field("Offset").BlurAsync();
+        var finished = visit.Page.WaitForRequestFinishedAsync(new() { Predicate = request => request.Method == "POST" });
+        release();
+        await finished;
+        await visit.Button("Preview").HoverAsync();
         Assert.True(await visit.Button("Reset").IsDisabledAsync());
         await visit.Button("Preview").ClickAsync();
         await dialog.Locator("tbody tr").Filter(new() { HasText = "orders" }).WaitForAsync();

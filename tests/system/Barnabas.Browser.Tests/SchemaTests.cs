@@ -1,3 +1,5 @@
+using Microsoft.Playwright;
+
 namespace Barnabas.Browser.Tests;
 
 public sealed class SchemaTests
@@ -13,13 +15,18 @@ public sealed class SchemaTests
             "CONNECT"
         );
         await using var visit = await BrowserSession.StartAsync(node.Address);
+        // A dialog stays open when the layout finishes loading.
+        var release = await visit.HoldAsync("**/extras");
         await visit.OpenAsync("/schemas", "Schemas");
         await visit.Button("Register schema").ClickAsync();
         await visit.Field("Subject").FillAsync("orders-value");
+        release();
         await EnterSchemaAsync("int");
         await visit.Button("Register").ClickAsync();
 
         await visit.Button("New version").ClickAsync();
+        await visit.Button("Register").ClickAsync();
+        await visit.WaitForTextAsync("The latest version is unchanged.");
         await EnterSchemaAsync("string");
         await visit.Button("Check compatibility").ClickAsync();
         await visit.WaitForTextAsync("The schema is not compatible.");
@@ -29,6 +36,13 @@ public sealed class SchemaTests
         await visit.ChooseAsync("Compare with", "1");
         await visit.WaitForTextAsync("Lines added: 1, removed: 1");
         Assert.Empty(await visit.AuditAsync("schema-diff"));
+
+        // A dialog does not stay open for another subject.
+        await visit.Button("Manage subject").ClickAsync();
+        await visit.Page.GetByText("Set compatibility level").ClickAsync();
+        await visit.Button("Apply").WaitForAsync();
+        await visit.Page.EvaluateAsync("Blazor.navigateTo('schemas/subject?name=other')");
+        await visit.Button("Apply").WaitForAsync(new() { State = WaitForSelectorState.Detached });
 
         await visit.Page.APIRequest.PostAsync("/api/topics", new() { DataObject = new { name = "orders" } });
         await visit.MoveAsync("/topics/orders");

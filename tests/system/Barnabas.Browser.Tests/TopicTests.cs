@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 
@@ -30,9 +31,15 @@ public sealed class TopicTests
         await visit.Button("Produce").ClickAsync();
         await visit.WaitForTextAsync("Invalid JSON in the value");
         await visit.Field("Value").FillAsync("{\"price\": 7, \"note\": \"<img src=x onerror=alert(1)>\"}");
-        await visit.Field("Headers, one per line: name=value").FillAsync("source=by hand");
+        await visit.Field("Headers, one per line: name=value").FillAsync("source = by hand");
+        // Neither a click during the request nor the late second click of a double click produces a duplicate.
+        var bodies = new ConcurrentQueue<string?>();
+        var release = await visit.HoldAsync("**/records", request => bodies.Enqueue(request.PostData));
         await visit.Button("Produce").ClickAsync();
+        await visit.Button("Produce").ClickAsync();
+        release();
         await visit.WaitForTextAsync("Record produced.");
+        await visit.Button("Produce").DispatchEventAsync("click", new { detail = 2 });
         await page.Keyboard.PressAsync("Escape");
         // Live tailing shows this record, and those of other producers, without a reload.
         await visit.Row("anna").WaitForAsync();
@@ -47,6 +54,8 @@ public sealed class TopicTests
             "key.separator=:"
         );
         await visit.Row("{\"price\": 200}").WaitForAsync();
+
+        Assert.Contains("""{"key":"source","value":"by hand"}""", Assert.Single(bodies), StringComparison.Ordinal);
 
         // Search the whole topic with a JSONPath filter.
         await visit.ChooseAsync("Search in", "JSON");
@@ -82,11 +91,22 @@ public sealed class TopicTests
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
         Assert.Contains("retention.ms=2000000000", await cluster.RunAsync("kafka-configs", null, "--describe", "--topic", "orders"), StringComparison.Ordinal);
 
+        // An open editor does not carry its value over to another topic.
+        await page.GetByLabel("Edit retention.ms").ClickAsync();
+        await visit.Button("Save").WaitForAsync();
+        await visit.MoveAsync("/topics/other");
+        await visit.Button("Save").WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        await visit.MoveAsync("/topics/orders");
+        await visit.Row("bob").First.WaitForAsync();
+
         await visit.Button("Manage topic").ClickAsync();
         await page.GetByText("Add partitions").ClickAsync();
+        await visit.Field("Total partitions").PressSequentiallyAsync("5.0");
+        await visit.Button("Apply").Last.ClickAsync();
+        await visit.WaitForTextAsync("enter a whole number");
         await visit.Field("Total partitions").FillAsync("5");
         await visit.Button("Apply").Last.ClickAsync();
-        await visit.WaitForTextAsync("Topic updated.");
+        await visit.Field("Total partitions").WaitForAsync(new() { State = WaitForSelectorState.Detached });
         Assert.Contains("PartitionCount: 5", await cluster.RunAsync("kafka-topics", null, "--describe", "--topic", "orders"), StringComparison.Ordinal);
 
         await visit.Button("Manage topic").ClickAsync();

@@ -43,5 +43,11 @@ document.addEventListener('click', event => {
   if (shade !== undefined) barnabas.setDark(!barnabas.isDark());
   if (language || shade !== undefined) location.reload();
 });
+// A request can complete between the clicks of a double click. The second click would repeat it, or hit the button that took its place.
+document.addEventListener('click', event => {
+  if (event.detail < 2 || !event.target.closest(':is(.mud-dialog-actions, form, .connector) button')) return;
+  event.preventDefault();
+  event.stopImmediatePropagation();
+}, { capture: true });
 document.documentElement.lang = barnabas.language().startsWith('ko') ? 'ko' : 'en';
 document.documentElement.dataset.theme = barnabas.isDark() ? 'dark' : 'light';

@@ -55,14 +55,14 @@ public sealed record SubtopologyRow(string Id, IReadOnlyList<string> Sources, IR
 /// <summary>The position of a group in one partition.</summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="Partition">The partition.</param>
-/// <param name="Offset">The committed offset.</param>
+/// <param name="Offset">The committed offset, or -1 if the partition is assigned but has none.</param>
 /// <param name="NextOffset">The end offset, or null while the partition has no leader.</param>
 /// <param name="Member">The assigned member, or null if unassigned.</param>
 /// <param name="Share">The delivery state for a share group, or null for other groups.</param>
 public sealed record GroupPartition(string Topic, int Partition, long Offset, long? NextOffset, string? Member, SharePartition? Share)
 {
     /// <summary>The consumer lag, in records.</summary>
-    public long? Lag => NextOffset is { } next ? Math.Max(0, next - Offset) : null;
+    public long? Lag => Offset >= 0 && NextOffset is { } next ? Math.Max(0, next - Offset) : null;
 }
 
 /// <summary>The delivery state of a share group in one partition.</summary>

@@ -1,12 +1,22 @@
 namespace Barnabas.WebConsole.Contracts;
 
-/// <summary>The Korean translations of the record views and the schema pages, keyed by the English text.</summary>
+/// <summary>The Korean translations of the form errors, the record views and the schema pages, keyed by the English text.</summary>
 internal static class KoreanRecords
 {
     public static IReadOnlyDictionary<string, string> Translations { get; } =
         new Dictionary<string, string>
         {
+            // The forms.
+            ["enter a whole number without a unit."] = "단위 없이 정수를 입력하세요.",
+            ["the number is out of range."] = "허용 범위를 벗어난 숫자입니다.",
+            ["enter a date and a time."] = "날짜와 시간을 입력하세요.",
+            ["use the form name=value."] = "name=value 형식으로 입력하세요.",
+            ["the name is repeated."] = "이름이 중복되었습니다.",
+            ["the quota will be removed."] = "쿼터가 삭제됩니다.",
+            ["The latest version is unchanged. A schema that the subject already has does not get a new version."] =
+                "최신 버전이 바뀌지 않았습니다. 서브젝트에 이미 있는 스키마는 새 버전이 되지 않습니다.",
             // The record views.
+            ["unknown fields omitted"] = "알 수 없는 필드 생략됨",
             ["Isolation level"] = "격리 수준",
             ["Key deserializer"] = "키 역직렬화",
             ["Key subject"] = "키 서브젝트",

@@ -70,6 +70,9 @@ public sealed record Content(ContentKind Kind, string Text, int Bytes, bool IsWh
     /// <summary>The reason why deserialization failed, if it did.</summary>
     public string? Error { get; init; }
 
+    /// <summary>Whether the text omits Protobuf fields that the schema does not declare.</summary>
+    public bool HasUnknownFields { get; init; }
+
     /// <summary>The start of the payload of a Kafka Connect JSON envelope; otherwise null.</summary>
     public string? Preview { get; init; }
 }
@@ -158,4 +161,8 @@ public enum RecordForm
 /// <param name="Partition">Its partition.</param>
 /// <param name="Offset">Its offset.</param>
 /// <param name="Topic">The destination topic, or null for the same topic.</param>
-public sealed record RecordCopy(int Partition, long Offset, string? Topic);
+public sealed record RecordCopy(int Partition, long Offset, string? Topic)
+{
+    /// <summary>The timestamp of the record that the user saw. After a topic is re-created, another record can have the same offset.</summary>
+    public long? Timestamp { get; init; }
+}

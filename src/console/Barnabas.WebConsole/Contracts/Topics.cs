@@ -35,7 +35,11 @@ public sealed record TopicRow(
 /// <param name="Topic">The topic's summary.</param>
 /// <param name="Partitions">The requested page of its partitions, in order.</param>
 /// <param name="Groups">The groups that consume it, with their lag on this topic.</param>
-public sealed record TopicDetail(TopicRow Topic, IReadOnlyList<PartitionRow> Partitions, IReadOnlyList<GroupRow> Groups);
+public sealed record TopicDetail(TopicRow Topic, IReadOnlyList<PartitionRow> Partitions, IReadOnlyList<GroupRow> Groups)
+{
+    /// <summary>The topic ID. A change with this value in its <c>topicId</c> query parameter is rejected if the topic has been re-created.</summary>
+    public string? TopicId { get; init; }
+}
 
 /// <summary>A partition.</summary>
 /// <param name="Partition">Its number.</param>
@@ -76,4 +80,8 @@ public sealed record NewTopicForm(string Name, int? Partitions, short? Replicas,
 /// <summary>A request to alter a topic.</summary>
 /// <param name="Partitions">The new partition count, or null to keep the current one.</param>
 /// <param name="Configs">The configuration changes. A null value resets a key to its default.</param>
-public sealed record TopicChange(int? Partitions, IReadOnlyDictionary<string, string?>? Configs);
+public sealed record TopicChange(int? Partitions, IReadOnlyDictionary<string, string?>? Configs)
+{
+    /// <summary>The configuration values that the user saw. The request is rejected if one of them has changed.</summary>
+    public IReadOnlyDictionary<string, string?>? Expected { get; init; }
+}

@@ -22,6 +22,9 @@ internal sealed record Payload(byte[]? Bytes, ContentKind Kind, string Text)
     /// <inheritdoc cref="Content.Error"/>
     public string? Error { get; init; }
 
+    /// <inheritdoc cref="Content.HasUnknownFields"/>
+    public bool HasUnknownFields { get; init; }
+
     /// <summary>Whether the format was inferred only from the size and magnitude of the data.</summary>
     public bool IsGuess { get; init; }
 
@@ -34,6 +37,7 @@ internal sealed record Payload(byte[]? Bytes, ContentKind Kind, string Text)
         {
             Format = Format,
             Error = Error,
+            HasUnknownFields = HasUnknownFields,
             GuessedFrom = IsGuess ? Convert.ToHexString(Bytes!) : null,
             Preview = FindEnvelopePayload(),
         };

@@ -1,6 +1,7 @@
 using System.Text;
 using Barnabas.Client.Consumer;
 using Barnabas.Schemas;
+using Barnabas.Schemas.Protobuf;
 using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Contracts;
 using Barnabas.WebConsole.Registry;
@@ -53,12 +54,22 @@ internal sealed class RecordDecoder(RecordQuery query, SchemaLookup? schemas, Ti
         var format = $"{(schema.Schema.Type == SchemaRegistry.SchemaType.Json ? "JSON Schema" : schema.Schema.Type.ToString())} #{schema.Id}";
         try
         {
-            return new(bytes, ContentKind.Json, JsonText.Format(schema.Schema.DecodeToJson(body, JsonStyle.Readable), isIndented: false)) { Format = format };
+            var (json, hasUnknownFields) = schema.Schema is ProtobufSchema protobuf
+                ? DecodeProtobuf(protobuf, body.Span)
+                : (schema.Schema.DecodeToJson(body, JsonStyle.Readable), false);
+            return new(bytes, ContentKind.Json, JsonText.Format(json, isIndented: false)) { Format = format, HasUnknownFields = hasUnknownFields };
         }
         catch (InvalidDataException error)
         {
             return PayloadFormatter.Undecodable(bytes, $"{format}: {error.Message}");
         }
+    }
+
+    private static (string Json, bool HasUnknownFields) DecodeProtobuf(ProtobufSchema schema, ReadOnlySpan<byte> body)
+    {
+        var hasUnknownFields = false;
+        var message = schema.Decode(body, onUndeclared: (type, number) => hasUnknownFields |= !schema.HasExtension(type, number));
+        return (schema.ToJson(message, JsonStyle.Readable), hasUnknownFields);
     }
 
     private async ValueTask<Payload> DecodeAsync(ConsumeResult<byte[]?, byte[]?> record, bool isKey, CancellationToken stop)

@@ -58,9 +58,9 @@ internal sealed class RecordWriter(ProducerOptions options, ClientEnvironment en
         {
             try
             {
-                return Convert.FromHexString(
-                    string.Concat(text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).Replace("0x", "", StringComparison.OrdinalIgnoreCase)
-                );
+                // Each group must hold whole bytes, or "0x1 0x2" would become 0x12.
+                var groups = text.Replace("0x", " ", StringComparison.OrdinalIgnoreCase).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+                return [.. groups.SelectMany(Convert.FromHexString)];
             }
             catch (FormatException)
             {

@@ -109,6 +109,8 @@ internal sealed class AccessRoutes(SessionStore sessions)
     public async Task<HttpAnswer?> DeleteAclAsync(RouteContext context)
     {
         var binding = BindingOf(context.Read(ConsoleJson.Default.AclRow));
+        if (binding is { ResourceType: ResourceType.Any } or { PatternType: PatternType.Any or PatternType.Match } or { Operation: AclOperation.Any })
+            throw new FormatException("The request must identify one ACL. ANY and MATCH are not allowed.");
         var filter = new AclBindingFilter(
             binding.ResourceType,
             binding.ResourceName,

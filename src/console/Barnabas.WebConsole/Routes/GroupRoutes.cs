@@ -63,15 +63,7 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         var readers = members
             .SelectMany(member => member.Assignment.Select(partition => (partition, member.ClientId)))
             .ToLookup(one => one.partition, one => one.ClientId);
-        var offsets = view.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
-        if (group.Type == "share")
-        {
-            // Members can acquire records before the partition has any persisted share state.
-            var begun = readers.Select(reader => reader.Key).Where(partition => !offsets.ContainsKey(partition));
-            offsets = offsets
-                .Concat(begun.Select(partition => KeyValuePair.Create(partition, view.Sample.FirstOffsets.GetValueOrDefault(partition))))
-                .ToDictionary();
-        }
+        var offsets = ListOffsets(view.Sample, group, readers.Select(reader => reader.Key));
         var partitions = Partitions(context, view.Sample, offsets, partition => readers[partition].FirstOrDefault());
         if (group.Type == "share")
             partitions = await WithSharesAsync(context, group.Id, partitions);
@@ -83,6 +75,22 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
             offsets.Count,
             []
         );
+    }
+
+    /// <summary>Lists the committed offsets, and the assigned partitions that have none.</summary>
+    private static Dictionary<TopicPartition, long> ListOffsets(ClusterSample sample, GroupRow group, IEnumerable<TopicPartition> assigned)
+    {
+        var committed = sample.Committed.GetValueOrDefault(group.Id);
+        var offsets = committed?.ToDictionary() ?? [];
+        foreach (var partition in assigned)
+        {
+            // Members of a share group can acquire records before the partition has any persisted state.
+            if (group.Type == "share")
+                offsets.TryAdd(partition, sample.FirstOffsets.GetValueOrDefault(partition));
+            else if (committed is not null && sample.Topics.ContainsKey(partition.Topic))
+                offsets.TryAdd(partition, -1);
+        }
+        return offsets;
     }
 
     private async Task<IReadOnlyList<GroupPartition>> WithSharesAsync(RouteContext context, string group, IReadOnlyList<GroupPartition> partitions)
@@ -139,7 +147,10 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
                 );
             })
             .ToList();
-        var offsets = view.Sample.Committed.GetValueOrDefault(group.Id) ?? new Dictionary<TopicPartition, long>();
+        var assigned = topology.SelectMany(part =>
+            part.Sources.SelectMany(topic => part.Tasks.Index().Where(task => task.Item is not null).Select(task => new TopicPartition(topic, task.Index)))
+        );
+        var offsets = ListOffsets(view.Sample, group, assigned.Where(view.Sample.NextOffsets.ContainsKey));
         return new GroupDetail(
             group,
             view.LagOverTime(group.Id),
@@ -190,7 +201,7 @@ internal sealed class GroupRoutes(Func<string, IReadOnlyDictionary<TopicPartitio
         // If there are many partitions, show those with the highest lag first.
         sorted =
             offsets.Count > Many
-                ? sorted.OrderByDescending(one => one.Next - one.Value)
+                ? sorted.OrderByDescending(one => one.Value < 0 ? null : one.Next - one.Value)
                 : sorted.OrderBy(one => one.Key.Topic, StringComparer.Ordinal).ThenBy(one => one.Key.Partition);
         return
         [

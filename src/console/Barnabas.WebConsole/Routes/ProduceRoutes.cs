@@ -21,9 +21,11 @@ internal sealed class ProduceRoutes(RegistryCodec? codec)
         // The producer would auto-create a mistyped topic.
         if (copy.Topic is not null && !await RecordRoutes.ExistsAsync(context, copy.Topic))
             return ApiResults.Failed(404, $"Topic {copy.Topic} not found.");
-        return await context.Clients.Search.FindAsync(new TopicPartition(topic, copy.Partition), copy.Offset, context.Stop) is { } record
-            ? Written(await context.Clients.Writer.WriteAgainAsync(copy.Topic, record, context.Stop))
-            : null;
+        if (await context.Clients.Search.FindAsync(new TopicPartition(topic, copy.Partition), copy.Offset, context.Stop) is not { } record)
+            return null;
+        if (copy.Timestamp is { } shown && shown != record.Timestamp)
+            throw new FormatException($"Offset {copy.Offset} now holds a different record. The topic may have been re-created. Reload the page.");
+        return Written(await context.Clients.Writer.WriteAgainAsync(copy.Topic, record, context.Stop));
     }
 
     public async Task<HttpAnswer?> ProduceAsync(RouteContext context)

@@ -143,6 +143,7 @@ internal sealed class RecordRoutes(SchemaLookup? schemas)
         if (await FindTopicAsync(context) is not { } topic)
             return null;
         await TopicRoutes.RejectInternalAsync(context);
+        await TopicRoutes.RejectRecreatedAsync(context);
         var partitions = (await context.GetViewAsync())
             .Sample.Topics[topic]
             .Partitions.ToDictionary(partition => new TopicPartition(topic, partition.Partition), _ => OffsetSpec.Latest);

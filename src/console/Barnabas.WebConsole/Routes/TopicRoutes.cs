@@ -14,6 +14,8 @@ internal static class TopicRoutes
 
     public static async Task<HttpAnswer?> DescribeAsync(RouteContext context)
     {
+        if (await RecordRoutes.FindTopicAsync(context) is null)
+            return null;
         var (view, topic) = (await context.GetViewAsync(), context["topic"]);
         return view.Sample.Topics.ContainsKey(topic) ? ApiResults.Json(Detail(view, topic, context.Query), ConsoleJson.Default.TopicDetail) : null;
     }
@@ -46,7 +48,7 @@ internal static class TopicRoutes
     {
         var sample = view.Sample;
         var partitions = Paging.Of(query, sample.Topics[name].Partitions).Select(partition => RowOf(sample, name, partition));
-        return new TopicDetail(view.Topic(name), [.. partitions], [.. view.GroupsOf(name)]);
+        return new TopicDetail(view.Topic(name), [.. partitions], [.. view.GroupsOf(name)]) { TopicId = sample.Topics[name].TopicId.ToString() };
     }
 
     public static PartitionRow RowOf(ClusterSample sample, string topic, PartitionDescription partition)
@@ -101,6 +103,9 @@ internal static class TopicRoutes
     {
         var topic = context["topic"];
         var change = context.Read(ConsoleJson.Default.TopicChange);
+        await RejectRecreatedAsync(context);
+        if (change.Expected is { } expected)
+            await RejectChangedAsync(context, expected);
         if (change.Partitions is not null)
             await RejectInternalAsync(context);
         if (change.Partitions is { } partitions)
@@ -136,10 +141,33 @@ internal static class TopicRoutes
     {
         var topic = context["topic"];
         await RejectInternalAsync(context);
+        await RejectRecreatedAsync(context);
         string[] topics = [topic];
         _ = (await context.Clients.Admin.DeleteTopicsAsync(topics, cancellationToken: context.Stop))[topic].Value;
         await context.Clients.Watch.RefreshAsync(context.Stop);
         return ApiResults.Done(topic);
+    }
+
+    /// <exception cref="FormatException">The request has a topic ID, and the route's topic has another one.</exception>
+    public static async Task RejectRecreatedAsync(RouteContext context)
+    {
+        if (context.Query["topicId"] is not { Length: > 0 } expected)
+            return;
+        string[] topics = [context["topic"]];
+        var topic = (await context.Clients.Admin.DescribeTopicsAsync(topics, cancellationToken: context.Stop))[topics[0]].Value;
+        if (topic.TopicId.ToString() != expected)
+            throw new FormatException($"Topic {topic.Name} was deleted and re-created after you opened it. Reload the page.");
+    }
+
+    private static async Task RejectChangedAsync(RouteContext context, IReadOnlyDictionary<string, string?> expected)
+    {
+        var resource = new ConfigResource(ConfigResourceType.Topic, context["topic"]);
+        var described = await context.Clients.Admin.DescribeConfigsAsync([resource], cancellationToken: context.Stop);
+        foreach (var entry in described[resource].Value)
+        {
+            if (expected.TryGetValue(entry.Name, out var value) && value != entry.Value)
+                throw new FormatException($"{entry.Name} was changed to {entry.Value} after you opened it. Cancel and edit it again.");
+        }
     }
 
     /// <summary>Protects the coordinators' state. Brokers accept these operations, but offsets and transactions are lost by them.</summary>

@@ -98,6 +98,8 @@ internal sealed class ProtobufSchema : ParsedSchema
             ? FirstMessage ?? throw new InvalidDataException("The schema has no messages.")
             : FindMessage(name) ?? throw new InvalidDataException($"The schema has no message named '{SchemaJson.Abbreviate(name)}'.");
 
+    public bool HasExtension(ProtoMessage message, int number) => _symbols.FindExtension(message, number) is not null;
+
     public static byte[] EncodeIndexes(ProtoMessage message) => MessageIndexes.Write(IndexesOf(message));
 
     private static int[] IndexesOf(ProtoScope scope) =>

@@ -14,9 +14,9 @@ internal sealed class SearchForm
     {
         (From, Isolation) = (Choose("from", Starts), Choose("isolation", Isolations));
         (KeyFormat, ValueFormat) = (Choose("keyFormat", Deserializers), Choose("valueFormat", Deserializers));
-        Partition = int.TryParse(query["partition"], out var partition) ? partition : null;
+        Partition = int.TryParse(query["partition"], out var partition) ? $"{partition}" : null;
         var at = long.TryParse(query["at"], out var number) ? number : 0;
-        Offset = From == "offset" ? at : 0;
+        Offset = From == "offset" ? $"{at}" : "0";
         var time = From == "time" ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(at, 0, Localizer.MaxTimestamp)) : now.AddHours(-1);
         Time = time.ToLocalTime().ToString("s", CultureInfo.InvariantCulture);
         Field = ((string[])["path", "key"]).FirstOrDefault(name => query[name].Length > 0, "text");
@@ -27,12 +27,12 @@ internal sealed class SearchForm
 
     public string From { get; set; }
 
-    public long Offset { get; set; }
+    public string? Offset { get; set; }
 
     /// <summary>The value of a <c>datetime-local</c> input, with or without seconds.</summary>
     public string? Time { get; set; }
 
-    public int? Partition { get; set; }
+    public string? Partition { get; set; }
 
     public string Field { get; set; }
 
@@ -46,15 +46,17 @@ internal sealed class SearchForm
 
     public bool HasFilter => !string.IsNullOrWhiteSpace(Text);
 
+    /// <exception cref="FormatException">The offset or the partition is not an integer.</exception>
     public string ToQuery()
     {
+        var partition = Localizer.Parser.ParseOptionalInteger("Partition", Partition, int.MinValue);
         var hasTime = DateTimeOffset.TryParse(Time, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time);
         string?[] parts =
         [
             $"from={From}",
-            From == "offset" ? $"at={Offset}" : null,
+            From == "offset" ? $"at={Localizer.Parser.ParseInteger("Offset", Offset, long.MinValue, long.MaxValue)}" : null,
             From == "time" ? $"at={(hasTime ? Math.Max(0, time.ToUnixTimeMilliseconds()) : 0)}" : null,
-            Partition is null ? null : $"partition={Partition}",
+            partition is null ? null : $"partition={partition}",
             HasFilter ? $"{Field}={Uri.EscapeDataString(Text!.Trim())}" : null,
             KeyFormat == Deserializers[0] ? null : $"keyFormat={KeyFormat}",
             ValueFormat == Deserializers[0] ? null : $"valueFormat={ValueFormat}",
