@@ -19,6 +19,21 @@ public sealed class SubjectTests
         );
     }
 
+    [Theory]
+    [InlineData("/schemas/ids/2?subject=s", ":.eu:part")]
+    [InlineData("/schemas/guids/GUID", ":.eu:part")]
+    [InlineData("/schemas/ids/2?subject=:.eu:s", "part")]
+    [InlineData("/contexts/.eu/schemas/ids/2", "part")]
+    public async Task References_are_qualified_if_the_request_does_not_name_the_context_of_the_schema(string path, string expected)
+    {
+        await using var api = await RegistryApi.StartAsync();
+        await api.RegisterAsync(":.eu:part", RegistryApi.AvroRecord());
+        const string Body = """{"schema":"[\"R\"]","references":[{"name":"R","subject":"part","version":1}]}""";
+        var registered = await api.JsonAsync("POST /subjects/:.eu:s/versions", Body);
+        var schema = await api.JsonAsync($"GET {path.Replace("GUID", (string?)registered["guid"], StringComparison.Ordinal)}");
+        Assert.Equal(expected, (string?)schema["references"]![0]!["subject"]);
+    }
+
     [Fact]
     public async Task GetVersionAsync_returns_the_new_schema_of_a_recreated_version()
     {

@@ -27,6 +27,13 @@ internal sealed class SchemaRoutes(SchemaStore store)
 
     private static (string Context, string Name) SubjectHint(RestContext request) => SubjectNames.Split(request.Qualify(request.QueryValue("subject") ?? ""));
 
+    // A client that does not know a schema's context would resolve its references in another context, whose subjects can have the same names.
+    private static SchemaContent QualifyReferences(SchemaContent content, string context) =>
+        content with
+        {
+            References = [.. content.References.Select(item => item with { Subject = SubjectNames.QualifyFully(context, item.Subject) })],
+        };
+
     // If the ID belongs only to other subjects, another instance may just have assigned it to the caller's subject in a different context.
     private Func<RestContext, Task> QueryById(Func<RestContext, byte[]> read) =>
         async request =>
@@ -72,7 +79,8 @@ internal sealed class SchemaRoutes(SchemaStore store)
     private byte[] Describe(RestContext request, SchemaVersion version) =>
         JsonText.Object(json =>
         {
-            request.Format(_table, version).Write(json);
+            var content = request.Format(_table, version);
+            (version.Context == SubjectHint(request).Context ? content : QualifyReferences(content, version.Context)).Write(json);
             if (request.Flag("fetchMaxId"))
                 json.WriteNumber("maxId", store.State.HighestId(version.Context));
         });

@@ -23,6 +23,9 @@ internal static class SubjectNames
         return context == DefaultContext ? subject : $":{context}:{subject}";
     }
 
+    /// <summary>Like <see cref="Qualify"/>, but also names the default context, so that the result identifies the same subject in every context.</summary>
+    public static string QualifyFully(string context, string subject) => IsQualified(subject) ? subject : $":{context}:{subject}";
+
     public static bool HasPrefix(string subject, string prefix)
     {
         var (context, name) = Split(subject);
