@@ -128,6 +128,20 @@ public sealed class SinkModelTests
     }
 
     [Theory]
+    [InlineData("timestamp-micros", 1_713_763_500_000_999L)]
+    [InlineData("local-timestamp-nanos", 1_713_763_500_000_000_000L)]
+    public void The_time_field_is_read_in_the_unit_of_its_schema(string logicalType, long count)
+    {
+        var time = SchemaBuilder.OfType(SchemaType.Int64).Parameter("logicalType", logicalType).Build();
+        var schema = SchemaBuilder.Struct().Field("_id", Schema.Int32).Field("at", time).Build();
+        Assert.Equal(SeriesInsert, Describe(Series, null, new Struct(schema).Put("_id", 1).Put("at", count)));
+    }
+
+    [Fact]
+    public void A_boolean_map_key_becomes_a_field_name() =>
+        Assert.Equal("upsert {'_id': 1} {'_id': 1, 'true': 2}", Describe("", null, new Dictionary<object, object?> { ["_id"] = 1, [true] = 2 }));
+
+    [Theory]
     [InlineData("yyyy-MM-dd HH:mm:ss", "2021-02-28 23:51:16", "2021-02-28T23:51:16Z")]
     [InlineData("yyyy-MM-dd'T'HH:mm:ss.SSSXXX", "2021-03-31T23:00:00.250-05:00", "2021-04-01T04:00:00.25Z")]
     [InlineData("EEE MMM d h:mm a zzz yyyy", "Mon Apr 22 5:25 PM UTC 2024", "2024-04-22T17:25:00Z")]

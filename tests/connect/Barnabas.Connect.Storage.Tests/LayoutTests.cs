@@ -42,6 +42,20 @@ public sealed class LayoutTests
     }
 
     [Theory]
+    [InlineData("MicroTimestamp", 1_714_824_000_123_456L, "year=2024/month=05/day=04")]
+    [InlineData("NanoTimestamp", -1L, "year=1969/month=12/day=31")]
+    [InlineData("Date", 19_847, "year=2024/month=05/day=04")]
+    public async Task The_timestamp_field_is_read_in_the_unit_of_its_schema(string type, object count, string directory)
+    {
+        var time = SchemaBuilder.OfType(count is int ? SchemaType.Int32 : SchemaType.Int64).Named("io.debezium.time." + type).Build();
+        var row = new Struct(SchemaBuilder.Struct().Field("at", time).Build()).Put("at", count);
+        string[] settings = ["flush.size=1", "partitioner.class=DailyPartitioner", "timestamp.extractor=RecordField", "timestamp.field=after.at"];
+        var task = await TaskDriver.StartAsync(_store, settings);
+        await task.PutValuesAsync([new Struct(SchemaBuilder.Struct().Field("after", row.Schema).Build()).Put("after", row)]);
+        Assert.Contains(directory, Assert.Single(_store.DataFiles));
+    }
+
+    [Theory]
     [InlineData("io.confluent.connect.hdfs.parquet.ParquetFormat", "parquet")]
     [InlineData("io.confluent.connect.hdfs3.string.StringFormat", "txt")]
     public async Task HDFS_sink_file_names_contain_the_first_and_last_offset(string format, string extension)

@@ -192,7 +192,8 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
             url,
             isTolerant: false,
             ("auto.create", "true"),
-            ("timestamp.fields.list", "a,b,c,e"),
+            ("auto.evolve", "true"),
+            ("timestamp.fields.list", "a,b,c,e,f,g,h"),
             ("timestamp.precision.mode", precision)
         );
         await sink.PutAsync(
@@ -208,6 +209,24 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
         Assert.Equal(
             "(\"2024-07-04 12:00:00.123456\",\"2024-07-04 12:00:00.123456\",,1,\"1970-01-01 00:00:01\")",
             await PostgreSql.QueryAsync(database, "select t::text from t")
+        );
+
+        await sink.PutAsync(
+            "t",
+            JdbcSink.Row(
+                ("a", Schema.Int64, count),
+                ("b", Schema.OptionalString, count.ToString(CultureInfo.InvariantCulture)),
+                ("c", Schema.OptionalInt64, null),
+                ("d", Schema.Int64, 1L),
+                ("e", Avro("local-timestamp-millis"), 1000L),
+                ("f", SchemaBuilder.Like(Avro("timestamp-micros")).Default(1L).Build(), 2L),
+                ("g", SchemaBuilder.Like(Schema.OptionalInt64).Default(long.MaxValue).Build(), 0L),
+                ("h", SchemaBuilder.Like(Schema.OptionalString).Default("").Build(), "0")
+            )
+        );
+        Assert.Equal(
+            "00:00:00.000001 00:00:00 00:00:00",
+            await PostgreSql.QueryAsync(database, "select concat_ws(' ', min(f)::time, min(g)::time, min(h)::time) from t")
         );
     }
 

@@ -36,21 +36,7 @@ internal static class SchemaMapping
         {
             LogicalTypes.Decimal => LogicalTypes.IsLogical(schema) || schema.Type == SchemaType.String,
             LogicalTypes.Date or LogicalTypes.Time or LogicalTypes.Timestamp when LogicalTypes.IsLogical(schema) => true,
-            _ => TimeUnitOf(schema.Name) is { } unit && TimeUnitOf(name) is { } other && unit != other,
-        };
-
-    /// <summary>Returns Avro's name for the unit of a temporal type of Connect or Debezium, or null for any other name.</summary>
-    public static string? TimeUnitOf(string? name) =>
-        name switch
-        {
-            LogicalTypes.Date or "io.debezium.time.Date" => "date",
-            LogicalTypes.Time or "io.debezium.time.Time" => "time-millis",
-            "io.debezium.time.MicroTime" => "time-micros",
-            "io.debezium.time.NanoTime" => "time-nanos",
-            LogicalTypes.Timestamp or "io.debezium.time.Timestamp" => "timestamp-millis",
-            "io.debezium.time.MicroTimestamp" => "timestamp-micros",
-            "io.debezium.time.NanoTimestamp" => "timestamp-nanos",
-            _ => null,
+            _ => TimeUnits.OfName(schema.Name) is { } unit && TimeUnits.OfName(name) is { } other && unit != other,
         };
 
     /// <summary>Sets the name, unless it is that of a logical type with another representation, whose values would not match the schema.</summary>

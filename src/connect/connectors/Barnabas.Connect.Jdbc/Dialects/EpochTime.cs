@@ -5,8 +5,6 @@ namespace Barnabas.Connect.Jdbc.Dialects;
 /// <summary>Converts numeric times that count from the Unix epoch or from midnight.</summary>
 internal static class EpochTime
 {
-    private const string Debezium = "io.debezium.time.";
-
     /// <exception cref="OverflowException">The value is outside the range of DateTime.</exception>
     public static DateTime OfMicroseconds(Int128 count) => OfTicks(count * TimeSpan.TicksPerMicrosecond);
 
@@ -19,21 +17,18 @@ internal static class EpochTime
     /// </summary>
     /// <exception cref="OverflowException">The value is outside the range of DateTime.</exception>
     public static (DateTime Time, string LogicalType)? Of(object value, Schema? schema, string column) =>
-        (value, AvroTypeOf(schema) ?? schema?.Name) switch
+        (value, TimeUnits.Of(schema)) switch
         {
             (int days, _) when column == "date" => (OfTicks((Int128)days * TimeSpan.TicksPerDay), LogicalTypes.Date),
             (int milliseconds, _) when column is "time" or "timetz" => (OfTicks((Int128)milliseconds * TimeSpan.TicksPerMillisecond), LogicalTypes.Time),
             (long, _) when column is not ("timestamp" or "timestamptz" or "date" or "time" or "timetz") => null,
-            (long count, Debezium + "MicroTime" or "time-micros") => (OfMicroseconds(count), LogicalTypes.Time),
-            (long count, Debezium + "NanoTime") => (OfNanoseconds(count), LogicalTypes.Time),
-            (long count, Debezium + "MicroTimestamp" or "timestamp-micros" or "local-timestamp-micros") => (OfMicroseconds(count), LogicalTypes.Timestamp),
-            (long count, Debezium + "NanoTimestamp" or "timestamp-nanos" or "local-timestamp-nanos") => (OfNanoseconds(count), LogicalTypes.Timestamp),
+            (long count, "time-micros") => (OfMicroseconds(count), LogicalTypes.Time),
+            (long count, "time-nanos") => (OfNanoseconds(count), LogicalTypes.Time),
+            (long count, "timestamp-micros") => (OfMicroseconds(count), LogicalTypes.Timestamp),
+            (long count, "timestamp-nanos") => (OfNanoseconds(count), LogicalTypes.Timestamp),
             (long milliseconds, _) => (OfTicks((Int128)milliseconds * TimeSpan.TicksPerMillisecond), LogicalTypes.Timestamp),
             _ => null,
         };
-
-    /// <summary>Returns the logical type that AvroConverter recorded for an int64, or null if there is none.</summary>
-    public static string? AvroTypeOf(Schema? schema) => schema?.Parameters.GetValueOrDefault("logicalType");
 
     private static DateTime OfTicks(Int128 sinceEpoch)
     {

@@ -15,7 +15,6 @@ internal sealed record RowField(string Name, Schema Schema, Func<SinkRecord, obj
 /// <summary>The mapping from records with one key schema and value schema to columns.</summary>
 internal sealed class RowShape
 {
-    private static readonly Schema OptionalTimestamp = LogicalTypes.TimestampBuilder().Optional().Build();
     private static readonly string[] KafkaColumns = ["__connect_topic", "__connect_partition", "__connect_offset"];
 
     private readonly RowField[] _fields;
@@ -135,12 +134,28 @@ internal sealed class RowShape
         Func<Int128, DateTime> time = config.Values.GetString("timestamp.precision.mode").Equals("nanoseconds", StringComparison.OrdinalIgnoreCase)
             ? EpochTime.OfNanoseconds
             : EpochTime.OfMicroseconds;
-        return new(field.Name, field.Schema.IsOptional ? OptionalTimestamp : LogicalTypes.TimestampSchema, r => read(r) switch
+        return new(field.Name, LogicalTypes.TimestampBuilder().Optional(field.Schema.IsOptional).Default(ConvertDefault()).Build(), r => ToTime(read(r)));
+
+        DateTime? ConvertDefault()
+        {
+            try
+            {
+                return ToTime(field.Schema.DefaultValue);
+            }
+            catch (Exception error) when (error is FormatException or OverflowException)
+            {
+                // A placeholder such as an empty string cannot be the column's default. Only the records that use it are invalid.
+                return null;
+            }
+        }
+
+        DateTime? ToTime(object? value) =>
+            value switch
             {
                 null => null,
                 string digits => time(Int128.Parse(digits, CultureInfo.InvariantCulture)),
-                long count when EpochTime.AvroTypeOf(field.Schema) is not null => EpochTime.Of(count, field.Schema, "timestamp")?.Time,
+                long count when TimeUnits.Of(field.Schema) is not null => EpochTime.Of(count, field.Schema, "timestamp")?.Time,
                 var count => time((long)count),
-            });
+            };
     }
 }

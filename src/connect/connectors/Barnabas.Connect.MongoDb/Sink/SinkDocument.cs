@@ -122,7 +122,8 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false)
         key switch
         {
             string name => name,
+            bool flag => flag ? "true" : "false",
             sbyte or short or int or long => Convert.ToString(key, CultureInfo.InvariantCulture)!,
-            _ => throw new DataException("The keys of a map must be strings or integers"),
+            _ => throw new DataException("The keys of a map must be strings, integers or booleans"),
         };
 }

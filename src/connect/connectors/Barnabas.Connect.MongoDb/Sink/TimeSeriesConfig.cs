@@ -62,7 +62,7 @@ internal sealed partial class TimeSeriesConfig
         };
     }
 
-    /// <summary>Converts a time field of text or Unix epoch milliseconds to a date.</summary>
+    /// <summary>Converts the time field to a date. A number is in Unix epoch milliseconds, unless its schema declares another unit.</summary>
     /// <exception cref="DataException">The text is not a date.</exception>
     public void ConvertTime(SinkDocument document)
     {
@@ -73,7 +73,9 @@ internal sealed partial class TimeSeriesConfig
                 document.Value[_timeField] = new BsonDateTime(time.ToUnixTimeMilliseconds());
                 break;
             case (BsonInt32 or BsonInt64 or BsonDouble { Value: > -1e18 and < 1e18 }) and var number:
-                document.Value[_timeField] = new BsonDateTime(number.ToInt64());
+                var schema = (document.Record.Value as Struct)?.Schema.Field(_timeField)?.Schema;
+                var count = number.IsInt32 ? (object)number.AsInt32 : number.ToInt64();
+                document.Value[_timeField] = new BsonDateTime(TimeUnits.ToEpochMilliseconds(count, schema) ?? number.ToInt64());
                 break;
         }
     }

@@ -74,7 +74,9 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
             (AvroKind.Int, "time-millis") => LogicalTypes.TimeBuilder(),
             (AvroKind.Int, _) => SchemaBuilder.OfType(SchemaType.Int32),
             (AvroKind.Long, "timestamp-millis") => LogicalTypes.TimestampBuilder(),
-            (AvroKind.Long, _) when TimeUnitOf(type) is not null => SchemaBuilder.OfType(SchemaType.Int64).SetParameter(LogicalTypeParameter, type.LogicalType),
+            (AvroKind.Long, _) when TimeUnits.OfAvroType(type.LogicalType) is not null => SchemaBuilder
+                .OfType(SchemaType.Int64)
+                .SetParameter(TimeUnits.Parameter, type.LogicalType),
             (AvroKind.Long, _) => SchemaBuilder.OfType(SchemaType.Int64),
             (AvroKind.Float, _) => SchemaBuilder.OfType(SchemaType.Float32),
             (AvroKind.Double, _) => SchemaBuilder.OfType(SchemaType.Float64),

@@ -65,7 +65,7 @@ internal sealed class AvroValueWriters(Schema root, ConfluentDialect dialect, bo
 
     private static bool HasSameMeaning(Schema schema, AvroType type) =>
         (schema.Name == LogicalTypes.Decimal) == (type.LogicalType == "decimal")
-        && (SchemaMapping.TimeUnitOf(schema.Name) is null) == (ConfluentDialect.TimeUnitOf(type) is null);
+        && (TimeUnits.OfName(schema.Name) is null) == (TimeUnits.OfAvroType(type.LogicalType) is null);
 
     private static DataException Mismatch(Schema schema, AvroType type) => new($"{schema} cannot be written as the Avro type {type.FullName}.");
 

@@ -20,9 +20,6 @@ internal sealed class ConfluentDialect : AvroDialect
     public const string InternalTypeProperty = "connect.internal.type";
     public const int DefaultPrecision = 64;
 
-    /// <summary>The Avro time type of an int64 for which Connect has no logical type. The JDBC sink reads the unit from it.</summary>
-    public const string LogicalTypeParameter = "logicalType";
-
     private const string Prefix = AvroSchemaWriter.DefaultNamespace + ".";
 
     public required bool HasMetadata { get; init; }
@@ -46,16 +43,8 @@ internal sealed class ConfluentDialect : AvroDialect
             ? scale.AsInt() ?? throw new DataException("The scale of an Avro decimal must be a JSON integer.")
             : null;
 
-    /// <summary>Returns the unit of a temporal type as <see cref="SchemaMapping.TimeUnitOf"/> names it, or null for other types.</summary>
-    public static string? TimeUnitOf(AvroType type) =>
-        type.LogicalType?.Replace("local-", "", StringComparison.Ordinal)
-            is ("date" or "time-millis" or "time-micros" or "timestamp-millis" or "timestamp-micros" or "timestamp-nanos")
-                and var unit
-            ? unit
-            : null;
-
     public static bool HaveDifferentUnits(string? connectName, AvroType type) =>
-        SchemaMapping.TimeUnitOf(connectName) is { } unit && TimeUnitOf(type) is { } other && unit != other;
+        TimeUnits.OfName(connectName) is { } unit && TimeUnits.OfAvroType(type.LogicalType) is { } other && unit != other;
 
     public static int? FindNumber(Schema schema, string parameter) =>
         int.TryParse(schema.Parameters.GetValueOrDefault(parameter), CultureInfo.InvariantCulture, out var number) ? number : null;

@@ -12,19 +12,29 @@ internal sealed class RecordField(string name)
 
     /// <summary>Returns null if the field is null or missing.</summary>
     /// <exception cref="DataException">The value has no fields.</exception>
-    public object? Read(object? value)
-    {
-        if (value is not (Struct or IReadOnlyDictionary<object, object?>))
-            throw new DataException($"Cannot read field '{name}': the value is not a struct or a JSON object. Check value.converter.");
-        return Child(value, name) ?? (_path.Length > 1 ? _path.Aggregate((object?)value, Child) : null);
-    }
+    public object? Read(object? value) => Find(value).Value;
 
     /// <summary>Returns Unix epoch milliseconds.</summary>
     /// <param name="value">The record's value.</param>
-    /// <param name="unitMs">The unit of a numeric field.</param>
+    /// <param name="unitMs">The unit of a numeric field whose schema declares none.</param>
     /// <exception cref="DataException">The field is not a timestamp.</exception>
-    public long ReadTimestamp(object? value, int unitMs) =>
-        Read(value) switch
+    public long ReadTimestamp(object? value, int unitMs)
+    {
+        var (schema, found) = Find(value);
+        return TimeUnits.ToEpochMilliseconds(found, schema) ?? ToMilliseconds(found, unitMs);
+    }
+
+    private (Schema? Schema, object? Value) Find(object? value)
+    {
+        if (value is not (Struct or IReadOnlyDictionary<object, object?>))
+            throw new DataException($"Cannot read field '{name}': the value is not a struct or a JSON object. Check value.converter.");
+        (Schema?, object?) root = (null, value);
+        var direct = Child(root, name);
+        return direct.Value is null && _path.Length > 1 ? _path.Aggregate(root, Child) : direct;
+    }
+
+    private long ToMilliseconds(object? value, int unitMs) =>
+        value switch
         {
             long number => long.CreateSaturating((Int128)number * unitMs),
             int number => (long)number * unitMs,
@@ -37,11 +47,11 @@ internal sealed class RecordField(string name)
             _ => throw new DataException($"Timestamp field '{name}' is missing, or is not a number, a timestamp or an ISO 8601 string."),
         };
 
-    private static object? Child(object? parent, string child) =>
-        parent switch
+    private static (Schema? Schema, object? Value) Child((Schema? Schema, object? Value) parent, string child) =>
+        parent.Value switch
         {
-            Struct structure => structure.Schema.Field(child) is { } field ? structure.Get(field) : null,
-            IReadOnlyDictionary<object, object?> map => map.GetValueOrDefault(child),
-            _ => null,
+            Struct structure when structure.Schema.Field(child) is { } field => (field.Schema, structure.Get(field)),
+            IReadOnlyDictionary<object, object?> map => (parent.Schema?.ValueSchema, map.GetValueOrDefault(child)),
+            _ => (null, null),
         };
 }
