@@ -21,6 +21,7 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
     private readonly Dictionary<(string Topic, string? Name), FixedSchema> _projections = [];
     private (string Topic, InferredSchema Schema) _lastInferred;
     private FixedSchema? _lastDeclared;
+    private (Schema? Source, Schema? Target, bool IsSafe) _lastProjection;
 
     public override ReadOnlySpan<byte> Row => _encoder.Row;
 
@@ -105,7 +106,7 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
         if (_projections.TryGetValue(key, out var target))
         {
             if (options.Compatibility == "FORWARD" ? version > target.Current.Version : version < target.Current.Version)
-                return target;
+                return CanProject(declared.Current, target.Current) ? target : declared;
         }
         else if (_projections.Count == MaxCachedEntries)
         {
@@ -113,5 +114,12 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
         }
 
         return _projections[key] = declared;
+    }
+
+    private bool CanProject(Schema source, Schema target)
+    {
+        if (!ReferenceEquals(source, _lastProjection.Source) || !ReferenceEquals(target, _lastProjection.Target))
+            _lastProjection = (source, target, SchemaProjection.PreservesValues(source, target, dropsAddedFields: options.Compatibility == "FORWARD"));
+        return _lastProjection.IsSafe;
     }
 }
