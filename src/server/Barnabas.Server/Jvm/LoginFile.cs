@@ -20,16 +20,23 @@ internal static class LoginFile
     public static Dictionary<string, string> Complete(Dictionary<string, string> properties, JvmOptions jvm)
     {
         PasswordPlaceholders.Check(properties, properties);
+        if (FindClientLogin(properties, jvm) is { } login)
+            properties[JaasKey] = login;
+        return properties;
+    }
 
+    /// <summary>Returns the JAAS file's login for a client, or null if the file has none, or the client defines its own or does not use SASL.</summary>
+    /// <exception cref="ConfigException">The file is malformed.</exception>
+    public static string? FindClientLogin(Dictionary<string, string> properties, JvmOptions jvm)
+    {
         // As in Java, a client that does not use SASL never opens the file. A variable may resolve to SASL.
         var mayUseSasl = properties.Any(pair =>
             pair.Key.EndsWith("security.protocol", StringComparison.Ordinal) && pair.Value.Trim().ToUpperInvariant() is not ("PLAINTEXT" or "SSL")
         );
         if (!mayUseSasl || properties.ContainsKey(JaasKey) || Read(jvm)?.GetValueOrDefault(ClientContext) is not { Count: > 0 } entries)
-            return properties;
+            return null;
         var mechanism = ConfigDefinitions.Admin.TextOf(properties, "", "sasl.mechanism") ?? "";
-        properties[JaasKey] = LoginModules.ToText(LoginModules.Select(ClientContext, entries, mechanism) ?? entries[0]);
-        return properties;
+        return LoginModules.ToText(LoginModules.Select(ClientContext, entries, mechanism) ?? entries[0]);
     }
 
     /// <summary>

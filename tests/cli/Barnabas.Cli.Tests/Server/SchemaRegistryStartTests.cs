@@ -1,4 +1,5 @@
 using Barnabas.Cli.Verbs.Server.Registry;
+using Barnabas.Configuration;
 using Barnabas.Server;
 using Barnabas.Server.Container;
 using Barnabas.Server.Processes;
@@ -53,6 +54,24 @@ public sealed class SchemaRegistryStartTests
         {
             File.Delete(file);
         }
+    }
+
+    [Theory]
+    [InlineData("kafkastore.ssl.truststore.password", "config.providers", "file")]
+    [InlineData("kafkastore.sasl.jaas.config", "config.providers", "file")]
+    [InlineData("ssl.keystore.password", "config.providers", "file")]
+    [InlineData("kafkastore.ssl.key.password", "barnabas.unchecked.security.keys", "kafkastore.ssl.key.password")]
+    public void A_variable_in_a_secret_requires_a_declared_provider_or_an_exemption(string secret, string key, string value)
+    {
+        const string Variable = "${file:/secrets:password}";
+        var setup = SchemaRegistryVariables.Read(Host(Servers));
+        setup.Properties[secret] = Variable;
+        Assert.StartsWith(secret, Assert.Throws<ConfigException>(() => RegistryRunner.AddLogins(setup.Properties, setup.Jvm)).Message);
+
+        setup.Properties[key] = value;
+        RegistryRunner.AddLogins(setup.Properties, setup.Jvm);
+
+        Assert.Equal(Variable, setup.Properties[secret]);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ internal static class WorkerLogins
             var client = new Dictionary<string, string> { ["security.protocol"] = protocol };
             if ((properties.GetValueOrDefault(prefix + "sasl.mechanism") ?? properties.GetValueOrDefault("sasl.mechanism")) is { } mechanism)
                 client["sasl.mechanism"] = mechanism;
-            if (LoginFile.Complete(client, jvm).TryGetValue(LoginFile.JaasKey, out var login))
+            if (LoginFile.FindClientLogin(client, jvm) is { } login)
                 properties[prefix + LoginFile.JaasKey] = login;
         }
 

@@ -39,6 +39,9 @@ internal static class RegistryRunner
         try
         {
             AddLogins(properties, JvmOptions.Current);
+
+            // The exemptions have been applied, and the server would report their key as unknown.
+            properties.Remove(PasswordPlaceholders.UncheckedKeys);
             var environment = ClientEnvironment.ForProgram(loggers);
             await using var server = await RegistryServer.StartAsync(properties, environment, environment.Transport, context.Stop);
             await Task.Delay(Timeout.InfiniteTimeSpan, context.Time, context.Stop);
@@ -55,9 +58,11 @@ internal static class RegistryRunner
     }
 
     /// <summary>Adds the JAAS file's entries for the REST API and for the Kafka clients, unless the properties define them.</summary>
+    /// <exception cref="ConfigException">The file is malformed, or a password is a placeholder.</exception>
     internal static void AddLogins(Dictionary<string, string> properties, JvmOptions jvm)
     {
         const string Prefix = "kafkastore.";
+        PasswordPlaceholders.Check(properties, properties);
         var realm = properties.ContainsKey(BasicAuthentication.ExtensionsKey)
             ? BasicAuthentication.LoginContext
             : properties.GetValueOrDefault(Barnabas.Registry.Rest.RestOptions.RealmKey)?.Trim();
@@ -69,7 +74,7 @@ internal static class RegistryRunner
             .ToDictionary(pair => pair.Key[Prefix.Length..], pair => pair.Value);
         if (client.GetValueOrDefault("bootstrap.servers", "").Split("://") is [var protocol, _, ..])
             client.TryAdd("security.protocol", protocol);
-        if (LoginFile.Complete(client, jvm).TryGetValue(LoginFile.JaasKey, out var login))
+        if (LoginFile.FindClientLogin(client, jvm) is { } login)
             properties[Prefix + LoginFile.JaasKey] = login;
     }
 }
