@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
@@ -13,6 +12,8 @@ internal sealed class Api(HttpClient http)
 {
     /// <summary>Raised when a response requires the user to sign in.</summary>
     public event Action? LoginWanted;
+
+    private ResponseReader Reader => new(Localizer.IsKorean, () => LoginWanted?.Invoke());
 
     /// <returns>The response, or an error message.</returns>
     public Task<(T? Data, string? Failure)> QueryAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken stop = default)
@@ -76,11 +77,9 @@ internal sealed class Api(HttpClient http)
         request.Content = JsonContent.Create(bounds, RecordsJson.Default.SearchBounds);
         request.Headers.Accept.Add(new("text/event-stream"));
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
-        if (response.StatusCode == HttpStatusCode.Unauthorized)
-            LoginWanted?.Invoke();
         if (!response.IsSuccessStatusCode)
         {
-            yield return (null, (await response.Content.ReadFromJsonAsync(ConsoleJson.Default.Failure, stop))?.Message);
+            yield return (null, await Reader.ReadFailureAsync(response, stop));
             yield break;
         }
         var events = SseParser.Create(await response.Content.ReadAsStreamAsync(stop), static (type, data) =>
@@ -100,13 +99,9 @@ internal sealed class Api(HttpClient http)
             try
             {
                 using var response = await http.SendAsync(request, stop);
-                if (response.StatusCode == HttpStatusCode.Unauthorized)
-                    LoginWanted?.Invoke();
-                if (response.IsSuccessStatusCode)
-                    return (await response.Content.ReadFromJsonAsync(type, stop), null);
-                return (null, (await response.Content.ReadFromJsonAsync(ConsoleJson.Default.Failure, stop))?.Message);
+                return await Reader.ReadAsync(response, type, stop);
             }
-            catch (Exception error) when (error is HttpRequestException or JsonException)
+            catch (HttpRequestException)
             {
                 return (null, Localizer.Of("Cannot reach the console server."));
             }

@@ -8,6 +8,13 @@ public sealed class FormParserTests
     private static readonly FormParser Parser = new(isKorean: false);
 
     [Theory]
+    [InlineData("1,048,576", 1048576.0)]
+    [InlineData("0.5", 0.5)]
+    [InlineData("0,5", null)]
+    [InlineData("10MB", null)]
+    public void Numbers_accept_commas_only_as_thousands_separators(string text, double? expected) => Assert.Equal(expected, FormParser.TryParseNumber(text));
+
+    [Theory]
     [InlineData("10MB")]
     [InlineData("3.0")]
     [InlineData("1,5")]

@@ -78,6 +78,23 @@ public sealed class WriteSafetyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Acls_that_cannot_match_a_request_are_rejected()
+    {
+        var deny = new AclRow("User:bob", "*", "DENY", "READ", "TOPIC", "orders", "LITERAL");
+        (string Cause, AclRow Acl)[] cases =
+        [
+            ("case-sensitive", deny with { Principal = "user:bob" }),
+            ("each principal", deny with { Principal = "User:bob, User:eve" }),
+            ("invisible", deny with { Principal = "User:bob\u200B" }),
+            ("No topic", deny with { ResourceName = "*-prod" }),
+            ("No topic", deny with { ResourceName = "orders,payments" }),
+            ("asterisk", deny with { ResourceName = "*", PatternType = "PREFIXED" }),
+        ];
+        foreach (var (cause, acl) in cases)
+            AssertRejected(cause, await _console.ChangeAsync(HttpMethod.Post, "access/acls", acl, ConsoleJson.Default.AclRow));
+    }
+
+    [Fact]
     public async Task Changes_to_a_recreated_topic_are_rejected()
     {
         var query = "?topicId=" + (await _console.AskAsync("topics/orders", ConsoleJson.Default.TopicDetail)).TopicId;

@@ -39,6 +39,14 @@ public sealed class AccessTests
         await visit.Button("Create").ClickAsync();
         await visit.WaitForTextAsync("Topic created.");
 
+        // An open dialog closes when the session expires.
+        await visit.Button("Produce record").ClickAsync();
+        await visit.Field("Value").WaitForAsync();
+        await visit.Page.Context.ClearCookiesAsync();
+        await visit.Field("Value").WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        await SignInAsync(visit, "admin", "secret");
+        await visit.Button("Produce record").WaitForAsync();
+
         await AddBobAsync(visit);
 
         // In a separate browser context, the new user can do only what the ACL allows.

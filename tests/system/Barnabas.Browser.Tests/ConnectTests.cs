@@ -109,6 +109,11 @@ public sealed class ConnectTests
         Assert.Empty(await visit.AuditAsync($"now-{picture}-1400-en"));
 
         await visit.OpenAsync("/connect");
+        // The offsets of several connectors can be open at once.
+        var offsets = page.Locator("summary:text-is('Offsets')");
+        await offsets.First.ClickAsync();
+        await offsets.Last.ClickAsync();
+        await page.Locator("summary:text-is('Offsets') + *").Nth(1).WaitForAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Pause" }).Last.ClickAsync();
         await page.GetByText("PAUSED", new() { Exact = true }).WaitForAsync();
         await visit.Button("Actions for broken").ClickAsync();

@@ -6,6 +6,33 @@ namespace Barnabas.Browser.Tests;
 
 public sealed class TopicTests
 {
+    [Fact]
+    public async Task Pages_recover_from_a_shrinking_list_and_a_failed_first_request()
+    {
+        await using var node = await StartedNode.StartAsync();
+        await using var visit = await BrowserSession.StartAsync(node.Address);
+        var page = visit.Page;
+        await page.APIRequest.PostAsync("/api/topics", new() { DataObject = new { name = "orders" } });
+        var list = new Regex(@"/api/topics\?.*skip=0");
+        await page.RouteAsync(list, route => route.FulfillAsync(new() { Body = """{"rows":[{"name":"deleted"}],"total":101}""" }));
+        await visit.OpenAsync("/topics");
+        await page.RunAndWaitForRequestAsync(() => visit.Button("Next").ClickAsync(), new Regex("skip=100"));
+        await page.UnrouteAsync(list);
+
+        var detail = new Regex(@"/api/topics/orders\?most=1$");
+        await page.RouteAsync(detail, route => route.FulfillAsync(new() { Status = 502, Body = "{}" }), new() { Times = 1 });
+        await page.RunAndWaitForResponseAsync(
+            () => visit.Row("orders").GetByRole(AriaRole.Link).ClickAsync(),
+            response => response.Ok && detail.IsMatch(response.Url)
+        );
+        await page.APIRequest.DeleteAsync("/api/topics/orders");
+        await page.APIRequest.PostAsync("/api/topics", new() { DataObject = new { name = "orders" } });
+        await visit.Button("Manage topic").ClickAsync();
+        await page.GetByText("Delete topic").ClickAsync();
+        await visit.Button("Delete topic").ClickAsync();
+        await visit.WaitForTextAsync("re-created after you opened it");
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

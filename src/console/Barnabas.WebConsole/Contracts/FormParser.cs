@@ -5,6 +5,14 @@ namespace Barnabas.WebConsole.Contracts;
 /// <summary>Parses the text of form fields. Invalid text throws a <see cref="FormatException"/> with a localized message, and is never corrected.</summary>
 internal sealed class FormParser(bool isKorean)
 {
+    /// <summary>Parses a finite number, or returns null. Commas must be thousands separators as the console displays them.</summary>
+    public static double? TryParseNumber(string? text) =>
+        double.TryParse(text, NumberStyles.Float | NumberStyles.AllowThousands, CultureInfo.InvariantCulture, out var number)
+        && double.IsFinite(number)
+        && (!text.Contains(',', StringComparison.Ordinal) || text.Trim() == number.ToString("#,0.##########", CultureInfo.InvariantCulture))
+            ? number
+            : null;
+
     /// <summary>Parses an integer, with or without the thousands separators that the console displays.</summary>
     public long ParseInteger(string label, string? text, long min, long max)
     {

@@ -31,6 +31,8 @@ internal static class Korean
             ["By duration"] = "몇 분 전",
             ["Cancel"] = "취소",
             ["Cannot reach the console server."] = "콘솔 서버에 연결할 수 없습니다.",
+            ["Unexpected response (HTTP {0}). If your session with a proxy has expired, reload the page."] =
+                "예기치 않은 응답입니다(HTTP {0}). 프록시 세션이 만료되었다면 페이지를 새로 고치세요.",
             ["Changelog topics:"] = "체인지로그 토픽:",
             ["Client"] = "클라이언트",
             ["Close"] = "닫기",
@@ -263,7 +265,7 @@ internal static class Korean
             ["Users"] = "사용자",
             ["Value"] = "값",
             ["Use a number without a unit, such as 1048576."] = "1048576처럼 단위 없이 숫자만 입력하세요.",
-            ["Value (blank: unset)"] = "값(비워 두면 제한 없음)",
+            ["Value (blank: unset)"] = "값(비워 두면 설정 해제)",
             ["View"] = "보기",
             ["active controller"] = "활성 컨트롤러",
             ["all"] = "전체",

@@ -58,7 +58,7 @@ internal sealed class AccessRoutes(SessionStore sessions)
         var user = context.Read(ConsoleJson.Default.NewUser);
         if (string.IsNullOrWhiteSpace(user.Name) || string.IsNullOrEmpty(user.Password))
             throw new FormatException("A user needs a name and a password.");
-        ValidateName(user.Name);
+        AccessValidator.ValidateName(user.Name);
         await AlterAsync(
             context,
             user.Name,
@@ -99,8 +99,7 @@ internal sealed class AccessRoutes(SessionStore sessions)
     public async Task<HttpAnswer?> AddAclAsync(RouteContext context)
     {
         var binding = BindingOf(context.Read(ConsoleJson.Default.AclRow));
-        foreach (var part in binding.Principal.Split(':', 2))
-            ValidateName(part);
+        AccessValidator.ValidateAcl(binding);
         _ = (await context.Clients.Admin.CreateAclsAsync([binding], cancellationToken: context.Stop))[binding].Value;
         sessions.InvalidateViews();
         return ApiResults.Done(binding.Principal);
@@ -130,13 +129,6 @@ internal sealed class AccessRoutes(SessionStore sessions)
         var quota = context.Read(ConsoleJson.Default.QuotaRow);
         await context.Clients.Admin.AlterClientQuotasAsync(quota.Entity, quota.Values, cancellationToken: context.Stop);
         return ApiResults.Done(string.Join(", ", quota.Entity.Select(one => $"{one.Key} {one.Value}")));
-    }
-
-    // Such a name looks like the intended one in a list, but a DENY or a new password for it has no effect on that user.
-    private static void ValidateName(string name)
-    {
-        if (name.Length == 0 || name.Trim() != name)
-            throw new FormatException($"Invalid name '{name}'. It must not be empty, or start or end with a space.");
     }
 
     private static AclRow RowOf(AclBinding binding) =>
