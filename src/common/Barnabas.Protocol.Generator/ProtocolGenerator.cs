@@ -28,12 +28,17 @@ public sealed class ProtocolGenerator : IIncrementalGenerator
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
         var files = context
-            .AdditionalTextsProvider.Where(static file => file.Path.Replace('\\', '/').Contains("/schemas/"))
+            .AdditionalTextsProvider.Where(static file => IsSchema(file.Path))
             .Select(static (file, cancellation) => GeneratedFile.From(file.Path, file.GetText(cancellation)?.ToString() ?? ""));
         context.RegisterSourceOutput(files, static (output, file) => Add(output, file));
         var messages = files.SelectMany(static (file, _) => file.Messages).Collect();
         context.RegisterSourceOutput(messages, static (output, all) => AddCatalogs(output, all));
     }
+
+    // The analyzers' files are excluded by name, because a parent of the checkout can also be named "schemas".
+    private static bool IsSchema(string path) =>
+        path.Replace('\\', '/').Contains("/schemas/")
+        && System.IO.Path.GetFileName(path) is not ("BannedSymbols.txt" or "PublicAPI.Shipped.txt" or "PublicAPI.Unshipped.txt");
 
     private static void Add(SourceProductionContext output, GeneratedFile file)
     {
