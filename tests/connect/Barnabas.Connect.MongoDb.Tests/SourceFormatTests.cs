@@ -73,6 +73,18 @@ public sealed class SourceFormatTests
         Assert.Contains("Field a", Assert.Throws<DataException>(() => Format(Schemas, "{a: 1.5}")).Message);
     }
 
+    [Theory]
+    [InlineData("timestamp-millis", "{$date: 5}", 5L)]
+    [InlineData("timestamp-micros", "{$date: -5}", -5000L)]
+    [InlineData("local-timestamp-nanos", "{$date: 5}", 5_000_000L)]
+    [InlineData("timestamp-micros", "5", 5L)]
+    public void A_date_is_converted_to_the_declared_unit_and_a_number_is_unchanged(string logicalType, string value, long expected) =>
+        Assert.Equal(expected, FormatTime(logicalType, value));
+
+    [Fact]
+    public void A_date_outside_the_range_of_its_unit_is_rejected() =>
+        Assert.Contains("outside the range", Assert.Throws<DataException>(() => FormatTime("timestamp-nanos", "{$date: 253402300799000}")).Message);
+
     [Fact]
     public void The_default_schema_has_documents_as_json_text()
     {
@@ -94,6 +106,12 @@ public sealed class SourceFormatTests
     [Fact]
     public void An_unfinished_copy_offset_from_the_Java_connector_restarts_the_copy() =>
         Assert.Null(SourcePosition.Parse(new Dictionary<string, object?> { ["_id"] = "{\"_id\": 1, \"copyingData\": true}", ["copy"] = "true" }));
+
+    private static object? FormatTime(string logicalType, string value)
+    {
+        var schema = $$"""{type: 'record', name: 'v', fields: [{name: 't', type: ['null', {type: 'long', logicalType: '{{logicalType}}'}]}]}""";
+        return ((Struct)Format($"{DocumentsOnly}output.format.value=schema|output.schema.value={schema}", $"{{t: {value}}}").Value!).Get("t");
+    }
 
     private static SourceRecord Format(string settings, string document) =>
         new SourceConfig(Settings(settings)).Formatter.Format(

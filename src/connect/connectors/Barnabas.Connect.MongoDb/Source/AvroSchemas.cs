@@ -69,6 +69,11 @@ internal sealed class AvroSchemas
 
     private static string Qualify(string name, string space) => space.Length == 0 || name.Contains('.', StringComparison.Ordinal) ? name : $"{space}.{name}";
 
+    private static SchemaBuilder ReadLong(string? logicalType) =>
+        TimeUnits.OfAvroType(logicalType) is "timestamp-micros" or "timestamp-nanos"
+            ? SchemaBuilder.OfType(SchemaType.Int64).Parameter(TimeUnits.Parameter, logicalType!)
+            : SchemaBuilder.OfType(SchemaType.Int64);
+
     private SchemaBuilder Read(BsonValue? type, string space)
     {
         var definition = type as BsonDocument ?? [];
@@ -82,7 +87,7 @@ internal sealed class AvroSchemas
                 "string" => SchemaBuilder.OfType(SchemaType.String),
                 "bytes" => SchemaBuilder.OfType(SchemaType.Bytes),
                 "int" => SchemaBuilder.OfType(SchemaType.Int32),
-                "long" => SchemaBuilder.OfType(SchemaType.Int64),
+                "long" => ReadLong((definition.Field("logicalType") as BsonString)?.Value),
                 "float" => SchemaBuilder.OfType(SchemaType.Float32),
                 "double" => SchemaBuilder.OfType(SchemaType.Float64),
                 "boolean" => SchemaBuilder.OfType(SchemaType.Boolean),

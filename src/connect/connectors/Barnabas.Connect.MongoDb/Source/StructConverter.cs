@@ -18,6 +18,7 @@ internal static class StructConverter
             (SchemaType.Int64, _) when schema.Name == LogicalTypes.Timestamp && IntegerOf(value) is { } time => DateTimeOffset
                 .FromUnixTimeMilliseconds(time)
                 .UtcDateTime,
+            (SchemaType.Int64, BsonDateTime or BsonTimestamp) => ToDeclaredUnit(IntegerOf(value)!.Value, schema),
             (SchemaType.Int64, _) when IntegerOf(value) is { } number => number,
             (SchemaType.Int32, _) when IntegerOf(value) is >= int.MinValue and <= int.MaxValue and var number => (int)number,
             (SchemaType.Float64, { IsNumeric: true }) => value.ToDouble(),
@@ -48,6 +49,18 @@ internal static class StructConverter
             BsonTimestamp timestamp => (uint)timestamp.Timestamp * 1000L,
             _ => null,
         };
+
+    private static long ToDeclaredUnit(long milliseconds, Schema schema)
+    {
+        var unit = TimeUnits.Of(schema);
+        var count = unit switch
+        {
+            "timestamp-micros" => (Int128)milliseconds * 1000,
+            "timestamp-nanos" => (Int128)milliseconds * 1_000_000,
+            _ => milliseconds,
+        };
+        return count >= long.MinValue && count <= long.MaxValue ? (long)count : throw new DataException($"The date is outside the range of {unit}");
+    }
 
     private static string TextOf(BsonValue value, JsonFormat format) =>
         value is BsonString text ? text.Value
