@@ -51,6 +51,18 @@
         fail_msg: Each host of the group kafka needs a unique numeric node_id.
         quiet: true
       run_once: true
+    # hostvars returns a template unchanged if it uses an undefined variable, so a missing secret would make the template's text the password.
+    - name: Check the variables
+      ansible.builtin.assert:
+        that: [unresolved | length == 0, nested | length == 0]
+        fail_msg: >-
+          {{ 'These settings use an undefined variable: ' ~ unresolved | join(', ') ~ '. Define it in the inventory or with --extra-vars.' if unresolved
+          else 'These properties are nested: ' ~ nested | join(', ') ~ '. Write each name in full, such as log.retention.hours.' }}
+        quiet: true
+      vars:
+        entries: "{{ dict(properties.items(), home=home, data=data, logs=logs, service_user=service_user, command_config=command_config) | dict2items }}"
+        unresolved: "{{ entries | selectattr('value', 'search', '(?s)[{][{].+[}][}]|[{]%.+%[}]') | map(attribute='key') | list }}"
+        nested: "{{ entries | selectattr('value', 'mapping') | map(attribute='key') | list }}"
     - name: Find the archive (set it with -e archive=FILE)
       ansible.builtin.stat: { path: "{{ lookup('first_found', [archive]) }}", follow: true, get_mime: false, get_attributes: false }
       register: package

@@ -135,9 +135,28 @@ check_node_id() {
 
 voter_ids() { config_list controller.quorum.voters | sed 's/@.*//' | sort; }
 
+has_dynamic_quorum() { grep -qs '"data_version":1' "${data[0]}/__cluster_metadata-0/quorum-state"; }
+
+# After a conversion, quorum-state keeps its version until the next election. This function can read the whole metadata log.
+has_converted_quorum() {
+  local files
+  files=$(find "${data[0]}/" -maxdepth 2 -path '*/__cluster_metadata-0/*' \( -name '*.log' -o -name '*.checkpoint' \) | paste -sd ,)
+  [ -n "$files" ] && grep -q '"kRaftVersion":[1-9]' <("$release/bin/kafka-dump-log.sh" --cluster-metadata-decoder --files "$files")
+}
+
+# A dynamic quorum stores its voters' addresses, and needs a leader to update them.
+check_voter_addresses() {
+  local moved
+  [ -n "$id" ] && ! is_dropped controller.quorum.voters || return 0
+  moved=$({ previous config_list controller.quorum.voters; config_list controller.quorum.voters; } | sort -u | sed 's/@.*//' | sort | uniq -d | paste -sd ' ')
+  [[ $moved == *' '* ]] && { has_dynamic_quorum || has_converted_quorum; } || return 0
+  fail "The controller addresses of the nodes $moved would change at once, so the dynamic quorum could not elect a leader." \
+    "Stop and change one host per run. If the addresses that the quorum has stored will still work, add -e drop_properties=controller.quorum.voters."
+}
+
 # If more than one voter changes, the old and the new voters can each elect a leader. A dynamic quorum ignores the setting.
 check_voters() {
-  ! grep -qs '"data_version":1' "${data[0]}/__cluster_metadata-0/quorum-state" || return 0
+  ! has_dynamic_quorum || return 0
   [ "$(comm -3 <(previous voter_ids) <(voter_ids) | wc -l)" -le 1 ] ||
     fail "The cluster's voters are the nodes $(previous voter_ids | paste -sd ' '), but the inventory lists $(voter_ids | paste -sd ' ')." \
       "Add one host per run, with -e replace_disk=HOST. To run the playbook on some of the hosts, use --limit."
@@ -166,15 +185,35 @@ describe_listener() {
     case $1 in SSL | SASL_SSL | SASL_PLAINTEXT) echo "$1" ;; *) echo PLAINTEXT ;; esac
 }
 
+inter_broker_listener() { { config_list inter.broker.listener.name; config_list security.inter.broker.protocol; echo PLAINTEXT; } | sed -n 1p; }
+
+# Prints the names of the listeners to which the node connects on other nodes.
+peer_listeners() { inter_broker_listener; config_list controller.listener.names | sed -n 1p; }
+
 # A restarted node could not reach the others, and the rolling restart would stop halfway.
 check_listeners_in_use() {
-  local name names
+  local name
   previous is_running || return 0
-  names=$(previous config_list inter.broker.listener.name; previous config_list security.inter.broker.protocol)
-  for name in ${names:-PLAINTEXT} $(previous config_list controller.listener.names | sed -n 1p); do
+  for name in $(previous peer_listeners); do
     [ "$(previous describe_listener "$name")" = "$(describe_listener "$name")" ] ||
       fail "The address or security protocol of the listener $name cannot change in a rolling restart. Run manage_kafka.sh stop first."
   done
+  [ "$(previous voter_ids | wc -l)" -gt 1 ] || return 0
+  for name in $(peer_listeners); do
+    [ "$(previous describe_listener "$name")" = "$(describe_listener "$name")" ] ||
+      fail "The nodes cannot switch to the listener $name before all of them have opened it. Add it in one run, and switch to it in the next."
+  done
+}
+
+# The rolling restart uses the new client settings on nodes that still run with their previous configuration.
+check_client_settings() {
+  local output
+  [ -e "$settings" ] || return 0
+  # shellcheck source=/dev/null
+  [ "$(. "$settings"; echo "$ADDRESS $COMMAND_CONFIG")" != "$ADDRESS $COMMAND_CONFIG" ] && "$scripts/barnabas-service" status > /dev/null || return 0
+  output=$(timeout 30 "$release/bin/kafka-topics.sh" --bootstrap-server "$ADDRESS" ${COMMAND_CONFIG:+--command-config "$COMMAND_CONFIG"} --list 2>&1) ||
+    fail "The running node does not accept the new client_port or command_config. Add the listener or the user in one run, and use it in the next." \
+      "${output##*$'\n'}"
 }
 
 # check_changes FILE: compares the new configuration with a previous one.
@@ -182,6 +221,7 @@ check_changes() {
   local installed=$1
   check_removed_directories
   check_metadata_directory
+  check_voter_addresses
   check_listeners_in_use
   [ -z "$id" ] || check_voters
   [ -n "$id" ] || [ -e "$started" ] || return 0
@@ -215,7 +255,7 @@ else
 fi
 check_startup
 for earlier in "${protected_configs[@]}"; do installed=$earlier check_protected_properties; done
-if $is_staged && [ -e "$installed" ]; then check_omitted_properties; fi
+if $is_staged && [ -e "$installed" ]; then check_omitted_properties; check_client_settings; fi
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
 [ -n "$id" ] || check_empty_directories
 if [ -n "$id" ]; then

@@ -78,10 +78,14 @@ check_access() {
 }
 
 activate_release() {
+  local levels=config/log4j2.yaml
   touch "$release/.unpacked"
   if [ -d "$release/logs" ] && [ ! -h "$release/logs" ]; then mv --backup=numbered -T "$release/logs" "$release/logs.old"; fi
   set_link "$SERVER_LOGS" "$release/logs"
   if [ -h "$INSTALL_DIR" ] && [ ! "$release" -ef "$INSTALL_DIR" ]; then echo "changed: release from $(readlink "$INSTALL_DIR") to $release"; fi
+  if [ -f "$INSTALL_DIR/$levels" ] && ! cmp -s "$INSTALL_DIR/$levels" "$release/$levels"; then
+    echo "not done: The log levels in $(readlink "$INSTALL_DIR")/$levels, including the audit log's, were not copied to the new release."
+  fi
   set_link "$release" "$INSTALL_DIR"
 }
 

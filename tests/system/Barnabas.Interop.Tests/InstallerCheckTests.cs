@@ -173,7 +173,9 @@ public sealed class InstallerCheckTests
             sed -i '$d' /etc/barnabas.properties
             run next.tar.gz | grep -q 'inside the active release'
             rm /opt/kafka/config/node.p12
+            sed -i s/INFO/WARN/ /opt/kafka/config/log4j2.yaml
             run next.tar.gz > upgraded; grep -q '^changed: release from .* to .*next' upgraded; run > repeated
+            grep -q '^not done: The log levels' upgraded
             # The build stamp takes precedence over file times.
             stamp=/opt/barnabas/libexec/build-stamp; built=$(< $stamp); echo $((built + 1)) > $stamp
             rm -r /opt/barnabas-barnabas-*; touch -d 2001-01-01 /opt/barnabas/libexec/barnabas; run > repeated

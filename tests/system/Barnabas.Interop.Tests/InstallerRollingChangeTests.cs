@@ -1,0 +1,73 @@
+namespace Barnabas.Interop.Tests;
+
+/// <summary>Tests the playbook's variables, and the conditions under which it changes a running cluster.</summary>
+public sealed class InstallerRollingChangeTests
+{
+    [Fact]
+    public async Task The_playbook_rejects_undefined_variables_and_nested_properties_and_renders_vault_values()
+    {
+        Assert.SkipUnless(Command.IsInstalled("ansible-playbook"), "ansible-core is not installed");
+        var output = await IsolatedShell.RunAsync(
+            """
+            echo key > key
+            export HOME=$PWD ANSIBLE_REMOTE_TMP=$PWD/tmp ANSIBLE_VAULT_PASSWORD_FILE=$PWD/key
+            cat > hosts.yml <<'Y'
+            kafka:
+              vars: { ansible_connection: local, node_address: localhost, client_port: 9092, controller_port: 9093, data: /var/lib/records }
+              hosts:
+                a: { node_id: 1, properties: { sasl.jaas.config: 'password="hunter2" user_admin="{{ missing }}";' } }
+                b: { node_id: 2, properties: { log.retention: { hours: -1 } } }
+            Y
+            ansible-playbook -i hosts.yml ../deploy/ansible/kafka_install.yml 2>&1 | grep -oE 'hunter2|(variable|nested): [a-z.]+' | sort
+            { printf 'properties:\n  super.users: ["User:CN=a,O=b", "User:c"]\n  '; ansible-vault encrypt_string secret -n ssl.key.password; } > extra.yml
+            ansible a -i hosts.yml -e @extra.yml -m debug -a "msg={{ lookup('template', '/mnt/deploy/ansible/server.properties.j2') }}" |
+              grep -oE '(super.users|ssl.key.password)=[^\]*'
+            """
+        );
+        Assert.Equal("nested: log.retention.\nvariable: sasl.jaas.config.\nsuper.users=User:CN=a,O=b;User:c\nssl.key.password=secret\n", output);
+    }
+
+    [Fact]
+    public async Task A_change_or_restart_that_would_interrupt_the_cluster_is_rejected()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz > installed
+            . /usr/local/lib/barnabas-service/common.sh
+            set -a; . $settings; set +a
+            check() { sed "$1" $config > new; $scripts/check.sh /opt/barnabas $PWD/new 2>&1; }
+            echo security.protocol=TLS > client
+            ADDRESS=localhost:9092 COMMAND_CONFIG=$PWD/client check '' | grep -o 'does not accept'
+
+            kafka-features.sh --bootstrap-server localhost:9092 upgrade --feature kraft.version=1 > finalized
+            printf '%s\n' authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer super.users=User:ANONYMOUS >> $config
+            sed -i '/^controller.quorum.voters/s/$/,2@localhost:9193,3@localhost:9293/' $config
+            check 's/:9193/:9194/' | grep -o ^formatted
+            check 's/:9193/:9194/; s/:9293/:9294/' | grep -o 'nodes 2 3 would change'
+            cat >> $config <<'P'
+            listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093,CLIENT://localhost:9094
+            listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,CLIENT:SASL_PLAINTEXT
+            sasl.enabled.mechanisms=PLAIN
+            listener.name.client.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b";
+            P
+            check 's/CLIENT/NEW/; $a inter.broker.listener.name=NEW' | grep -o 'cannot switch'
+            barnabas-service restart-now > restarted
+
+            # The invalid file ends a restart that was found to be safe.
+            echo node.id=invalid > invalid; echo START_TIMEOUT=0 >> $settings
+            restart() { barnabas-service restart $PWD/invalid 2>&1 | grep -oE 'not in sync|was rejected|needs Describe'; }
+            rm /opt/barnabas/bin/kafka-topics.sh
+            for isr in 11,1 11,12; do
+              printf '#!/bin/sh\necho "\tReplicas: 1,11,12\tIsr: %s\tElr: "\n' $isr | install /dev/stdin /opt/barnabas/bin/kafka-topics.sh
+              restart
+            done
+            printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=PLAIN \
+              'sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";' > client
+            echo ADDRESS=localhost:9094 COMMAND_CONFIG=$PWD/client >> $settings
+            restart
+            """
+        );
+        Assert.Equal("does not accept\nformatted\nnodes 2 3 would change\ncannot switch\nnot in sync\nwas rejected\nneeds Describe\n", output);
+    }
+}
