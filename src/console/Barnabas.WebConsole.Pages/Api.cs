@@ -17,7 +17,7 @@ internal sealed class Api(HttpClient http)
 
     /// <returns>The response, or an error message.</returns>
     public Task<(T? Data, string? Failure)> QueryAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken stop = default)
-        where T : class => SendAsync(new HttpRequestMessage(HttpMethod.Get, new Uri(path, UriKind.Relative)), type, stop);
+        where T : class => SendAsync(SlashEscaping.CreateRequest("GET", path), type, stop);
 
     /// <summary>Sends a request with a JSON body.</summary>
     /// <returns>The response, or an error message.</returns>
@@ -29,12 +29,7 @@ internal sealed class Api(HttpClient http)
         JsonTypeInfo<TResponse> responseType,
         CancellationToken stop = default
     )
-        where TResponse : class =>
-        SendAsync(
-            new HttpRequestMessage(new HttpMethod(method), new Uri(path, UriKind.Relative)) { Content = JsonContent.Create(body, bodyType) },
-            responseType,
-            stop
-        );
+        where TResponse : class => SendAsync(SlashEscaping.CreateRequest(method, path, JsonContent.Create(body, bodyType)), responseType, stop);
 
     /// <summary>Sends a request with a JSON body and discards the response.</summary>
     /// <returns>Null on success, or an error message.</returns>
@@ -44,7 +39,7 @@ internal sealed class Api(HttpClient http)
     /// <summary>Sends a request without a body and discards the response.</summary>
     /// <returns>Null on success, or an error message.</returns>
     public async Task<string?> DoAsync(string method, string path) =>
-        (await SendAsync(new HttpRequestMessage(new HttpMethod(method), new Uri(path, UriKind.Relative)), ConsoleJson.Default.Success, default)).Failure;
+        (await SendAsync(SlashEscaping.CreateRequest(method, path), ConsoleJson.Default.Success, default)).Failure;
 
     /// <summary>Streams search results until the search completes or is cancelled. An error is returned as the last item.</summary>
     public async IAsyncEnumerable<(FoundRecords? Found, string? Failure)> SearchAsync(
@@ -73,8 +68,7 @@ internal sealed class Api(HttpClient http)
 
     private async IAsyncEnumerable<(FoundRecords?, string?)> ReadEventsAsync(string path, SearchBounds bounds, [EnumeratorCancellation] CancellationToken stop)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(path, UriKind.Relative));
-        request.Content = JsonContent.Create(bounds, RecordsJson.Default.SearchBounds);
+        using var request = SlashEscaping.CreateRequest("POST", path, JsonContent.Create(bounds, RecordsJson.Default.SearchBounds));
         request.Headers.Accept.Add(new("text/event-stream"));
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, stop);
         if (!response.IsSuccessStatusCode)

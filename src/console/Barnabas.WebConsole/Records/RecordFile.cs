@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Barnabas.Protocol;
 using Barnabas.WebConsole.Contracts;
 
 namespace Barnabas.WebConsole.Records;
@@ -17,7 +18,29 @@ internal static partial class RecordFile
     // The output is a file, not HTML, so non-ASCII characters need no escaping.
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
+    /// <exception cref="IOException">The export failed or was canceled. The HTTP server would end a response normally after a cancellation.</exception>
     public static async Task WriteAsync(IAsyncEnumerable<DecodedRecord> records, bool isCsv, PipeWriter output, CancellationToken stop)
+    {
+        try
+        {
+            await WriteRecordsAsync(records, isCsv, output, stop);
+        }
+        catch (Exception error)
+        {
+            var reason = error switch
+            {
+                KafkaException or FormatException => error.Message.ReplaceLineEndings(" "),
+                OperationCanceledException or ObjectDisposedException => "The console stopped or the session ended.",
+                _ => "Internal error.",
+            };
+            // A proxy that uses HTTP/1.0 cannot detect an aborted response. The line is not a valid record, so that an import fails.
+            Write(output, $"ERROR: The export is incomplete. {reason}{(isCsv ? "\r\n" : "\n")}");
+            await output.FlushAsync(CancellationToken.None);
+            throw new IOException("The export is incomplete.", error);
+        }
+    }
+
+    private static async Task WriteRecordsAsync(IAsyncEnumerable<DecodedRecord> records, bool isCsv, PipeWriter output, CancellationToken stop)
     {
         // The byte order mark makes spreadsheets detect UTF-8.
         if (isCsv)

@@ -114,6 +114,8 @@ internal sealed class ConsoleHandler(
     private async Task<HttpAnswer?> DispatchAsync(HttpRequest request, CancellationToken stop)
     {
         var (route, segments) = routes.Find(request.Method, request.Path) ?? (Unknown(request), []);
+        if (request.Header(SlashEscaping.Header) is not null)
+            segments = Array.ConvertAll(segments, SlashEscaping.Unescape);
         if (route.Permission == RoutePermission.Public)
             return await route.HandleAsync(new RouteContext(request, route, segments, null, stop) { Prefix = address.PrefixOf(request) });
         if (await sessions.FindAsync(tokenOf(request), route.Effect != RouteEffect.Read, stop) is not { } session)

@@ -1,0 +1,47 @@
+using System.IO.Pipelines;
+using System.Text;
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
+using Barnabas.WebConsole.Contracts;
+using Barnabas.WebConsole.Records;
+
+namespace Barnabas.WebConsole.Tests;
+
+public sealed class ReverseProxyTests
+{
+    [Fact]
+    public async Task Deleting_a_group_through_a_proxy_that_normalizes_paths_deletes_only_that_group()
+    {
+        await using var console = await SecuredConsole.StartAsync();
+        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(1) };
+        string[] groups = ["/billing", "x/../billing", "a/b%2F%25?", "a%2Fb"];
+        foreach (var group in groups)
+            _ = (await console.Admin.AlterGroupOffsetsAsync(group, offsets)).Values.Single().Value;
+        var admin = await console.SignInAsync("admin");
+        foreach (var group in groups)
+        {
+            using var request = SlashEscaping.CreateRequest("DELETE", $"groups/{Uri.EscapeDataString(group)}");
+            var segments = Uri.UnescapeDataString(request.RequestUri!.OriginalString).Split('/', StringSplitOptions.RemoveEmptyEntries);
+            var path = "/api/" + string.Join('/', segments.Select(Uri.EscapeDataString));
+            (string, string)? header = request.Headers.Contains(SlashEscaping.Header) ? (SlashEscaping.Header, "true") : null;
+            using var response = await console.OpenAsync(admin, "DELETE", path, header: header);
+            response.EnsureSuccessStatusCode();
+        }
+        Assert.Equal("billing", Assert.Single(await console.Admin.ListGroupsAsync([], [])).GroupId);
+    }
+
+    [Theory]
+    [InlineData(false, false, "Partition 0 is offline.")]
+    [InlineData(true, false, "Partition 0 is offline.")]
+    [InlineData(false, true, "The console stopped or the session ended.")]
+    public async Task An_interrupted_export_ends_with_an_error_line_and_fails(bool isCsv, bool isCanceled, string reason)
+    {
+        Exception error = isCanceled ? new OperationCanceledException() : new KafkaException(ErrorCode.LeaderNotAvailable, reason);
+        var records = AsyncEnumerable.Range(0, 2).Select(index => index == 0 ? PayloadTests.Create("tea") : throw error);
+        using var file = new MemoryStream();
+        await Assert.ThrowsAsync<IOException>(() => RecordFile.WriteAsync(records, isCsv, PipeWriter.Create(file), CancellationToken.None));
+        var lines = Encoding.UTF8.GetString(file.ToArray()).TrimEnd().Split('\n');
+        Assert.Contains("tea", lines[^2], StringComparison.Ordinal);
+        Assert.Equal($"ERROR: The export is incomplete. {reason}", lines[^1]);
+    }
+}
