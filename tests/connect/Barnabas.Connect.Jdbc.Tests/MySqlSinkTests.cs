@@ -197,6 +197,22 @@ public sealed class MySqlSinkTests(MySqlServer server)
         Assert.Equal(0, Assert.Single(numbers.Rejected).Offset);
     }
 
+    [Theory]
+    [InlineData("binary(4)", "abcd", "abcde", "b")]
+    [InlineData("decimal(3)", "999", "5000", "2.1")]
+    [InlineData("date", "2024-01-01", "2024-01-01x", "2024-01-02 10:00:00")]
+    [InlineData("time", "838:59:59", "900:00:00", "01:00:00.1")]
+    [InlineData("datetime", "2024-01-01 10:00:00", "2024-01-01 10:00:00x", "2024-01-02T10:00:00.123456789")]
+    public async Task A_key_that_does_not_fit_its_column_changes_no_other_row(string type, string kept, string invalid, string deleted)
+    {
+        var database = await server.CreateDatabaseAsync($"create table t (k {type} primary key, v int); insert into t values ('{kept}', 1), ('{deleted}', 2)");
+        await using var sink = await StartAsync(database, "insert.mode=update", "pk.mode=record_key", "pk.fields=k", "delete.enabled=true");
+        await sink.PutRecordsAsync(sink.Record(null, Schema.String, invalid), sink.Record(null, Schema.String, deleted));
+        await sink.PutRecordsAsync(sink.Record(Row(("v", Schema.Int32, 3)), Schema.String, invalid));
+        Assert.Equal(["1"], await database.QueryAsync("select v from t"));
+        Assert.Equal([0L, 2L], sink.Rejected.Select(record => record.Offset));
+    }
+
     [Fact]
     public async Task Upserts_and_deletes_of_a_composite_key_keep_their_order()
     {

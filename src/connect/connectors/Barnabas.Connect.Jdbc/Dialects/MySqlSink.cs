@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Globalization;
 using System.Text;
 using Barnabas.Connect.Data;
+using MySqlConnector;
 
 namespace Barnabas.Connect.Jdbc.Dialects;
 
@@ -110,6 +111,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         var mode = write.Keys.Any(key => key.Target.IsIdentity) ? StrictMode + ",NO_AUTO_VALUE_ON_ZERO" : StrictMode;
         var connection = transaction.Connection!;
         var session = await MySqlSession.RefreshForWriteAsync(connection, mode, cancellationToken);
+        var checksCasts = write.Mode == WriteMode.Delete && write.Keys.Any(key => key.Target.Cast.Length > 0);
 
         // The next statement is built while the server runs the current one. The server's error takes precedence, because it concerns earlier rows.
         var running = Task.CompletedTask;
@@ -118,12 +120,29 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
             foreach (var statement in new MySqlStatements(write, new MySqlValues(zone, session.Offset), session.MaxPacketBytes).For(rows))
             {
                 await running;
-                running = MySqlSession.ExecuteAsync(connection, statement, cancellationToken);
+                running = checksCasts
+                    ? DeleteStrictlyAsync(connection, statement, cancellationToken)
+                    : MySqlSession.ExecuteAsync(connection, statement, cancellationToken);
             }
         }
         finally
         {
             await running;
+        }
+    }
+
+    // MariaDB's strict mode does not apply to DELETE, so a key that CAST truncates or clamps would match another row. The caller rolls the delete back.
+    private static async Task DeleteStrictlyAsync(DbConnection connection, string statement, CancellationToken cancellationToken)
+    {
+        await using var command = connection.CreateCommand();
+
+        // Notes about rounding could fill the list of warnings.
+        command.CommandText = $"SET sql_notes = 0; {statement}; SHOW WARNINGS";
+        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
+        while (await reader.ReadAsync(cancellationToken))
+        {
+            if ((MySqlErrorCode)reader.GetInt32(1) is MySqlErrorCode.WarningDataOutOfRange or MySqlErrorCode.TruncatedWrongValue)
+                throw new DataException($"The tombstone's key does not fit its column: {MySqlText.Read(reader, 2)}");
         }
     }
 
@@ -136,6 +155,7 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
             IsGenerated = column.IsGenerated,
             IsIdentity = column.IsAutoIncrement,
             MaxLength = column.TypeName == "varchar" ? int.Parse(column.Sizes!, CultureInfo.InvariantCulture) : null,
+            MaxBytes = column.TypeName == "binary" ? int.Parse(column.Sizes!, CultureInfo.InvariantCulture) : null,
             Cast = column.TypeName switch
             {
                 "decimal" => $"DECIMAL({column.Sizes})",

@@ -40,6 +40,8 @@ internal sealed class MySqlValues(TimeZoneInfo zone, TimeSpan sessionOffset)
             "datetime" or "timestamp" or "date" or "time" => AppendTime(sql, value, column),
             "year" => AppendInteger(sql, value is DateTime time ? LocalTime(time, column.Schema.Name).Year : value, column),
             "bit" => AppendInteger(sql, value is byte[] bits ? new BigDecimal(new BigInteger(bits, isUnsigned: true, isBigEndian: true), 0) : value, column),
+            // MariaDB would truncate the key of an UPDATE even in strict mode.
+            "binary" when ByteCount(value, column) > column.Target.MaxBytes => throw Mismatch(column),
             _ => value is byte[] bytes ? AppendBytes(sql, bytes, column) : AppendText(sql, Text(value, column), column),
         };
     }
@@ -143,6 +145,8 @@ internal sealed class MySqlValues(TimeZoneInfo zone, TimeSpan sessionOffset)
 
     private DateTime LocalTime(DateTime time, string? logicalType) =>
         logicalType == LogicalTypes.Date ? time : time + zone.GetUtcOffset(DateTime.SpecifyKind(time, DateTimeKind.Utc));
+
+    private int ByteCount(object value, WriteColumn column) => value is byte[] bytes ? bytes.Length : Encoding.UTF8.GetByteCount(Text(value, column));
 
     private string Text(object value, WriteColumn column) =>
         value switch

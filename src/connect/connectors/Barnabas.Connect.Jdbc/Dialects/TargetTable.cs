@@ -52,4 +52,7 @@ public sealed record TargetColumn(string Name, string TypeName)
 
     /// <summary>The maximum number of characters, if the dialect has to enforce it.</summary>
     internal int? MaxLength { get; init; }
+
+    /// <summary>The size of a fixed-length binary column, if the dialect checks it.</summary>
+    internal int? MaxBytes { get; init; }
 }
