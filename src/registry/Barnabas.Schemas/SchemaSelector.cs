@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Barnabas.SchemaRegistry;
 using Barnabas.SchemaRegistry.Rest;
+using Barnabas.Schemas.Protobuf;
 
 namespace Barnabas.Schemas;
 
@@ -25,6 +26,9 @@ internal sealed record SchemaSelector(RegistryCodec Codec, SchemaType Type, bool
     /// <summary>Whether the latest schema, or the one with <see cref="Id"/>, must be backward compatible with the record's own.</summary>
     public required bool IsStrict { get; init; }
 
+    /// <summary>The Protobuf message that the record name strategies use, or null for the schema's first message.</summary>
+    public string? MessageName { get; init; }
+
     /// <summary>Whether a record is written with its own schema, and not with one that the settings select.</summary>
     public bool UsesOwnSchema => AutoRegisters || (Id is null && !UsesLatest);
 
@@ -41,7 +45,7 @@ internal sealed record SchemaSelector(RegistryCodec Codec, SchemaType Type, bool
     /// <exception cref="InvalidDataException">The strategy requires a record name, and the schema has none.</exception>
     public string SubjectOf(string topic, Func<ParsedSchema> schema) =>
         new SchemaSerializerOptions { SubjectNameStrategy = Strategy }.SubjectOf(new(topic, IsKey), () =>
-            schema().RecordName ?? throw new InvalidDataException($"{Strategy}NameStrategy requires the schema of a named record.")
+            RecordNameOf(schema()) ?? throw new InvalidDataException($"{Strategy}NameStrategy requires the schema of a named record.")
         );
 
     /// <summary>Registers or looks up the schema for a topic.</summary>
@@ -104,6 +108,9 @@ internal sealed record SchemaSelector(RegistryCodec Codec, SchemaType Type, bool
         schema.Schema.Type != Type ? throw new NotSupportedException($"Schema {schema.Id} has the type {schema.Schema.Type}, but {Type} is required.")
         : schema.Definition.HasRules ? throw new NotSupportedException($"Schema {schema.Id} has data rules, which are not supported.")
         : schema;
+
+    private string? RecordNameOf(ParsedSchema schema) =>
+        MessageName is not null && schema is ProtobufSchema protobuf ? protobuf.GetMessage(MessageName).FullName : schema.RecordName;
 
     // The registered schema may have inherited data rules from its subject.
     private async Task<ResolvedSchema> ReadBackAsync(int id, string subject, CancellationToken cancellationToken)

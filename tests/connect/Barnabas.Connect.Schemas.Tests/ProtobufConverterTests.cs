@@ -19,6 +19,13 @@ public sealed class ProtobufConverterTests() : ConverterTest("ProtobufConverter"
 
     private static readonly string[] s_usesLatest = ["auto.register.schemas=false", "use.latest.version=true", "latest.compatibility.strict=false"];
 
+    [Fact]
+    public async Task RecordNameStrategy_registers_a_primitive_under_its_own_wrapper()
+    {
+        await WriteAsync(new SchemaAndValue(Schema.Int64, 1L), "value.subject.name.strategy=RecordNameStrategy");
+        Assert.Equal(["google.protobuf.Int64Value"], await Client.GetSubjectsAsync());
+    }
+
     [Theory]
     [InlineData("optional.for.nullables=true")]
     [InlineData("wrapper.for.nullables=true")]

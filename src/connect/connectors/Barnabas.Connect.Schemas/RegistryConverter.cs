@@ -116,6 +116,9 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
     /// <summary>Translates a Connect schema, which is null for schemaless data, to the text of a schema without references.</summary>
     protected abstract string DeriveSchema(Schema? schema);
 
+    /// <summary>Returns the record's Protobuf message in the derived schema, or null if it is the first one.</summary>
+    protected virtual string? MessageNameOf(Schema? schema) => null;
+
     /// <summary>Creates a writer. The target differs from the derived schema with <c>use.latest.version</c> or <c>use.schema.id</c>.</summary>
     protected abstract PayloadWriter CreateWriter(Schema? schema, ParsedSchema target);
 
@@ -138,7 +141,8 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
     {
         try
         {
-            return await _selector.SelectAsync(topic, new(() => SchemaParser.Parse(type, DeriveSchema(schema), [], validate: true)), [], cancellationToken);
+            var selector = _selector with { MessageName = MessageNameOf(schema) };
+            return await selector.SelectAsync(topic, new(() => SchemaParser.Parse(type, DeriveSchema(schema), [], validate: true)), [], cancellationToken);
         }
         catch (Exception error) when (error is not DataException && !cancellationToken.IsCancellationRequested)
         {

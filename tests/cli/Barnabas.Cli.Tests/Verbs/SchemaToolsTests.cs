@@ -34,6 +34,19 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
     }
 
     [Fact]
+    public async Task A_record_name_strategy_uses_the_selected_Protobuf_message()
+    {
+        string[] properties =
+        [
+            """value.schema=syntax = "proto3"; package shop; message A {} message B {}""",
+            "value.schema.full.name=B",
+            "value.subject.name.strategy=TopicRecordNameStrategy",
+            "auto.register=false",
+        ];
+        Assert.Contains("events-shop.B", (await ProduceAsync("protobuf", "events", "{}", properties)).Error);
+    }
+
+    [Fact]
     public async Task A_registered_schema_is_selected_by_version_ID_or_reference()
     {
         Assert.Equal(1, (await ProduceAsync("avro", "orders", "{\"id\":1}", Numbers)).Status);

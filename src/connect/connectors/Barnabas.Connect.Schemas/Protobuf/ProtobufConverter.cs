@@ -34,6 +34,8 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
 
     protected override string DeriveSchema(Schema? schema) => new ConnectToProtobufSchema(Mapping).Translate(Require(schema));
 
+    protected override string? MessageNameOf(Schema? schema) => ProtobufMapping.WrapperOf(Require(schema));
+
     protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
     {
         var source = Require(schema);

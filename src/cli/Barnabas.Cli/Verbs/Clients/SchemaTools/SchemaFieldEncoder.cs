@@ -42,6 +42,7 @@ internal sealed class SchemaFieldEncoder
             Normalizes = properties.Flag("normalize.schemas", false),
             UsesLatest = properties.Flag("use.latest.version", false),
             Id = null,
+            MessageName = _messageName,
             IsStrict = properties.Flag("latest.compatibility.strict", true) && hasSchema,
         };
         if (!hasSchema && _serializer is null && _selector is not { UsesLatest: true, Strategy: SubjectNameStrategy.Topic })
