@@ -8,27 +8,28 @@
   any_errors_fatal: true
   vars: &settings
     # Play variables would override the inventory, so each one defaults to the host's variable. Extra variables override both.
+    # Do not use the default filter here: since ansible-core 2.19, it also replaces a value that uses an undefined variable.
     # Defaults to the newest archive of a checkout, or to the archive next to an unpacked release.
     default_archive: "{{ query('fileglob', source_root + '/artifacts/barnabas-*-linux-x64.tar.gz') | sort | last | default(source_root + '.tar.gz') }}"
-    archive: "{{ hostvars[inventory_hostname].archive | default(default_archive) }}"
-    home: "{{ hostvars[inventory_hostname].home | default('/opt/barnabas') }}"
-    data: "{{ hostvars[inventory_hostname].data | default('/var/lib/barnabas') }}"
-    logs: "{{ hostvars[inventory_hostname].logs | default('/var/log/barnabas') }}"
-    service_user: "{{ hostvars[inventory_hostname].service_user | default('barnabas') }}"
-    open_files: "{{ hostvars[inventory_hostname].open_files | default(1048576) }}"
-    client_port: "{{ hostvars[inventory_hostname].client_port | default(9092) }}"
-    controller_port: "{{ hostvars[inventory_hostname].controller_port | default(9093) }}"
-    start_timeout: "{{ hostvars[inventory_hostname].start_timeout | default(900) }}"   # per node, for startup and for replicas to catch up, in seconds
-    properties: "{{ hostvars[inventory_hostname].properties | default({}) }}"   # additional server.properties settings, such as {num.partitions: 3}
-    command_config: "{{ hostvars[inventory_hostname].command_config | default('') }}"   # a client properties file on the hosts, for a secured listener
-    python_client: "{{ hostvars[inventory_hostname].python_client | default(true) }}"   # install confluent_kafka on the control host
+    archive: "{{ hostvars[inventory_hostname].get('archive', default_archive) }}"
+    home: "{{ hostvars[inventory_hostname].get('home', '/opt/barnabas') }}"
+    data: "{{ hostvars[inventory_hostname].get('data', '/var/lib/barnabas') }}"
+    logs: "{{ hostvars[inventory_hostname].get('logs', '/var/log/barnabas') }}"
+    service_user: "{{ hostvars[inventory_hostname].get('service_user', 'barnabas') }}"
+    open_files: "{{ hostvars[inventory_hostname].get('open_files', 1048576) }}"
+    client_port: "{{ hostvars[inventory_hostname].get('client_port', 9092) }}"
+    controller_port: "{{ hostvars[inventory_hostname].get('controller_port', 9093) }}"
+    start_timeout: "{{ hostvars[inventory_hostname].get('start_timeout', 900) }}"   # per node, for startup and for replicas to catch up, in seconds
+    properties: "{{ hostvars[inventory_hostname].get('properties', {}) }}"   # additional server.properties settings, such as {num.partitions: 3}
+    command_config: "{{ hostvars[inventory_hostname].get('command_config', '') }}"   # a client properties file on the hosts, for a secured listener
+    python_client: "{{ hostvars[inventory_hostname].get('python_client', true) }}"   # install confluent_kafka on the control host
 
     source_root: "{{ playbook_dir | dirname | dirname }}"
     scripts: /usr/local/lib/barnabas-service
     service: "{{ scripts }}/barnabas-service"
     staged_config: /etc/barnabas.properties.new
     node_ids: "{{ groups['kafka'] | map('extract', hostvars) | map(attribute='node_id', default='') | map('string') | list }}"
-    node_address: "{{ hostvars[inventory_hostname].ansible_host | default(inventory_hostname) | regex_replace('^(.*:.*)$', '[\\1]') }}"
+    node_address: "{{ hostvars[inventory_hostname].get('ansible_host', inventory_hostname) | regex_replace('^(.*:.*)$', '[\\1]') }}"
     storage_states: "{{ ansible_play_hosts | map('extract', hostvars, ['storage', 'stdout']) | list }}"
     cluster_ids: "{{ storage_states | select('match', 'formatted ') | map('replace', 'formatted ', '') | unique | list }}"
     host_settings:
@@ -51,7 +52,12 @@
         fail_msg: Each host of the group kafka needs a unique numeric node_id.
         quiet: true
       run_once: true
-    # hostvars returns a template unchanged if it uses an undefined variable, so a missing secret would make the template's text the password.
+    - name: Check that properties is a mapping
+      ansible.builtin.assert:
+        that: properties is mapping
+        fail_msg: The variable properties is not a mapping, or uses an undefined variable. With --extra-vars, use JSON. For no settings, set it to {}.
+        quiet: true
+    # Before ansible-core 2.19, hostvars returns a template unchanged if it uses an undefined variable, so its text would become the password.
     - name: Check the variables
       ansible.builtin.assert:
         that: [unresolved | length == 0, nested | length == 0]

@@ -19,16 +19,19 @@ esac
 if [ -z "$HOSTS" ] && grep -qsx INSTALLER=script /etc/default/barnabas-service; then exec env topics="$service topics" replicas=1 sh -c "$action"; fi
 prelude="replicas={{ [groups['kafka'] | length, 2] | min }}; topics='$service topics'
 [ -x $service ] || topics='/opt/barnabas/bin/kafka-topics.sh --bootstrap-server {{ ansible_host }}:9092'
-[ ! -x $service ] || $service status > /dev/null || exit 99"
+[ ! -x $service ] || $service status > /dev/null || { [ \$? = 3 ] && exit 99 || exit 98; }"
+run() { output=$(ansible "$host" -i "${HOSTS:-hosts}" -m ansible.builtin.shell -a "$prelude; $action" "$@"); status=$?; }
+exited_with() { printf '%s\n' "$output" | grep -qF "$host | FAILED | rc=$1 "; }
 # Uses the first host whose node serves. Ansible exits with code 4 if a host is unreachable.
 hosts=$(ansible kafka -i "${HOSTS:-hosts}" --list-hosts | tail -n +2)
 [ -n "$hosts" ] || { echo "${self##*/}: ${HOSTS:-hosts} has no hosts in the group kafka" >&2; exit 1; }
 for host in $hosts; do
-  output=$(ansible "$host" -i "${HOSTS:-hosts}" -m ansible.builtin.shell -a "$prelude; $action")
-  status=$?
-  if [ $status != 4 ] && ! printf '%s\n' "$output" | grep -qF "$host | FAILED | rc=99 "; then
-    # The first line is Ansible's own.
-    printf '%s\n' "$output" | tail -n +2
+  run
+  # sudo may need a password, so it is used only if the SSH user cannot read the command config.
+  if exited_with 98; then run --become; fi
+  if [ $status != 4 ] && ! exited_with 99; then
+    # The tool's output follows Ansible's status line. An error of Ansible itself has no such line.
+    case $output in *' | rc='*) printf '%s\n' "${output#* | rc=}" | tail -n +2 ;; *) printf '%s\n' "$output" ;; esac
     exit $status
   fi
   printf '%s: skipped %s, which is unreachable or not serving\n' "${self##*/}" "$host" >&2

@@ -205,6 +205,37 @@ check_listeners_in_use() {
   done
 }
 
+# Prints the principal with which the node fetches from other brokers, or nothing if the configuration does not contain it.
+inter_broker_principal() {
+  local name key
+  [ -z "$(config_list principal.builder.class)" ] || return 0
+  name=$(inter_broker_listener)
+  key=listener.name.$name.$(config_list sasl.mechanism.inter.broker.protocol).sasl.jaas.config
+  case $(describe_listener "$name" | tail -n 1) in
+    PLAINTEXT) echo User:ANONYMOUS ;;
+    SASL_*) config_list "${key,,}" | sed -nE 's/.*(\s|\\n)username\s*=\s*["\x27]?([A-Za-z0-9._@-]+)["\x27; ].*/User:\2/p' ;;
+  esac
+}
+
+# Prints the inter-broker principal if only an ACL can allow it to replicate.
+restricted_principal() {
+  local principal users
+  [ -n "$(config_list authorizer.class.name)" ] && ! grep -qix true <(config_list allow.everyone.if.no.acl.found) || return 0
+  principal=$(inter_broker_principal)
+  users=$(config_list super.users | paste -sd , | sed -E 's/\\n|\\|\s//g')
+  [[ $users == *\$\{* || ";$users;" == *";$principal;"* ]] || echo "$principal"
+}
+
+# The first restarted node catches up normally. It rejects its followers only later, when it has become a leader.
+check_replication_access() {
+  local principal
+  [ "$(voter_ids | wc -l)" -gt 1 ] && ! is_dropped super.users || return 0
+  principal=$(restricted_principal)
+  [ -z "$principal" ] || [ "$principal" = "$(previous restricted_principal)" ] ||
+    fail "The brokers replicate as $principal, which super.users does not list. Add it." \
+      "If an ACL allows it ClusterAction on the cluster, add -e drop_properties=super.users instead."
+}
+
 # The rolling restart uses the new client settings on nodes that still run with their previous configuration.
 check_client_settings() {
   local output
@@ -255,7 +286,7 @@ else
 fi
 check_startup
 for earlier in "${protected_configs[@]}"; do installed=$earlier check_protected_properties; done
-if $is_staged && [ -e "$installed" ]; then check_omitted_properties; check_client_settings; fi
+if $is_staged && [ -e "$installed" ]; then check_omitted_properties; check_replication_access; check_client_settings; fi
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
 [ -n "$id" ] || check_empty_directories
 if [ -n "$id" ]; then

@@ -17,14 +17,18 @@ public sealed class InstallerRollingChangeTests
               hosts:
                 a: { node_id: 1, properties: { sasl.jaas.config: 'password="hunter2" user_admin="{{ missing }}";' } }
                 b: { node_id: 2, properties: { log.retention: { hours: -1 } } }
+                c: { node_id: 3, data: "{{ missing }}/kafka" }
+                d: { node_id: 4, properties: "{{ missing }}" }
             Y
-            ansible-playbook -i hosts.yml ../deploy/ansible/kafka_install.yml 2>&1 | grep -oE 'hunter2|(variable|nested): [a-z.]+' | sort
+            play() { ansible-playbook -i hosts.yml ../deploy/ansible/kafka_install.yml --limit $1 2>&1 | grep ^fatal; }
+            { play a,b,c; play d; } | sed -E '/hunter2/b; s/^fatal: .(.).*(undefined|nested: [a-z.]+).*/\1 \2/' | sort
             { printf 'properties:\n  super.users: ["User:CN=a,O=b", "User:c"]\n  '; ansible-vault encrypt_string secret -n ssl.key.password; } > extra.yml
+            printf '\n  broker.rack: "{{ rack | default(omit) }}"\n' >> extra.yml
             ansible a -i hosts.yml -e @extra.yml -m debug -a "msg={{ lookup('template', '/mnt/deploy/ansible/server.properties.j2') }}" |
-              grep -oE '(super.users|ssl.key.password)=[^\]*'
+              grep -oE '(super.users|ssl.key.password|broker.rack)=[^\]*'
             """
         );
-        Assert.Equal("nested: log.retention.\nvariable: sasl.jaas.config.\nsuper.users=User:CN=a,O=b;User:c\nssl.key.password=secret\n", output);
+        Assert.Equal("a undefined\nb nested: log.retention.\nc undefined\nd undefined\nsuper.users=User:CN=a,O=b;User:c\nssl.key.password=secret\n", output);
     }
 
     [Fact]
@@ -52,6 +56,9 @@ public sealed class InstallerRollingChangeTests
             listener.name.client.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_a="b";
             P
             check 's/CLIENT/NEW/; $a inter.broker.listener.name=NEW' | grep -o 'cannot switch'
+            login='s/user_a=/username="a" password="b" &/; $a inter.broker.listener.name=CLIENT\nsasl.mechanism.inter.broker.protocol=PLAIN'
+            check "$login" | grep -o 'replicate as User:a'
+            check "s/User:ANONYMOUS/&; User:a/; $login" | grep -o ^formatted
             barnabas-service restart-now > restarted
 
             # The invalid file ends a restart that was found to be safe.
@@ -66,8 +73,13 @@ public sealed class InstallerRollingChangeTests
               'sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";' > client
             echo ADDRESS=localhost:9094 COMMAND_CONFIG=$PWD/client >> $settings
             restart
+            chmod 600 client; as_service_user barnabas-service status 2>&1 | grep -o 'Cannot read'
             """
         );
-        Assert.Equal("does not accept\nformatted\nnodes 2 3 would change\ncannot switch\nnot in sync\nwas rejected\nneeds Describe\n", output);
+        Assert.Equal(
+            "does not accept\nformatted\nnodes 2 3 would change\ncannot switch\nreplicate as User:a\nformatted\n"
+                + "not in sync\nwas rejected\nneeds Describe\nCannot read\n",
+            output
+        );
     }
 }
