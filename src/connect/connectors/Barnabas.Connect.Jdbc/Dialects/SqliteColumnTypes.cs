@@ -41,7 +41,7 @@ internal static class SqliteColumnTypes
         {
             DateTime time => Time(time, schema.Name, type, zone),
             BigDecimal number => Checked(number.ToPlainString(), type),
-            string text => text.Length > SafeDigits ? Checked(text, type) : text,
+            string text => text.Length > SafeDigits || text.AsSpan().ContainsAny('e', 'E') ? Checked(text, type) : text,
             bool flag => flag ? 1L : 0L,
             sbyte or short or int or long => Convert.ToInt64(value, CultureInfo.InvariantCulture),
             float or double => Convert.ToDouble(value, CultureInfo.InvariantCulture),
@@ -71,18 +71,28 @@ internal static class SqliteColumnTypes
     // In exact numeric columns, SQLite converts numeric text to a 64-bit integer or a double, even if that loses precision.
     private static string Checked(string text, string type)
     {
-        if (!IsExact(type) || !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var stored) || !double.IsFinite(stored))
+        if (
+            !IsExact(type)
+            || !text.AsSpan().ContainsAnyInRange('0', '9')
+            || !double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var stored)
+        )
             return text;
+        if (!double.IsFinite(stored))
+            throw Inexact(text, type);
         var number = BigDecimal.Parse(text.AsSpan().Trim());
         var shown = BigDecimal.Parse(stored.ToString("R", CultureInfo.InvariantCulture));
         var scale = Math.Max(Math.Max(number.Scale, shown.Scale), 0);
         var unscaled = number.WithScale(scale).Unscaled;
-        var isInteger =
-            BigInteger.Remainder(unscaled, BigInteger.Pow(10, scale)).IsZero && BigInteger.Abs(unscaled) <= long.MaxValue * BigInteger.Pow(10, scale);
-        return isInteger || unscaled == shown.WithScale(scale).Unscaled
-            ? text
-            : throw new DataException($"{text} has more digits than a column of type {type} keeps in SQLite; a column of type TEXT keeps them all");
+        var (whole, fraction) = BigInteger.DivRem(unscaled, BigInteger.Pow(10, scale));
+
+        // SQLite parses an integer as a double if it has a decimal point or an exponent. An ANY column of a strict table keeps the text.
+        if (fraction.IsZero && whole >= long.MinValue && whole <= long.MaxValue)
+            return type == "ANY" ? text : whole.ToString(CultureInfo.InvariantCulture);
+        return unscaled == shown.WithScale(scale).Unscaled ? text : throw Inexact(text, type);
     }
+
+    private static DataException Inexact(string text, string type) =>
+        new($"{text} has more digits than a column of type {type} keeps in SQLite; a column of type TEXT keeps them all");
 
     // Whether the type has INTEGER or NUMERIC affinity.
     private static bool IsExact(string type) =>
