@@ -47,6 +47,16 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
     }
 
     [Fact]
+    public async Task The_Protobuf_message_is_matched_by_name_in_the_latest_schema()
+    {
+        const string Header = """value.schema=syntax = "proto3";""";
+        const string Own = "message A { int32 id = 1; }";
+        await ProduceAsync("protobuf", "reordered", "{}", Header + "message B { int64 id = 1; }" + Own);
+        await ProduceAsync("protobuf", "reordered", "{\"id\":1}", Header + Own, "auto.register=false", "use.latest.version=true");
+        Assert.Equal("{}\n{\"id\":1}\n", (await ConsumeAsync("protobuf", "reordered", 2)).Out);
+    }
+
+    [Fact]
     public async Task A_registered_schema_is_selected_by_version_ID_or_reference()
     {
         Assert.Equal(1, (await ProduceAsync("avro", "orders", "{\"id\":1}", Numbers)).Status);

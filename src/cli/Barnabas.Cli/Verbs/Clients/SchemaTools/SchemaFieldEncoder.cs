@@ -6,6 +6,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.SchemaRegistry;
 using Barnabas.SchemaRegistry.Rest;
 using Barnabas.Schemas;
+using Barnabas.Schemas.Protobuf;
 
 namespace Barnabas.Cli.Verbs.Clients.SchemaTools;
 
@@ -75,13 +76,17 @@ internal sealed class SchemaFieldEncoder
             if (_selected is null && _selector.AutoRegisters)
                 _schema!.EncodeFromJson(text, JsonStyle.Standard, _messageName);
             _selected ??= await _selector.SelectAsync(_topic, new(_schema!), _definition?.References ?? [], cancellationToken);
-            return _selected.EncodeFromJson(text, JsonStyle.Standard, _messageName);
+            return _selected.EncodeFromJson(text, JsonStyle.Standard, _messageName ?? FindOwnMessage(_selected));
         }
         catch (Exception error) when (IsUserError(error))
         {
             throw new VerbException($"Failed to serialize the {_part} on line number {lineNumber}: {error.Message}");
         }
     }
+
+    // The subject's latest schema may declare its messages in another order.
+    private string? FindOwnMessage(ResolvedSchema selected) =>
+        selected.Schema is ProtobufSchema protobuf && _schema?.RecordName is { } name ? protobuf.FindMessage(name)?.FullName : null;
 
     private static bool IsUserError(Exception error) =>
         error is InvalidDataException or InvalidSchemaException or SchemaRegistryException or NotSupportedException or DecoderFallbackException;
