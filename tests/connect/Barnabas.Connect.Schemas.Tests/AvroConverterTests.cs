@@ -202,6 +202,13 @@ public sealed class AvroConverterTests() : ConverterTest("AvroConverter", Schema
     }
 
     [Fact]
+    public async Task A_default_does_not_replace_null_if_null_is_the_first_branch()
+    {
+        var record = await FrameAsync("{'type':'record','name':'R','fields':[{'name':'a','type':['null','string'],'default':'null'}]}", [0]);
+        Assert.Null((await ReadRowAsync(record)).Get("a"));
+    }
+
+    [Fact]
     public async Task The_latest_schema_is_matched_by_name_with_its_own_units_and_defaults()
     {
         const string Text = """

@@ -134,6 +134,9 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
         if (field.Default is not { } json || (!replacesNull && builder.IsOptional))
             return builder.Build();
         _budget.AddJson(json);
+        // Before Avro 1.12, only null is a valid default for this union. A mistyped one, such as "null" in quotes, must not replace the records' nulls.
+        if (field.Type is { Kind: AvroKind.Union, Branches: [{ Kind: AvroKind.Null }, ..] } && builder.DefaultValue is null)
+            return builder.Build();
         // The field's own default takes precedence: connect.default belongs to a type that other fields may share.
         var value = ReadDefault(field.Type, builder, json);
         if (value is not null && builder.DefaultValue is null)
