@@ -33,6 +33,16 @@ public sealed class FormParserTests
     public void Headers_are_trimmed_and_keep_their_order_and_duplicates() =>
         Assert.Equal([new("a", "1"), new("a", "x=y"), new("b", ""), new("c", null)], Parser.ParseHeaders("a=1\r\n a = x=y \n\nb=\nc"));
 
+    [Theory]
+    [InlineData("=")]
+    [InlineData("{}")]
+    [InlineData("""{"signature":"YQ=="}""")]
+    [InlineData("signature: YQ==")]
+    public void Headers_in_another_syntax_are_rejected(string text) => Assert.Throws<FormatException>(() => Parser.ParseHeaders(text));
+
+    [Fact]
+    public void A_header_name_may_contain_a_colon() => Assert.Equal([new("app:id", "{a: 1}")], Parser.ParseHeaders("app:id={a: 1}"));
+
     [Fact]
     public void Timestamps_do_not_need_seconds() =>
         Assert.Equal(Parser.ParseLocalTime("Timestamp", "2026-01-02T03:04:00"), Parser.ParseLocalTime("Timestamp", "2026-01-02T03:04"));

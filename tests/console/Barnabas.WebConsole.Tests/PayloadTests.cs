@@ -62,6 +62,9 @@ public sealed class PayloadTests
     [InlineData("""{"url":"https:\/\/x"}""", "https://x", "", true)]
     [InlineData("""{"file":"C:\\tmp"}""", @"C:\tmp", "", true)]
     [InlineData("""{"a":1}""", "\"a\": 1", "", true)]
+    [InlineData("""{"name":"\u5c71\u7530\u3000\u592a\u90ce"}""", "山田\u3000太郎", "", true)]
+    [InlineData("""{"size":"27\u0022"}""", "27\"", "", true)]
+    [InlineData("""{"after":"{\"city\":\"\\uc11c\\uc6b8\"}"}""", "서울", "", true)]
     public void RecordFilter_handles_unusual_payloads(string value, string text, string path, bool matches) =>
         Assert.Equal(matches, new RecordFilter(text, "", path).Matches(Create(value)));
 

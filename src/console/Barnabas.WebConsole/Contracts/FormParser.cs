@@ -33,16 +33,16 @@ internal sealed class FormParser(bool isKorean)
             ? time.ToUnixTimeMilliseconds()
             : throw Invalid(Wording.Of(label, isKorean), "enter a date and a time.");
 
-    /// <summary>Parses one header per line. A name alone has a null value, unless it looks like an HTTP header or JSON.</summary>
+    /// <summary>Parses one header per line. A name alone has a null value. Empty names, JSON and the HTTP header syntax are rejected.</summary>
     public List<NewHeader> ParseHeaders(string? text) =>
         [
             .. SplitLines(text)
                 .Select(pair =>
                     pair switch
                     {
-                        [var name, var value] => new NewHeader(name, value),
-                        [var name] when !name.Contains(':', StringComparison.Ordinal) => new NewHeader(name, null),
-                        _ => throw Invalid(pair[0], "use the form name=value."),
+                        [var name, var value] when IsHeaderName(name) => new NewHeader(name, value),
+                        [var name] when IsHeaderName(name) && !name.Contains(':', StringComparison.Ordinal) => new NewHeader(name, null),
+                        _ => throw Invalid(string.Join('=', pair), "use the form name=value."),
                     }
                 ),
         ];
@@ -59,6 +59,9 @@ internal sealed class FormParser(bool isKorean)
         }
         return configs;
     }
+
+    // JSON and HTTP headers can also contain an equals sign, for example as Base64 padding.
+    private static bool IsHeaderName(string name) => name is [not ('{' or '[' or '"'), ..] && !name.Contains(": ", StringComparison.Ordinal);
 
     private static IEnumerable<string[]> SplitLines(string? text) =>
         (text ?? "")

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Barnabas.WebConsole.Contracts;
@@ -53,8 +54,15 @@ internal sealed partial class RecordFilter
             yield break;
         var formatted = JsonText.Format(json, isIndented);
         yield return formatted;
-        yield return EscapedPunctuation().Replace(formatted, "$1");
+        var unescaped = EscapedPunctuation().Replace(formatted, "$1");
+        yield return unescaped;
+        // Formatting keeps the escapes of quotes, spaces and invisible characters, and those of JSON that is embedded in a string.
+        yield return UnicodeEscape()
+            .Replace(unescaped, escape => $"{(char)int.Parse(escape.ValueSpan[2..], NumberStyles.HexNumber, CultureInfo.InvariantCulture)}");
     }
+
+    [GeneratedRegex(@"\\u[0-9a-fA-F]{4}")]
+    private static partial Regex UnicodeEscape();
 
     [GeneratedRegex("""\\([\\/"])""")]
     private static partial Regex EscapedPunctuation();
