@@ -46,6 +46,15 @@ parse_arguments() {
   [[ $host != 0.0.0.0 && $host =~ ^([A-Za-z0-9._-]*|\[[0-9a-fA-F:]+\])$ ]] || fail "--host must be a name or address that clients can connect to."
 }
 
+# The service user must read the log levels of a release that was unpacked with a strict umask. The other files may contain passwords.
+share_log_levels() {
+  local directory=$release/config
+  [ -f "$directory/log4j2.yaml" ] && [ ! -h "$directory" ] || return 0
+  [ -n "$(find "$directory" -maxdepth 0 -perm -o=x)" ] || chmod -R go= "$directory"
+  chmod a+x "$directory"
+  find "$directory" -maxdepth 1 -type f -name '*log4j2.yaml' -exec chmod a+r {} +
+}
+
 # Sets release. The checksum in its name distinguishes builds of the same version.
 unpack() {
   local root=${here%/*/*}
@@ -59,6 +68,7 @@ unpack() {
     chmod -R go-w "$release"
     chmod a+rx "$release"
     chmod -R a+rX "$release"/{bin,libexec}
+    share_log_levels
   else
     [ -n "$archive" ] || archive=$(printf '%s\n' "$root"/artifacts/barnabas-*-linux-x64.tar.gz | sort -V | tail -n 1)
     [ -f "$archive" ] || fail "$archive does not exist. Specify an archive, or build one with tools/package.sh."

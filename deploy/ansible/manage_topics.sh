@@ -23,7 +23,7 @@ prelude="replicas={{ [groups['kafka'] | length, 2] | min }}; topics='$service to
 run() { output=$(ansible "$host" -i "${HOSTS:-hosts}" -m ansible.builtin.shell -a "$prelude; $action" "$@"); status=$?; }
 exited_with() { printf '%s\n' "$output" | grep -qF "$host | FAILED | rc=$1 "; }
 # Uses the first host whose node serves. Ansible exits with code 4 if a host is unreachable.
-hosts=$(ansible kafka -i "${HOSTS:-hosts}" --list-hosts | tail -n +2)
+hosts=$(ANSIBLE_BECOME_ASK_PASS=false ansible kafka -i "${HOSTS:-hosts}" --list-hosts | tail -n +2)
 [ -n "$hosts" ] || { echo "${self##*/}: ${HOSTS:-hosts} has no hosts in the group kafka" >&2; exit 1; }
 for host in $hosts; do
   run

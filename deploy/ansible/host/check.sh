@@ -16,7 +16,12 @@ previous() { config=$installed "$@"; }
 
 config_keys() { config_lines | sed -nE 's/^\s*([^=:[:space:]]+).*/\1/p' | sort -u; }
 
-omitted_keys() { comm -23 <(previous config_keys) <(config_keys); }
+has_authorizer() { [ -n "$(config_list authorizer.class.name)" ]; }
+
+# An empty authorizer.class.name is valid, and turns off the ACLs as if it were omitted.
+effective_keys() { if has_authorizer; then config_keys; else config_keys | grep -vxF authorizer.class.name; fi; }
+
+omitted_keys() { comm -23 <(previous effective_keys) <(effective_keys); }
 
 check_host() {
   local path
@@ -217,10 +222,12 @@ inter_broker_principal() {
   esac
 }
 
-# Prints the inter-broker principal if only an ACL can allow it to replicate.
+allows_everyone() { grep -qix true <(config_list allow.everyone.if.no.acl.found); }
+
+# Prints the inter-broker principal if its replication depends on the ACLs.
 restricted_principal() {
   local principal users
-  [ -n "$(config_list authorizer.class.name)" ] && ! grep -qix true <(config_list allow.everyone.if.no.acl.found) || return 0
+  has_authorizer && [ "$(voter_ids | wc -l)" -gt 1 ] || return 0
   principal=$(inter_broker_principal)
   users=$(config_list super.users | paste -sd , | sed -E 's/\\n|\\|\s//g')
   [[ $users == *\$\{* || ";$users;" == *";$principal;"* ]] || echo "$principal"
@@ -229,11 +236,16 @@ restricted_principal() {
 # The first restarted node catches up normally. It rejects its followers only later, when it has become a leader.
 check_replication_access() {
   local principal
-  [ "$(voter_ids | wc -l)" -gt 1 ] && ! is_dropped super.users || return 0
   principal=$(restricted_principal)
-  [ -z "$principal" ] || [ "$principal" = "$(previous restricted_principal)" ] ||
-    fail "The brokers replicate as $principal, which super.users does not list. Add it." \
-      "If an ACL allows it ClusterAction on the cluster, add -e drop_properties=super.users instead."
+  [ -n "$principal" ] && ! is_dropped super.users || return 0
+  if [ -e "$installed" ] && previous has_authorizer; then
+    # allow.everyone.if.no.acl.found does not apply once the cluster resource has any ACL.
+    if [ "$principal" = "$(previous restricted_principal)" ] && { allows_everyone || ! previous allows_everyone; }; then return; fi
+  elif allows_everyone; then
+    return
+  fi
+  fail "The brokers replicate as $principal, which super.users does not list. Add it." \
+    "If it is allowed ClusterAction on the cluster anyway, add -e drop_properties=super.users instead."
 }
 
 # The rolling restart uses the new client settings on nodes that still run with their previous configuration.
@@ -286,7 +298,8 @@ else
 fi
 check_startup
 for earlier in "${protected_configs[@]}"; do installed=$earlier check_protected_properties; done
-if $is_staged && [ -e "$installed" ]; then check_omitted_properties; check_replication_access; check_client_settings; fi
+if $is_staged && [ -e "$installed" ]; then check_omitted_properties; check_client_settings; fi
+if $is_staged; then check_replication_access; fi
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
 [ -n "$id" ] || check_empty_directories
 if [ -n "$id" ]; then

@@ -22,7 +22,8 @@ public sealed class InstallerRollingChangeTests
             Y
             play() { ansible-playbook -i hosts.yml ../deploy/ansible/kafka_install.yml --limit $1 2>&1 | grep ^fatal; }
             { play a,b,c; play d; } | sed -E '/hunter2/b; s/^fatal: .(.).*(undefined|nested: [a-z.]+).*/\1 \2/' | sort
-            { printf 'properties:\n  super.users: ["User:CN=a,O=b", "User:c"]\n  '; ansible-vault encrypt_string secret -n ssl.key.password; } > extra.yml
+            { printf 'properties:\n  super.users: ["User:CN=a,O=b", "{{ omit }}", "User:c"]\n  '
+              ansible-vault encrypt_string secret -n ssl.key.password; } > extra.yml
             printf '\n  broker.rack: "{{ rack | default(omit) }}"\n' >> extra.yml
             ansible a -i hosts.yml -e @extra.yml -m debug -a "msg={{ lookup('template', '/mnt/deploy/ansible/server.properties.j2') }}" |
               grep -oE '(super.users|ssl.key.password|broker.rack)=[^\]*'
@@ -37,9 +38,12 @@ public sealed class InstallerRollingChangeTests
         var output = await IsolatedShell.RunAsync(
             """
             mount -t tmpfs none /run
-            bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz > installed
+            mkdir release; tar -C release --strip-components=1 -xzf $packages/barnabas-*-linux-x64.tar.gz
+            cp -r ../deploy release; chmod go= release/config{,/log4j2.yaml}
+            bash release/deploy/ansible/install_kafka.sh --no-python > installed
             . /usr/local/lib/barnabas-service/common.sh
             set -a; . $settings; set +a
+            as_service_user test -r /opt/kafka/config/log4j2.yaml -a ! -r /opt/kafka/config/server.properties
             check() { sed "$1" $config > new; $scripts/check.sh /opt/barnabas $PWD/new 2>&1; }
             echo security.protocol=TLS > client
             ADDRESS=localhost:9092 COMMAND_CONFIG=$PWD/client check '' | grep -o 'does not accept'
@@ -59,6 +63,12 @@ public sealed class InstallerRollingChangeTests
             login='s/user_a=/username="a" password="b" &/; $a inter.broker.listener.name=CLIENT\nsasl.mechanism.inter.broker.protocol=PLAIN'
             check "$login" | grep -o 'replicate as User:a'
             check "s/User:ANONYMOUS/&; User:a/; $login" | grep -o ^formatted
+            check "$login\nallow.everyone.if.no.acl.found=true" | grep -q 'replicate as User:a'
+            DROP_PROPERTIES=super.users check "$login" | grep -q ^formatted
+            mv $config kept
+            $scripts/check.sh /opt/barnabas $PWD/new 2>&1 | grep -q 'replicate as User:a'
+            mv kept $config
+            check '$a authorizer.class.name=' | grep -q 'protect the data: authorizer'
             barnabas-service restart-now > restarted
 
             # The invalid file ends a restart that was found to be safe.
