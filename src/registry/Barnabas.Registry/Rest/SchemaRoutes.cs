@@ -15,9 +15,9 @@ internal sealed class SchemaRoutes(SchemaStore store)
 
     public void Map(RouteTable routes)
     {
-        routes.Get("/schemas/ids/{id}", QueryById(request => Describe(request, ById(request))));
-        routes.Get("/schemas/ids/{id}/schema", QueryById(request => request.Format(_table, ById(request)).Utf8Text));
-        routes.Get("/schemas/ids/{id}/subjects", QueryById(request => Responses.Strings(request.Page(Uses(request).Select(use => use.Subject).Distinct()))));
+        routes.Get("/schemas/ids/{id}", QueryById(Describe));
+        routes.Get("/schemas/ids/{id}/schema", QueryById((request, schema) => request.Format(_table, schema).Utf8Text));
+        routes.Get("/schemas/ids/{id}/subjects", QueryById(ListSubjects));
         routes.Get("/schemas/ids/{id}/versions", QueryById(ListVersions));
         routes.Get("/schemas/guids/{guid}", store.Query(DescribeByGuid));
         routes.Get("/schemas/guids/{guid}/ids", store.Query(ListIds));
@@ -35,13 +35,16 @@ internal sealed class SchemaRoutes(SchemaStore store)
         };
 
     // If the ID belongs only to other subjects, another instance may just have assigned it to the caller's subject in a different context.
-    private Func<RestContext, Task> QueryById(Func<RestContext, byte[]> read) =>
+    private Func<RestContext, Task> QueryById(Func<RestContext, SchemaVersion, byte[]> read) =>
         async request =>
         {
             var found = await store.ReadAsync(() => ById(request));
             if (SubjectHint(request) is (SubjectNames.DefaultContext, { Length: > 0 } name) && SubjectNames.Split(found.Subject).Name != name)
+            {
                 await store.TryCatchUpAsync(SubjectCatchUpTimeout);
-            request.Response.Body = read(request);
+                found = ById(request);
+            }
+            request.Response.Body = read(request, found);
         };
 
     private SchemaVersion ById(RestContext request)
@@ -66,15 +69,12 @@ internal sealed class SchemaRoutes(SchemaStore store)
             ? versions
             : throw RegistryException.SchemaNotFound(request.Parameter("guid"));
 
-    private IEnumerable<SchemaVersion> Uses(RestContext request)
-    {
-        var schema = ById(request);
-        return _table
+    private IEnumerable<SchemaVersion> Uses(RestContext request, SchemaVersion schema) =>
+        _table
             .WithId(schema.Context, schema.Id)
             .Where(use => !use.IsDeleted || request.IncludesDeleted())
             .OrderBy(use => use.Subject, StringComparer.Ordinal)
             .ThenBy(use => use.Version);
-    }
 
     private byte[] Describe(RestContext request, SchemaVersion version) =>
         JsonText.Object(json =>
@@ -96,7 +96,10 @@ internal sealed class SchemaRoutes(SchemaStore store)
         return local is null ? Describe(request, versions[0]) : request.Describe(_table, local);
     }
 
-    private byte[] ListVersions(RestContext request) => Responses.Objects(request.Page(Uses(request)), (json, use) =>
+    private byte[] ListSubjects(RestContext request, SchemaVersion schema) =>
+        Responses.Strings(request.Page(Uses(request, schema).Select(use => use.Subject).Distinct()));
+
+    private byte[] ListVersions(RestContext request, SchemaVersion schema) => Responses.Objects(request.Page(Uses(request, schema)), (json, use) =>
         {
             json.WriteString("subject", use.Subject);
             json.WriteNumber("version", use.Version);
