@@ -52,7 +52,7 @@ share_log_levels() {
   [ -f "$directory/log4j2.yaml" ] && [ ! -h "$directory" ] || return 0
   [ -n "$(find "$directory" -maxdepth 0 -perm -o=x)" ] || chmod -R go= "$directory"
   chmod a+x "$directory"
-  find "$directory" -maxdepth 1 -type f -name '*log4j2.yaml' -exec chmod a+r {} +
+  find "$directory" -maxdepth 1 -type f \( -name '*log4j2.yaml' -o -name '*log4j*.properties' \) -exec chmod a+r {} +
 }
 
 # Sets release. The checksum in its name distinguishes builds of the same version.

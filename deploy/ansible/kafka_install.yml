@@ -69,6 +69,12 @@
         entries: "{{ dict(properties.items(), home=home, data=data, logs=logs, service_user=service_user, command_config=command_config) | dict2items }}"
         unresolved: "{{ entries | selectattr('value', 'search', '(?s)[{][{].+[}][}]|[{]%.+%[}]') | map(attribute='key') | list }}"
         nested: "{{ entries | selectattr('value', 'mapping') | map(attribute='key') | list }}"
+    # The template always sets log.dirs, which takes precedence over log.dir.
+    - name: Check the directories
+      ansible.builtin.assert:
+        that: ["'log.dir' not in properties or 'log.dirs' in properties", "not home.endswith('/')"]
+        fail_msg: "{{ 'Remove the trailing slash from home.' if home.endswith('/') else 'log.dir would have no effect. Set the variable data instead.' }}"
+        quiet: true
     - name: Find the archive (set it with -e archive=FILE)
       ansible.builtin.stat: { path: "{{ lookup('first_found', [archive]) }}", follow: true, get_mime: false, get_attributes: false }
       register: package

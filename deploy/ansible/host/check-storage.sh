@@ -1,5 +1,15 @@
 # shellcheck shell=bash disable=SC2154
-# The checks of the data directories. Sourced by check.sh, which sets the variables.
+# The checks of the data directories. The caller sets data, id (the cluster ID) and installed (the previous configuration).
+
+# Runs a function on the previous configuration instead of the new one.
+previous() { config=$installed "$@"; }
+
+check_node_id() {
+  local stored
+  stored=$(sed -n 's/^node.id=//p' "${data[0]}/meta.properties")
+  [ -n "$stored" ] || fail "${data[0]} was written in ZooKeeper mode, which Barnabas cannot open. Copy the cluster with barnabas mirror."
+  [ "$stored" = "$(config_list node.id | grep . || config_list broker.id)" ] || fail "This host has the data of node $stored. Its node_id must not change."
+}
 
 # The node treats a subdirectory such as disk-2 as an unknown partition, and renames it.
 check_nested_directories() {

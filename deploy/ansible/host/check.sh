@@ -11,9 +11,6 @@ set -euo pipefail
 release=${1:?} installed=$config config=${2:?}
 mapfile -t data < <(data_directories)
 
-# Runs a function on the previous configuration instead of the new one.
-previous() { config=$installed "$@"; }
-
 config_keys() { config_lines | sed -nE 's/^\s*([^=:[:space:]]+).*/\1/p' | sort -u; }
 
 has_authorizer() { [ -n "$(config_list authorizer.class.name)" ]; }
@@ -131,13 +128,6 @@ check_adoption() {
     "The defaults delete records after seven days and turn off the ACLs. $remedy"
 }
 
-check_node_id() {
-  local stored
-  stored=$(sed -n 's/^node.id=//p' "${data[0]}/meta.properties")
-  [ -n "$stored" ] || fail "${data[0]} was written in ZooKeeper mode, which Barnabas cannot open. Copy the cluster with barnabas mirror."
-  [ "$stored" = "$(config_list node.id | grep . || config_list broker.id)" ] || fail "This host has the data of node $stored. Its node_id must not change."
-}
-
 voter_ids() { config_list controller.quorum.voters | sed 's/@.*//' | sort; }
 
 has_dynamic_quorum() { grep -qs '"data_version":1' "${data[0]}/__cluster_metadata-0/quorum-state"; }
@@ -229,7 +219,7 @@ restricted_principal() {
   local principal users
   has_authorizer && [ "$(voter_ids | wc -l)" -gt 1 ] || return 0
   principal=$(inter_broker_principal)
-  users=$(config_list super.users | paste -sd , | sed -E 's/\\n|\\|\s//g')
+  users=$(config_list super.users | paste -sd , | sed -E 's/\\n|\\//g; s/\s*(^|;|$)\s*/\1/g')
   [[ $users == *\$\{* || ";$users;" == *";$principal;"* ]] || echo "$principal"
 }
 

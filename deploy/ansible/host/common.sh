@@ -60,8 +60,8 @@ has_systemd() { [ -d /run/systemd/system ]; }
 
 as_service_user() { setpriv --reuid "$SERVICE_USER" --regid "$(id -g "$SERVICE_USER")" --init-groups "$@"; }
 
-# Prints the node's configuration without comments, with one line per setting.
-config_lines() { tr -d '\r' < "$config" | sed -e '1s/^\xef\xbb\xbf//' -e '/^\s*[#!]/d' -e ':a' -e '/\\$/{N;s/\\\n\s*//;ba' -e '}'; }
+# Prints the node's configuration without comments, with one line per setting. An odd number of backslashes continues a line.
+config_lines() { tr -d '\r' < "$config" | sed -e '1s/^\xef\xbb\xbf//' -e '/^\s*[#!]/d' -e ':a' -e '/\(^\|[^\]\)\(\\\\\)*\\$/{N;s/\\\n\s*//;ba' -e '}'; }
 
 # config_list KEY: prints the items of the key's last value, one per line.
 config_list() { config_lines | sed -nE "s/^\s*${1//./\\.}(\s*[=:]|\s)//p" | tail -n 1 | tr , '\n' | sed -E 's/^\s+|\s+$//g; /^$/d'; }

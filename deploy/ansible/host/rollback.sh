@@ -40,10 +40,18 @@ restore_client_settings() {
   cp "$settings" "$snapshot/settings"
 }
 
-# A rollback cannot repair a JAAS file or a key store, so these are validated while the node still runs.
+# A rollback cannot repair a JAAS file, a key store or a change of data directories, so these are validated while the node still runs.
+# shellcheck disable=SC2034
 check_restart() {
+  local data id installed=$started_config
   check_named_files
   release=$INSTALL_DIR check_startup
+  mapfile -t data < <(data_directories)
+  if [ -s "$installed" ]; then check_removed_directories; check_metadata_directory; fi
+  id=$(cluster_id)
+  check_nested_directories
+  check_added_directories
+  check_node_id
 }
 
 # Ctrl+C or a lost SSH session must not leave the node stopped. Writing to a closed terminal would fail.

@@ -27,6 +27,7 @@ public sealed class InstallerRollbackTests
 
             # The playbook's steps, with an additional disk.
             sed '/^log.dirs/s|$|,/opt/disk|' broken > staged
+            barnabas-service restart $PWD/staged > output 2>&1 || expect 'is not formatted'
             kafka-storage.sh format --ignore-formatted --cluster-id=$(barnabas-service cluster-id) --config staged > output
             (set -a; . /etc/default/barnabas-service; /usr/local/lib/barnabas-service/setup.sh $(readlink /opt/barnabas) $PWD/staged > output)
             cmp working $config
@@ -36,11 +37,15 @@ public sealed class InstallerRollbackTests
             # The last recorded configuration lacks the retention of a node that was started by hand.
             sed -i '$c log.retention.ms=-1' $config
             kafka-server-start.sh -daemon $config; barnabas-service wait
+            barnabas-service restart $PWD/working > output 2>&1 || expect 'has data in /opt/disk'
             tail -n 1 broken >> $config
             barnabas-service restart-now > output 2>&1 || expect 'Nothing was restored'
             """
         );
-        Assert.Equal("failed to bind\nprevious one again\n640 600 700\nkept\nreverting log.dirs\nNothing was restored\n", output);
+        Assert.Equal(
+            "failed to bind\nprevious one again\n640 600 700\nkept\nis not formatted\nreverting log.dirs\nhas data in /opt/disk\nNothing was restored\n",
+            output
+        );
     }
 
     [Fact]

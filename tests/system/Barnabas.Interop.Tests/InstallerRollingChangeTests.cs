@@ -19,17 +19,20 @@ public sealed class InstallerRollingChangeTests
                 b: { node_id: 2, properties: { log.retention: { hours: -1 } } }
                 c: { node_id: 3, data: "{{ missing }}/kafka" }
                 d: { node_id: 4, properties: "{{ missing }}" }
+                e: { node_id: 5, properties: { log.dir: /srv/kafka } }
+                f: { node_id: 6, home: /opt/barnabas/ }
             Y
             play() { ansible-playbook -i hosts.yml ../deploy/ansible/kafka_install.yml --limit $1 2>&1 | grep ^fatal; }
             { play a,b,c; play d; } | sed -E '/hunter2/b; s/^fatal: .(.).*(undefined|nested: [a-z.]+).*/\1 \2/' | sort
-            { printf 'properties:\n  super.users: ["User:CN=a,O=b", "{{ omit }}", "User:c"]\n  '
+            test $(play e,f | grep -cE 'no effect|trailing slash') = 2
+            { printf 'properties:\n  super.users: ["User:CN=a,O=b", "{{ omit }}", "Group:c"]\n  '
               ansible-vault encrypt_string secret -n ssl.key.password; } > extra.yml
             printf '\n  broker.rack: "{{ rack | default(omit) }}"\n' >> extra.yml
             ansible a -i hosts.yml -e @extra.yml -m debug -a "msg={{ lookup('template', '/mnt/deploy/ansible/server.properties.j2') }}" |
               grep -oE '(super.users|ssl.key.password|broker.rack)=[^\]*'
             """
         );
-        Assert.Equal("a undefined\nb nested: log.retention.\nc undefined\nd undefined\nsuper.users=User:CN=a,O=b;User:c\nssl.key.password=secret\n", output);
+        Assert.Equal("a undefined\nb nested: log.retention.\nc undefined\nd undefined\nsuper.users=User:CN=a,O=b;Group:c\nssl.key.password=secret\n", output);
     }
 
     [Fact]
@@ -39,11 +42,11 @@ public sealed class InstallerRollingChangeTests
             """
             mount -t tmpfs none /run
             mkdir release; tar -C release --strip-components=1 -xzf $packages/barnabas-*-linux-x64.tar.gz
-            cp -r ../deploy release; chmod go= release/config{,/log4j2.yaml}
+            cp -r ../deploy release; touch release/config/log4j.properties; chmod go= release/config{,/log4j*}
             bash release/deploy/ansible/install_kafka.sh --no-python > installed
             . /usr/local/lib/barnabas-service/common.sh
             set -a; . $settings; set +a
-            as_service_user test -r /opt/kafka/config/log4j2.yaml -a ! -r /opt/kafka/config/server.properties
+            as_service_user test -r /opt/kafka/config/log4j2.yaml -a -r /opt/kafka/config/log4j.properties -a ! -r /opt/kafka/config/server.properties
             check() { sed "$1" $config > new; $scripts/check.sh /opt/barnabas $PWD/new 2>&1; }
             echo security.protocol=TLS > client
             ADDRESS=localhost:9092 COMMAND_CONFIG=$PWD/client check '' | grep -o 'does not accept'
@@ -64,6 +67,8 @@ public sealed class InstallerRollingChangeTests
             check "$login" | grep -o 'replicate as User:a'
             check "s/User:ANONYMOUS/&; User:a/; $login" | grep -o ^formatted
             check "$login\nallow.everyone.if.no.acl.found=true" | grep -q 'replicate as User:a'
+            check "s/User:ANONYMOUS/&; User: a/; $login" | grep -q 'replicate as User:a'
+            printf '%s\n' 'a=\\' 'b=\\\' ' c' > escapes; test "$(config=escapes config_list b)" = '\\c'
             DROP_PROPERTIES=super.users check "$login" | grep -q ^formatted
             mv $config kept
             $scripts/check.sh /opt/barnabas $PWD/new 2>&1 | grep -q 'replicate as User:a'
