@@ -174,5 +174,6 @@ else
   "$scripts/barnabas-service" start
   "$scripts/barnabas-service" wait
 fi
+"$scripts/barnabas-service" check-min-isr
 if $python; then bash "$here/install_python_client.sh"; fi
 echo "Barnabas is running. Listeners: $(config_list listeners | paste -sd ' '). Log: $SERVER_LOGS/server.log"

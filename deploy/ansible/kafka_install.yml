@@ -69,6 +69,15 @@
         entries: "{{ dict(properties.items(), home=home, data=data, logs=logs, service_user=service_user, command_config=command_config) | dict2items }}"
         unresolved: "{{ entries | selectattr('value', 'search', '(?s)[{][{].+[}][}]|[{]%.+%[}]') | map(attribute='key') | list }}"
         nested: "{{ entries | selectattr('value', 'mapping') | map(attribute='key') | list }}"
+    # An odd number of final backslashes would make the next setting part of the value.
+    - name: Check for a final backslash
+      ansible.builtin.assert:
+        that: continued | length == 0
+        fail_msg: "These properties end in a backslash: {{ continued | join(', ') }}. Write a literal backslash twice."
+        quiet: true
+      vars:
+        pattern: '(?<!\\)(\\\\)*\\\n*\Z'
+        continued: "{{ properties | dict2items | selectattr('value', 'search', pattern) | map(attribute='key') | list }}"
     # The template always sets log.dirs, which takes precedence over log.dir.
     - name: Check the directories
       ansible.builtin.assert:

@@ -8,7 +8,8 @@ check_node_id() {
   local stored
   stored=$(sed -n 's/^node.id=//p' "${data[0]}/meta.properties")
   [ -n "$stored" ] || fail "${data[0]} was written in ZooKeeper mode, which Barnabas cannot open. Copy the cluster with barnabas mirror."
-  [ "$stored" = "$(config_list node.id | grep . || config_list broker.id)" ] || fail "This host has the data of node $stored. Its node_id must not change."
+  [[ $(node_id) != *\$\{* ]] || fail "The node ID must be a number, because the service scripts cannot resolve config providers."
+  [ "$stored" = "$(node_id)" ] || fail "This host has the data of node $stored. Its node_id must not change."
 }
 
 # The node treats a subdirectory such as disk-2 as an unknown partition, and renames it.
@@ -24,11 +25,12 @@ check_nested_directories() {
 
 # The node rejects an unformatted directory only at its next start, after it has been stopped.
 check_added_directories() {
-  local path
+  local path quorum_option=''
+  [ -n "$(config_list controller.quorum.voters)" ] || quorum_option=' --no-initial-controllers'
   for path in "${data[@]}"; do
     if [ -e "$path/meta.properties" ] || { exists "$path" && ! ls "$path" &> /dev/null; }; then continue; fi
     fail "$path is not formatted. If its disk is not mounted, mount it. If it is new, run:" \
-      "kafka-storage.sh format --ignore-formatted --cluster-id=$id --config $config"
+      "kafka-storage.sh format --ignore-formatted --cluster-id=$id --config $config$quorum_option"
   done
 }
 
@@ -38,7 +40,7 @@ check_removed_directories() {
     [ -e "$old/meta.properties" ] || continue
     for path in "${data[@]}"; do [ ! "$old" -ef "$path" ] || continue 2; done
     fail "The node has data in $old, which the new configuration does not list. Correct log.dirs (the playbook's variable data)." \
-      "To abandon that directory, stop the node and rename its meta.properties."
+      "To abandon that directory, stop the node and rename its meta.properties, or unmount its disk."
   done < <(previous data_directories)
 }
 

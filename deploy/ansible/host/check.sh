@@ -274,7 +274,7 @@ check_address
 id=$(cluster_id)
 [ -z "$id" ] || check_node_id
 if $is_staged && [ -e "$installed" ]; then check_changes "$installed"; fi
-[ ! -s "$started_config" ] || installed=$started_config check_removed_directories
+if [ -s "$started_config" ]; then installed=$started_config check_removed_directories; installed=$started_config check_metadata_directory; fi
 if previous is_managed; then
   own_id=$(previous cluster_id)
 else

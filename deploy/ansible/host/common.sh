@@ -10,7 +10,7 @@
   started=/var/lib/barnabas-service.started
   # The cluster ID at the node's last start, or "unconfirmed" if the configuration was created later.
   started_cluster=/var/lib/barnabas-service.cluster
-  # The data directories at the node's last start, as a configuration file.
+  # The data directories at the node's last start, followed by earlier ones that were still formatted, as a configuration file.
   started_config=/var/lib/barnabas-service.properties
   # Copies of the configuration, the service settings and the fingerprint at the node's last start.
   snapshot=/var/lib/barnabas-service.snapshot
@@ -71,6 +71,8 @@ data_directories() {
   config_list metadata.log.dir
   config_list log.dirs | grep . || config_list log.dir
 }
+
+node_id() { config_list node.id | grep . || config_list broker.id; }
 
 # Prints the cluster ID, or nothing if the node is not formatted.
 cluster_id() {

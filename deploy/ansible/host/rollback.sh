@@ -49,9 +49,17 @@ check_restart() {
   mapfile -t data < <(data_directories)
   if [ -s "$installed" ]; then check_removed_directories; check_metadata_directory; fi
   id=$(cluster_id)
+  [ -n "$id" ] || fail "The metadata directory ${data[0]-} is not formatted. Mount its disk, or see docs/recovery.md."
   check_nested_directories
   check_added_directories
   check_node_id
+}
+
+# shellcheck disable=SC2034
+check_stopped_restart() {
+  local data installed=$started_config
+  mapfile -t data < <(data_directories)
+  [ ! -s "$installed" ] || check_removed_directories
 }
 
 # Ctrl+C or a lost SSH session must not leave the node stopped. Writing to a closed terminal would fail.
@@ -65,7 +73,7 @@ stop_and_start() {
 # restart_or_roll_back NEW_CONFIGURATION: the argument is empty if the file was edited in place.
 # A node that runs without responding is left alone: it may be recovering its logs, or accepting records under the new settings.
 restart_or_roll_back() {
-  if is_running; then config=${1:-$config} check_restart; fi
+  if is_running; then config=${1:-$config} check_restart; else config=${1:-$config} check_stopped_restart; fi
   rm -rf "$previous_snapshot"
   if is_running_with_snapshot; then cp -a "$snapshot" "$previous_snapshot"; fi
   [ -z "$1" ] || replace_config "$1"

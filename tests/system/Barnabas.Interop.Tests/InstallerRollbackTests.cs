@@ -40,10 +40,15 @@ public sealed class InstallerRollbackTests
             barnabas-service restart $PWD/working > output 2>&1 || expect 'has data in /opt/disk'
             tail -n 1 broken >> $config
             barnabas-service restart-now > output 2>&1 || expect 'Nothing was restored'
+
+            # The node is stopped, and its last start attempt omitted the second disk.
+            cp working $config; barnabas-service prepare
+            barnabas-service restart > output 2>&1 || expect 'has data in /opt/disk'
             """
         );
         Assert.Equal(
-            "failed to bind\nprevious one again\n640 600 700\nkept\nis not formatted\nreverting log.dirs\nhas data in /opt/disk\nNothing was restored\n",
+            "failed to bind\nprevious one again\n640 600 700\nkept\nis not formatted\nreverting log.dirs\nhas data in /opt/disk\n"
+                + "Nothing was restored\nhas data in /opt/disk\n",
             output
         );
     }
