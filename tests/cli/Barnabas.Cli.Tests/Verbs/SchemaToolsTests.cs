@@ -66,6 +66,11 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
         await ProduceAsync("avro", "orders", "{\"id\":3}", $"value.schema.id={id}", "auto.register=false");
         Assert.Equal("{\"id\":1}\n{\"id\":2}\n{\"id\":3}\n", (await ConsumeAsync("avro", "orders", 3)).Out);
 
+        // A registration under this subject would be rejected as incompatible.
+        Assert.Equal(0, (await ProduceAsync("avro", "by-id", "1", Numbers)).Status);
+        Assert.Equal(0, (await ProduceAsync("avro", "by-id", "{\"id\":5}", $"value.schema.id={id}")).Status);
+        Assert.EndsWith($"\t{id}\n", (await ConsumeAsync("avro", "by-id", 2, "--property", "print.schema.ids=true")).Out);
+
         const string References = """value.refs=[{"name":"Order","subject":"orders-value","version":1}]""";
         await ProduceAsync("avro", "lists", "[{\"id\":4}]", """value.schema={"type":"array","items":"Order"}""", References);
         Assert.Equal("[{\"id\":4}]\n", (await ConsumeAsync("avro", "lists", 1)).Out);

@@ -55,9 +55,18 @@ internal sealed class SchemaFieldEncoder
         try
         {
             if (_id is { } id)
-                (_, _definition, _schema) = _selector.RequireWritable(await _selector.Codec.GetAsync(new(id), $"{_topic}-{_part}", cancellationToken));
+            {
+                var registered = _selector.RequireWritable(await _selector.Codec.GetAsync(new(id), $"{_topic}-{_part}", cancellationToken));
+                (_, _definition, _schema) = registered;
+
+                // Registering the schema again could change its ID and the subject's latest version.
+                if (_selector.UsesOwnSchema)
+                    _selected = registered;
+            }
             else if (_definition is not null)
+            {
                 _schema = await _selector.Codec.ParseAsync(_definition, validate: true, cancellationToken);
+            }
         }
         catch (Exception error) when (IsUserError(error))
         {
