@@ -2,11 +2,13 @@ using System.Diagnostics.Metrics;
 using Barnabas.Broker.Telemetry;
 using Barnabas.Cli.Verbs.Server.Connect.Metrics;
 using Barnabas.Server.Otlp;
+using Barnabas.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Cli.Tests.Server;
 
-/// <summary>The export of the instruments that connectors and tasks create.</summary>
+/// <summary>The export of the instruments that connectors and tasks create. The listener sees every worker in the process.</summary>
+[Collection(Alone.Name)]
 public sealed class PluginMetricsTests : IDisposable
 {
     private readonly PluginMetrics _metrics = new(NullLogger.Instance);
