@@ -109,7 +109,11 @@ public sealed class SetupTests
         await using var orders = await EventStream.StartAsync(cluster);
 
         if (zooKeeperServers > 1)
+        {
+            // The last server formats only after the others have elected a leader, by when the brokers may already be serving.
+            await cluster.WaitForVotersAsync(3001, 3002, 3003);
             await servers[0].KillAsync();
+        }
         await orders.AssertSurvivesFailureOfAsync(cluster[0]);
     }
 
