@@ -65,6 +65,25 @@ public sealed class RegistrationTests
     }
 
     [Fact]
+    public async Task A_producer_keeps_its_old_version_after_the_metadata_changes_unless_that_would_bypass_rules()
+    {
+        await using var api = await StartAsync();
+        var old = await api.RegisterAsync("s", new { schema = "\"int\"", metadata = new { properties = new { release = "1" } } });
+        await api.RegisterAsync("s", new { schema = "\"long\"", metadata = new { properties = new { release = "2" } } });
+
+        Assert.Equal(old, await api.RegisterAsync("s", "\"int\""));
+        await api.ExpectAsync(
+            """
+            GET /subjects/s/versions => [1,2]
+            POST /subjects/s/versions {"schema":"\"int\"","metadata":{"properties":{"release":"3"}}} => 409
+            """
+        );
+
+        await api.CallAsync("PUT /config", """{"overrideRuleSet":{"domainRules":[{"kind":"TRANSFORM","mode":"WRITEREAD","name":"encrypt"}]}}""");
+        await api.ExpectAsync("""POST /subjects/s/versions {"schema":"\"int\""} => 409""");
+    }
+
+    [Fact]
     public async Task Metadata_and_rules_that_clients_cannot_parse_are_rejected()
     {
         await using var api = await StartAsync();

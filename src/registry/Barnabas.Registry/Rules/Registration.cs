@@ -6,12 +6,16 @@ namespace Barnabas.Registry.Rules;
 internal static class Registration
 {
     /// <summary>Finds the version that already satisfies a request.</summary>
-    public static SchemaVersion? FindExisting(RegistryState state, SchemaRequest request, SchemaCandidate candidate) =>
-        candidate.FindSame(
-            state
-                .Schemas.Versions(request.Subject, includeDeleted: false)
-                .FindAll(version => (request.Id ?? version.Id) == version.Id && (request.Version ?? version.Version) == version.Version)
-        );
+    public static SchemaVersion? FindExisting(RegistryState state, SchemaRequest request, SchemaCandidate candidate)
+    {
+        var versions = state.Schemas.Versions(request.Subject, includeDeleted: false);
+        var eligible = versions.FindAll(version => (request.Id ?? version.Id) == version.Id && (request.Version ?? version.Version) == version.Version);
+        if (candidate.FindSame(eligible) is { } same)
+            return same;
+
+        // An old schema inherits the latest metadata and becomes a new version. If it cannot, its producers keep the version that they have been using.
+        return candidate.FindWithOtherMetadata(eligible) is { } old && CompatibilityCheck.Run(state.Schemas, candidate, versions).Count > 0 ? old : null;
+    }
 
     public static Change<SchemaVersion> Decide(RegistryState state, SchemaRequest request)
     {

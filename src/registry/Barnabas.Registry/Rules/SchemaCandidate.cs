@@ -89,6 +89,12 @@ internal sealed class SchemaCandidate
     public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
         FindSame(versions) ?? Find(versions.FindAll(version => _given.Contract.Or(version.Content.Contract) == version.Content.Contract), anySpelling: true);
 
+    /// <summary>Finds a version that differs only in metadata that the request omits. Rules act on the metadata's tags, so they prevent a match.</summary>
+    public SchemaVersion? FindWithOtherMetadata(List<SchemaVersion> versions) =>
+        _given.Contract == default && Contract.RuleSet is null
+            ? Find(versions.FindAll(version => version.Content.Contract.RuleSet is null), _normalize || IsDescriptor)
+            : null;
+
     private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
         references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
 
