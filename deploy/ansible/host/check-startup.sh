@@ -7,11 +7,13 @@ with_environment() {
   env -i PATH="$PATH" bash -c 'while IFS= read -r; do [[ $REPLY != ?*=* ]] || export "$REPLY"; done; exec "$@"' - "${@:2}" <<< "$1"
 }
 
+# check_startup [OPTION...]: the options are those of kafka-server-start.
+# shellcheck disable=SC2120
 check_startup() {
   local variables output problem='This release has no --check.' is_complete=true start=("$release/bin/barnabas" kafka-server-start)
   variables=$(service_environment) || is_complete=false
   if [[ $("${start[@]}" --help 2>&1) == *--check* ]]; then
-    if output=$(with_environment "$variables" "${start[@]}" "$config" --check 2>&1); then return; fi
+    if output=$(with_environment "$variables" "${start[@]}" "$config" --check "$@" 2>&1); then return; fi
     ! $is_complete || fail "The configuration was rejected: $output"
     problem="Only systemd can resolve the overrides in $unit.d. Without them, the check reports: ${output//$'\n'/ }"
   fi

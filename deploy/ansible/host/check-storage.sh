@@ -53,6 +53,14 @@ check_metadata_directory() {
     "List $old first in the variable data, or stop the node and move __cluster_metadata-0."
 }
 
+# The configuration file may have been edited since the node's last start.
+check_recorded_directories() {
+  local installed=$started_config
+  [ -s "$installed" ] || return 0
+  check_removed_directories
+  check_metadata_directory
+}
+
 configured_mount_points() {
   local target
   [ ! -e /etc/fstab ] || while read -r target; do printf '%b\n' "$target"; done < <(findmnt --fstab --raw --noheadings --output TARGET)

@@ -274,7 +274,7 @@ check_address
 id=$(cluster_id)
 [ -z "$id" ] || check_node_id
 if $is_staged && [ -e "$installed" ]; then check_changes "$installed"; fi
-if [ -s "$started_config" ]; then installed=$started_config check_removed_directories; installed=$started_config check_metadata_directory; fi
+check_recorded_directories
 if previous is_managed; then
   own_id=$(previous cluster_id)
 else
@@ -286,15 +286,20 @@ else
     $is_staged || [ ! "$earlier" -nt "$config" ] || fail "$earlier has changed since $config was written. Delete $config to copy the current settings."
   done
 fi
-check_startup
+if [ -n "$id" ]; then
+  check_added_directories
+  check_startup
+else
+  # The installer formats a replaced metadata disk later. Until then, the node would reject it next to its formatted directories.
+  check_empty_directories
+  check_startup --override "log.dirs=${data[0]}"
+fi
 for earlier in "${protected_configs[@]}"; do installed=$earlier check_protected_properties; done
 if $is_staged && [ -e "$installed" ]; then check_omitted_properties; check_client_settings; fi
 if $is_staged; then check_replication_access; fi
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
-[ -n "$id" ] || check_empty_directories
 if [ -n "$id" ]; then
   if [ "$id" != "$own_id" ] || [ ! -e "$installed" ]; then check_adoption; fi
-  check_added_directories
   echo "formatted $id"
 elif [ -e "$started" ]; then
   echo emptied

@@ -97,6 +97,14 @@ is_running() { [ -n "$(node_pids)" ]; }
 # Prints every value, and every part of a value, that could be a path.
 named_paths() { config_lines | sed -n 's/^[^=]*=\s*//p'; config_lines | grep -oE '/[^ ,;:"}]+' || true; }
 
+# check_reachable DIRECTORY...: a directory that even root cannot reach is on a failed disk, which the node treats as offline.
+check_reachable() {
+  local path
+  for path; do
+    [ ! -d "$path" ] || as_service_user test -d "$path" || fail "The user $SERVICE_USER cannot reach $path. Check the permissions of its parent directories."
+  done
+}
+
 # A node that ran as root may use key stores that the service user cannot read.
 check_named_files() {
   local path

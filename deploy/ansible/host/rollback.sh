@@ -43,23 +43,18 @@ restore_client_settings() {
 # A rollback cannot repair a JAAS file, a key store or a change of data directories, so these are validated while the node still runs.
 # shellcheck disable=SC2034
 check_restart() {
-  local data id installed=$started_config
-  check_named_files
-  release=$INSTALL_DIR check_startup
+  local data id
   mapfile -t data < <(data_directories)
-  if [ -s "$installed" ]; then check_removed_directories; check_metadata_directory; fi
+  check_recorded_directories
+  is_running || return 0
   id=$(cluster_id)
   [ -n "$id" ] || fail "The metadata directory ${data[0]-} is not formatted. Mount its disk, or see docs/recovery.md."
   check_nested_directories
   check_added_directories
   check_node_id
-}
-
-# shellcheck disable=SC2034
-check_stopped_restart() {
-  local data installed=$started_config
-  mapfile -t data < <(data_directories)
-  [ ! -s "$installed" ] || check_removed_directories
+  check_reachable "${data[@]}"
+  check_named_files
+  release=$INSTALL_DIR check_startup
 }
 
 # Ctrl+C or a lost SSH session must not leave the node stopped. Writing to a closed terminal would fail.
@@ -73,7 +68,7 @@ stop_and_start() {
 # restart_or_roll_back NEW_CONFIGURATION: the argument is empty if the file was edited in place.
 # A node that runs without responding is left alone: it may be recovering its logs, or accepting records under the new settings.
 restart_or_roll_back() {
-  if is_running; then config=${1:-$config} check_restart; else config=${1:-$config} check_stopped_restart; fi
+  config=${1:-$config} check_restart
   rm -rf "$previous_snapshot"
   if is_running_with_snapshot; then cp -a "$snapshot" "$previous_snapshot"; fi
   [ -z "$1" ] || replace_config "$1"

@@ -69,10 +69,7 @@ restrict_config() {
 }
 
 check_access() {
-  local path
-  for path in "${data[@]}" "$SERVER_LOGS"; do
-    as_service_user test -d "$path" || fail "The user $SERVICE_USER cannot reach $path. Check the permissions of its parent directories."
-  done
+  check_reachable "${data[@]}" "$SERVER_LOGS"
   config=${staged:-$config} check_named_files
   as_service_user "$release/bin/barnabas" --version > /dev/null || fail "The release in $release does not run on this host."
 }
@@ -140,7 +137,8 @@ TimeoutStopSec=5min
 LimitNOFILE=$OPEN_FILES
 NoNewPrivileges=yes
 ProtectSystem=full
-ReadWritePaths=$paths
+# The prefix "-" lets the node start after a directory was retired.
+ReadWritePaths=$(printf '"-%s" ' "${data[@]}")"$SERVER_LOGS"
 
 [Install]
 WantedBy=multi-user.target

@@ -26,9 +26,11 @@ public sealed class InstallerRollbackTests
             kafka-console-consumer.sh --bootstrap-server localhost:9092 --topic orders --partition 0 --offset 0 --max-messages 1
 
             # The playbook's steps, with an additional disk.
-            sed '/^log.dirs/s|$|,/opt/disk|' broken > staged
+            sed '/^log.dirs/s|$|,/opt/disk/data|' broken > staged
             barnabas-service restart $PWD/staged > output 2>&1 || expect 'is not formatted'
             kafka-storage.sh format --ignore-formatted --cluster-id=$(barnabas-service cluster-id) --config staged > output
+            chmod 700 /opt/disk; barnabas-service restart $PWD/staged > output 2>&1 || expect 'cannot reach'
+            chmod 755 /opt/disk
             (set -a; . /etc/default/barnabas-service; /usr/local/lib/barnabas-service/setup.sh $(readlink /opt/barnabas) $PWD/staged > output)
             cmp working $config
             barnabas-service restart $PWD/staged > output 2>&1 || expect 'reverting log.dirs'
@@ -47,7 +49,7 @@ public sealed class InstallerRollbackTests
             """
         );
         Assert.Equal(
-            "failed to bind\nprevious one again\n640 600 700\nkept\nis not formatted\nreverting log.dirs\nhas data in /opt/disk\n"
+            "failed to bind\nprevious one again\n640 600 700\nkept\nis not formatted\ncannot reach\nreverting log.dirs\nhas data in /opt/disk\n"
                 + "Nothing was restored\nhas data in /opt/disk\n",
             output
         );

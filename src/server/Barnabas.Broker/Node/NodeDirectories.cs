@@ -28,12 +28,14 @@ internal static class NodeDirectories
         return clusterId;
     }
 
-    /// <summary>Makes the checks of <see cref="PrepareAsync"/> without writing. Accepts unformatted directories, which an installer formats later.</summary>
+    /// <summary>Makes the checks of <see cref="PrepareAsync"/> without writing. Accepts a node that is not formatted at all.</summary>
     public static void Verify(BrokerConfig config, IDisk disk, ILogger logger)
     {
         var directories = ReadAndCheckPaths(config, disk);
-        if (!directories.Exists(directory => directory is { Properties: null, Error: null }))
-            VerifyFormatted(config, directories, disk, logger);
+        if (directories.TrueForAll(directory => directory.IsEmpty))
+            return;
+        var resumesFormat = config.FormatsEmptyDirectories && WasFormatInterrupted(directories, disk);
+        VerifyFormatted(config, resumesFormat ? directories.FindAll(directory => !directory.IsEmpty) : directories, disk, logger);
     }
 
     private static List<LogDirStatus> ReadAndCheckPaths(BrokerConfig config, IDisk disk)
@@ -83,16 +85,17 @@ internal static class NodeDirectories
                     break;
             }
         }
-        else if (
-            directories[0].Properties is { Version: 1, ClusterId: { } begun }
-            && directories.Skip(1).All(directory => IsUnused(directory, disk))
-            && !LogDirStatus.HasMetadataLog(disk, directories[0].Path)
-        )
+        else if (WasFormatInterrupted(directories, disk))
         {
-            // Formatting begins with the metadata directory, and was interrupted: the node has never run, so no directory can be missing.
-            Format(config, directories, begun, isFirstVoter: false, environment, logger);
+            Format(config, directories, directories[0].Properties!.ClusterId!, isFirstVoter: false, environment, logger);
         }
     }
+
+    // Formatting begins with the metadata directory. The node has never run, so no directory can be missing.
+    private static bool WasFormatInterrupted(List<LogDirStatus> directories, IDisk disk) =>
+        directories[0].Properties is { Version: 1, ClusterId: not null }
+        && directories.Skip(1).All(directory => IsUnused(directory, disk))
+        && !LogDirStatus.HasMetadataLog(disk, directories[0].Path);
 
     private static bool IsUnused(LogDirStatus directory, IDisk disk) =>
         directory.IsEmpty || (directory.Properties is not null && !disk.List(directory.Path).Any(IsPartition));

@@ -62,6 +62,15 @@ public sealed class StartupValidationTests : IDisposable
     }
 
     [Fact]
+    public async Task The_check_rejects_an_added_directory_that_is_not_formatted()
+    {
+        Assert.Equal(0, (await VerbRun.RunAsync("kafka-storage", "format", "-t", "q1Sh-9_ISia_zwGINzRvyQ", "-c", Write(""))).Status);
+
+        await AssertRejectedAsync("No `meta.properties` found", Write($"log.dirs={Data},{Data}.added"), "--check");
+        await AssertRejectedAsync("It is the metadata directory", Write($"log.dirs={Data}.added,{Data}"), "--check");
+    }
+
+    [Fact]
     public async Task The_check_accepts_a_port_in_use_and_formats_nothing()
     {
         await using var running = await new SocketTransport().ListenAsync("localhost", 0);
