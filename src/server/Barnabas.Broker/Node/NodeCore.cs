@@ -66,6 +66,8 @@ internal sealed class NodeCore
         NetworkLogger = environment.Loggers.CreateLogger("Barnabas.Network");
         Services = services;
         Logs = logs;
+        HasOnlyNewDirectories =
+            isNew && !logs.LiveDirectories.Any(directory => environment.Disk.FileExists(Path.Combine(directory.Path, LogFileNames.RecoveryPointCheckpoint)));
         Quorum = quorum;
         DynamicConfig = new DynamicBrokerConfig(config, Logger);
         var redacting = environment.Loggers as RedactingLoggerFactory;
@@ -101,6 +103,9 @@ internal sealed class NodeCore
     public LogServices Services { get; }
 
     public LogManager Logs { get; }
+
+    /// <summary>Whether this is the first start on every one of the node's directories.</summary>
+    public bool HasOnlyNewDirectories { get; }
 
     public MetadataNode Quorum { get; }
 

@@ -26,7 +26,7 @@ internal sealed class ReplicationServices
         var logEnds = new ReplicaLogEnds(nodeId, brokers, logger);
         var nominator = new LeaderNominator(nodeId, logs, logEnds, core.Controller, metadata, time, logger);
         LogComparison = new ReplicaLogComparison(nodeId, epoch, logs, Assignments, logEnds, nominator, metadata, time, logger);
-        Directories = new ReplicaDirectories(nodeId, logs, Replicas, Assignments, Moves, LogComparison, metadata, logger);
+        Directories = new ReplicaDirectories(nodeId, core.HasOnlyNewDirectories, logs, Replicas, Assignments, Moves, LogComparison, metadata, logger);
         Subscribe(core, fetchers, new DiskFullHandler(nodeId, Replicas, context, Assignments, metadata));
     }
 

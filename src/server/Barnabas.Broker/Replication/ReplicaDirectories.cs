@@ -17,6 +17,7 @@ namespace Barnabas.Broker.Replication;
 /// </summary>
 internal sealed class ReplicaDirectories(
     int localId,
+    bool hasOnlyNewDirectories,
     LogManager logs,
     ReplicaManager replicas,
     AssignmentsManager assignments,
@@ -104,6 +105,11 @@ internal sealed class ReplicaDirectories(
                 ReplicaDirectoriesLogMessages.Withheld(logger, partition.TopicPartition, actual.Path);
                 assignments.Withhold(id);
             }
+            else if (mayHaveLostRecords && WasRemoved(assigned))
+            {
+                ReplicaDirectoriesLogMessages.OnlyReplicaWithheld(logger, partition.TopicPartition, assigned);
+                assignments.Withhold(id);
+            }
             else if (assigned != actual.Id && (future is null || assigned != logs.DirectoryOf(future).Id))
             {
                 if (mayHaveLostRecords && !DirectoryId.IsReserved(assigned))
@@ -142,6 +148,13 @@ internal sealed class ReplicaDirectories(
     private bool IsEmptyReplacement(Partition partition, Uuid assigned, LogDirectory actual, bool wasRemoved) =>
         partition.Log.LogEndOffset == 0
         && (assigned == actual.Id ? wasRemoved || logs.CheckpointedHighWatermark(partition.TopicPartition) > 0 : assigned != DirectoryId.Unassigned);
+
+    /// <summary>
+    /// Whether this is the first start without a directory. As on Apache Kafka, a second start accepts the loss, because the assignment has changed by then.
+    /// A broker without any earlier storage, such as a re-created container, accepts it immediately.
+    /// </summary>
+    private bool WasRemoved(Uuid assigned) =>
+        !hasOnlyNewDirectories && !DirectoryId.IsReserved(assigned) && !logs.Directories.Any(directory => directory.Id == assigned);
 
     private void ReconcileAll(MetadataImage image)
     {
@@ -191,6 +204,9 @@ internal sealed class ReplicaDirectories(
             comparison.Add(id);
             return;
         }
+        // An only replica waits for an unclean election.
+        if (!registration.HasLeader && registration.Replicas.Length == 1 && assignments.IsWithheld(id))
+            return;
         assignments.Release(id);
         var actual = logs.DirectoryOf(partition.Log);
         if (assigned == actual.Id)
@@ -220,6 +236,14 @@ internal static partial class ReplicaDirectoriesLogMessages
         "The only replica of {Partition} was in log directory {DirectoryId}, which this broker no longer has. The partition starts empty in {Directory}."
     )]
     public static partial void OnlyReplicaEmpty(ILogger logger, TopicPartition partition, Uuid directoryId, string directory);
+
+    [LoggerMessage(
+        3459,
+        LogLevel.Error,
+        "Partition {Partition} is offline: its only replica was in log directory {DirectoryId}, which is not in log.dirs. Add that directory and restart. "
+            + "A restart without it, or an unclean election, brings the partition online without its records."
+    )]
+    public static partial void OnlyReplicaWithheld(ILogger logger, TopicPartition partition, Uuid directoryId);
 
     [LoggerMessage(
         3453,

@@ -109,6 +109,43 @@ public sealed class ReplacedDiskTests
         Assert.Equal(1, cluster.EndOffset(1));
     }
 
+    [Theory]
+    [InlineData(WithElr, 5)]
+    [InlineData(WithoutElr, 5)]
+    [InlineData(WithElr, 0)]
+    public void The_only_replica_is_offline_until_its_removed_directory_is_added_again(string release, int records)
+    {
+        var cluster = RemoveDirectoryOfOnlyReplica(release, records);
+        cluster.Stop(1);
+        cluster[1].Configure("log.dirs", "/data,/more");
+        cluster.Start(1);
+        cluster.RunUntil(() => cluster.Partition.Leader == 1);
+        cluster.Produce(1);
+        Assert.Equal(records + 1, cluster.EndOffset(1));
+    }
+
+    [Theory]
+    [InlineData(WithElr, true)]
+    [InlineData(WithElr, false)]
+    [InlineData(WithoutElr, true)]
+    [InlineData(WithoutElr, false)]
+    public void A_second_restart_or_an_unclean_election_accepts_the_loss_of_the_only_replica(string release, bool restarts)
+    {
+        var cluster = RemoveDirectoryOfOnlyReplica(release, records: 5);
+        if (restarts)
+        {
+            cluster.Stop(1);
+            cluster.Start(1);
+        }
+        else
+        {
+            cluster.ElectUncleanly();
+        }
+        cluster.RunUntil(() => cluster.Partition.Leader == 1);
+        cluster.Produce(1);
+        Assert.Equal(1, cluster.EndOffset(1));
+    }
+
     [Fact]
     public void An_empty_partition_elects_a_leader_after_a_disk_replacement_once_all_replicas_are_online()
     {
@@ -175,6 +212,18 @@ public sealed class ReplacedDiskTests
         var disk = cluster.ReplaceDisk(1);
         cluster.Start(1, 2);
         return (cluster, disk);
+    }
+
+    private static DedicatedCluster RemoveDirectoryOfOnlyReplica(string release, int records)
+    {
+        var cluster = new DedicatedCluster(1, release: release, brokerProperties: [("log.dirs", "/data,/more")]).Begin();
+        cluster.Produce(records);
+        cluster.Stop(1);
+        cluster[1].Configure("log.dirs", cluster[1].Disk.DirectoryExists("/data/orders-0") ? "/more" : "/data");
+        cluster.Start(1);
+        cluster.RunFor(ObservationTime);
+        Assert.False(cluster.Partition.HasLeader);
+        return cluster;
     }
 
     private static void AssertStaysOffline(DedicatedCluster cluster)
