@@ -100,7 +100,20 @@ internal sealed record SchemaSelector(RegistryCodec Codec, SchemaType Type, bool
             $"find the version of schema {schema.Id} in subject {subject}",
             cancellationToken
         );
-        return response.Deserialize(RegistryJson.Default.SchemaMessage)?.Version;
+        var found = response.Deserialize(RegistryJson.Default.SchemaMessage);
+        if (found is null || schema.Id.Guid is not null || found.Id == schema.Id.Id)
+            return found?.Version;
+
+        // Versions that differ only in their metadata have the same text.
+        var uses = await Codec.Client.SendAsync(
+            HttpMethod.Get,
+            $"/schemas/ids/{schema.Id.Id}/versions?deleted=true&subject={Uri.EscapeDataString(subject)}",
+            null,
+            $"list the versions of schema {schema.Id}",
+            cancellationToken
+        );
+        var versions = uses.EnumerateArray().Select(use => use.Deserialize(RegistryJson.Default.SchemaMessage));
+        return (versions.LastOrDefault(use => use?.Subject == found.Subject) ?? found).Version;
     }
 
     /// <summary>Rejects a schema of another type, or one with data rules: a field that a rule encrypts must not be written in plaintext.</summary>

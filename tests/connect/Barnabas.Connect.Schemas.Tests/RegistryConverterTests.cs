@@ -41,6 +41,21 @@ public sealed class RegistryConverterTests() : ConverterTest("AvroConverter", Sc
     }
 
     [Fact]
+    public async Task A_record_keeps_its_version_after_the_same_schema_is_registered_with_metadata()
+    {
+        await using var registry = await Barnabas.Testing.TestSchemaRegistry.StartAsync();
+        var url = $"schema.registry.url={registry.Url}";
+        var first = await WriteAsync(Order, url);
+        using var http = new HttpClient { BaseAddress = new($"{registry.Url}") };
+        using var body = new StringContent("""{"metadata":{"properties":{"owner":"a"}}}""", null, "application/json");
+        using var response = await http.PostAsync(new Uri("subjects/t-value/versions", UriKind.Relative), body);
+        var second = await WriteAsync(Order, url);
+
+        Assert.Equal(1, (await ReadAsync(first, url)).Schema!.Version);
+        Assert.Equal(2, (await ReadAsync(second, url)).Schema!.Version);
+    }
+
+    [Fact]
     public async Task Tombstones_and_cached_schemas_need_no_request()
     {
         var converter = Create();

@@ -65,7 +65,7 @@ public sealed class RegistrationTests
     }
 
     [Fact]
-    public async Task A_producer_keeps_its_old_version_after_the_metadata_changes_unless_that_would_bypass_rules()
+    public async Task A_producer_keeps_its_old_version_after_the_metadata_changes_unless_that_would_bypass_override_rules()
     {
         await using var api = await StartAsync();
         var old = await api.RegisterAsync("s", new { schema = "\"int\"", metadata = new { properties = new { release = "1" } } });
@@ -81,6 +81,21 @@ public sealed class RegistrationTests
 
         await api.CallAsync("PUT /config", """{"overrideRuleSet":{"domainRules":[{"kind":"TRANSFORM","mode":"WRITEREAD","name":"encrypt"}]}}""");
         await api.ExpectAsync("""POST /subjects/s/versions {"schema":"\"int\""} => 409""");
+    }
+
+    [Theory]
+    [InlineData("READWRITE")]
+    [InlineData("READONLY")]
+    public async Task An_old_producer_does_not_make_its_compatible_schema_the_latest(string mode)
+    {
+        await using var api = await StartAsync();
+        var old = await api.RegisterAsync("s", new { schema = AvroRecord("a"), metadata = new { properties = new { release = "1" } } });
+        await api.CallAsync("PUT /config", """{"compatibility":"NONE"}""");
+        await api.RegisterAsync("s", new { schema = AvroRecord("b"), ruleSet = new { } });
+        await api.CallAsync("PUT /mode", new { mode });
+
+        Assert.Equal(old, await api.RegisterAsync("s", AvroRecord("a")));
+        await api.ExpectAsync("GET /subjects/s/versions => [1,2]");
     }
 
     [Fact]

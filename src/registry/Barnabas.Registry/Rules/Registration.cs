@@ -13,8 +13,8 @@ internal static class Registration
         if (candidate.FindSame(eligible) is { } same)
             return same;
 
-        // An old schema inherits the latest metadata and becomes a new version. If it cannot, its producers keep the version that they have been using.
-        return candidate.FindWithOtherMetadata(eligible) is { } old && CompatibilityCheck.Run(state.Schemas, candidate, versions).Count > 0 ? old : null;
+        // An old producer must not make its schema the latest by inheriting the latest metadata. Only the latest schema picks up a changed configuration.
+        return candidate.FindWithAnyContract(eligible) is { } old && old.Version < versions[^1].Version ? old : null;
     }
 
     public static Change<SchemaVersion> Decide(RegistryState state, SchemaRequest request)

@@ -89,11 +89,9 @@ internal sealed class SchemaCandidate
     public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
         FindSame(versions) ?? Find(versions.FindAll(version => _given.Contract.Or(version.Content.Contract) == version.Content.Contract), anySpelling: true);
 
-    /// <summary>Finds a version that differs only in metadata that the request omits. Rules act on the metadata's tags, so they prevent a match.</summary>
-    public SchemaVersion? FindWithOtherMetadata(List<SchemaVersion> versions) =>
-        _given.Contract == default && Contract.RuleSet is null
-            ? Find(versions.FindAll(version => version.Content.Contract.RuleSet is null), _normalize || IsDescriptor)
-            : null;
+    /// <summary>For a request without metadata and rules, finds the newest version that has its schema and the configured override rules.</summary>
+    public SchemaVersion? FindWithAnyContract(List<SchemaVersion> versions) =>
+        _given.Contract == default ? Find(versions.FindAll(version => HasOverrideRules(version.Content.Contract)), _normalize || IsDescriptor) : null;
 
     private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
         references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
@@ -103,6 +101,8 @@ internal sealed class SchemaCandidate
         (_given.Contract.Version is not { } number || number == stored.Version)
         && stored.WithVersion(null) is var rest
         && (rest == _given.Contract.WithVersion(null) || rest == Contract.WithVersion(null));
+
+    private bool HasOverrideRules(DataContract stored) => Config.Overrides.RuleSet is null or "{}" || stored.Merge(Config.Overrides).RuleSet == stored.RuleSet;
 
     private SchemaVersion? Find(List<SchemaVersion> versions, bool anySpelling)
     {

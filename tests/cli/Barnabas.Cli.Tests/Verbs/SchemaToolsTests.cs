@@ -57,6 +57,15 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
     }
 
     [Fact]
+    public async Task The_Avro_record_is_matched_by_name_in_the_latest_union()
+    {
+        const string Own = """{"type":"record","name":"B","fields":[]}""";
+        await ProduceAsync("avro", "union", "{}", $"value.schema=[{Own.Replace('B', 'A')},{Own}]");
+        await ProduceAsync("avro", "union", "{}", $"value.schema={Own}", "auto.register=false", "use.latest.version=true");
+        Assert.Equal("{\"A\":{}}\n{\"B\":{}}\n", (await ConsumeAsync("avro", "union", 2)).Out);
+    }
+
+    [Fact]
     public async Task A_registered_schema_is_selected_by_version_ID_or_reference()
     {
         Assert.Equal(1, (await ProduceAsync("avro", "orders", "{\"id\":1}", Numbers)).Status);

@@ -79,7 +79,9 @@ public abstract class ConverterTest(string simpleName, SchemaType type) : IAsync
     {
         var converter = SchemaConverters.All.Single(pair => pair.Key.EndsWith(simpleName, StringComparison.Ordinal)).Value();
         _converters.Add((IDisposable)converter);
-        converter.Configure(Settings([$"schema.registry.url={Registry.Url}", "max.retries=0", .. settings]), isKey: false);
+        var config = Settings(["max.retries=0", .. settings]);
+        config.TryAdd("schema.registry.url", Registry.Url);
+        converter.Configure(config, isKey: false);
         return converter;
     }
 

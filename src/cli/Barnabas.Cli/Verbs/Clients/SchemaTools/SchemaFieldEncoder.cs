@@ -6,6 +6,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.SchemaRegistry;
 using Barnabas.SchemaRegistry.Rest;
 using Barnabas.Schemas;
+using Barnabas.Schemas.Avro;
 using Barnabas.Schemas.Protobuf;
 
 namespace Barnabas.Cli.Verbs.Clients.SchemaTools;
@@ -85,13 +86,19 @@ internal sealed class SchemaFieldEncoder
             if (_selected is null && _selector.AutoRegisters)
                 _schema!.EncodeFromJson(text, JsonStyle.Standard, _messageName);
             _selected ??= await _selector.SelectAsync(_topic, new(_schema!), _definition?.References ?? [], cancellationToken);
-            return _selected.EncodeFromJson(text, JsonStyle.Standard, _messageName ?? FindOwnMessage(_selected));
+            return _selected.EncodeFromJson(WithOwnBranch(text, _selected), JsonStyle.Standard, _messageName ?? FindOwnMessage(_selected));
         }
         catch (Exception error) when (IsUserError(error))
         {
             throw new VerbException($"Failed to serialize the {_part} on line number {lineNumber}: {error.Message}");
         }
     }
+
+    // The subject's latest schema may be a union of event types, several of which have the same fields.
+    private string WithOwnBranch(string json, ResolvedSchema selected) =>
+        selected.Schema is AvroSchema avro && _schema?.RecordName is { } name && avro.Root.Branches.Any(branch => branch.FullName == name)
+            ? $"{{\"{JsonEncodedText.Encode(name)}\":{json}}}"
+            : json;
 
     // The subject's latest schema may declare its messages in another order.
     private string? FindOwnMessage(ResolvedSchema selected) =>
