@@ -131,8 +131,8 @@ format_new_node() {
   id=$("$scripts/barnabas-service" cluster-id)
   [ -z "$id" ] || return 0
   if [ -e "$started" ] || ! grep -qF "$header" "$config"; then
-    fail "The data directory is not formatted. If its disk is not mounted, mount it. If it is new, run:" \
-      "kafka-storage.sh format --config $config --cluster-id=\$(kafka-storage.sh random-uuid)"
+    fail "The data directory is not formatted. If its disk is not mounted, mount it. If other directories have data, see docs/recovery.md." \
+      "If all are new, run: kafka-storage.sh format --config $config --cluster-id=\$(kafka-storage.sh random-uuid)"
   fi
   "$INSTALL_DIR/bin/kafka-storage.sh" format --config "$config" --cluster-id="$("$INSTALL_DIR/bin/kafka-storage.sh" random-uuid)"
 }
@@ -175,5 +175,6 @@ else
   "$scripts/barnabas-service" wait
 fi
 "$scripts/barnabas-service" check-min-isr
+"$scripts/barnabas-service" check-offline
 if $python; then bash "$here/install_python_client.sh"; fi
 echo "Barnabas is running. Listeners: $(config_list listeners | paste -sd ' '). Log: $SERVER_LOGS/server.log"

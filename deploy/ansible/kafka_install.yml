@@ -201,9 +201,9 @@
   gather_facts: false
   vars: *settings
   tasks:
-    - name: Check that the cluster uses the configured min.insync.replicas
-      ansible.builtin.command: "{{ service }} check-min-isr"
-      register: min_isr
+    - name: Check that the cluster uses the configured min.insync.replicas and has no offline partitions
+      ansible.builtin.shell: "{{ service }} check-min-isr && {{ service }} check-offline"
+      register: health
       become: true
       changed_when: false
       run_once: true
@@ -220,6 +220,6 @@
       ansible.builtin.debug: { msg: "{{ not_done }}" }
       vars:
         cluster_lines: >-
-          {{ python_setup.stdout_lines | default([]) + min_isr.stdout_lines | default([]) if inventory_hostname == ansible_play_hosts[0] else [] }}
+          {{ python_setup.stdout_lines | default([]) + health.stdout_lines | default([]) if inventory_hostname == ansible_play_hosts[0] else [] }}
         not_done: "{{ (host_setup.stdout_lines + cluster_lines) | select('match', 'not done:') | list }}"
       when: not ansible_check_mode and not_done | length > 0

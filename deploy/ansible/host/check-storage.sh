@@ -29,6 +29,7 @@ check_added_directories() {
   [ -n "$(config_list controller.quorum.voters)" ] || quorum_option=' --no-initial-controllers'
   for path in "${data[@]}"; do
     if [ -e "$path/meta.properties" ] || { exists "$path" && ! ls "$path" &> /dev/null; }; then continue; fi
+    check_empty_directories
     fail "$path is not formatted. If its disk is not mounted, mount it. If it is new, run:" \
       "kafka-storage.sh format --ignore-formatted --cluster-id=$id --config $config$quorum_option"
   done

@@ -290,9 +290,9 @@ if [ -n "$id" ]; then
   check_added_directories
   check_startup
 else
-  # The installer formats a replaced metadata disk later. Until then, the node would reject it next to its formatted directories.
   check_empty_directories
-  check_startup --override "log.dirs=${data[0]}"
+  # The installer formats later. Until then, the node would reject the metadata directory, especially next to formatted ones.
+  check_startup --override barnabas.format.empty.directories=true --override "log.dirs=${data[0]}" --override cordoned.log.dirs=
 fi
 for earlier in "${protected_configs[@]}"; do installed=$earlier check_protected_properties; done
 if $is_staged && [ -e "$installed" ]; then check_omitted_properties; check_client_settings; fi

@@ -27,6 +27,13 @@ public sealed partial class LogManager
         var assignment = AssignmentOf?.Invoke(partition);
         var isFuture = LogFileNames.HasSuffix(path, LogFileNames.FutureDirSuffix);
         var topicId = ReadTopicId(path, partition, assignment);
+        if (assignment is null && topicId == Uuid.Zero && isStray?.Invoke(partition, topicId) == true)
+        {
+            // The directory may only be named like a partition, as backup-2025 is. Opening it would delete its temporary files.
+            RenameToStray(partition, new FailedLog(directory, path, topicId, "It has no topic ID"));
+            return null;
+        }
+
         try
         {
             options = options with { Redundancy = isFuture ? Redundancy.InSyncReplica : assignment?.Redundancy ?? Redundancy.None };

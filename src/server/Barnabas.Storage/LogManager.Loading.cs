@@ -102,11 +102,8 @@ public sealed partial class LogManager
 
         if (IsFuture(log) && _futureLogs.TryGetValue(partition, out var otherFuture))
         {
-            log.Dispose();
-            throw directory.State.Fail(
-                $"Error while loading log {partition}",
-                new InvalidDataException($"Duplicate log directories found: {path}, {otherFuture.Directory}")
-            );
+            DiscardDuplicate(log, otherFuture);
+            return;
         }
 
         if (!IsFuture(log) && GetLog(partition) is { } other && ChooseDuplicateToDiscard(other, log) is { } discarded)
@@ -140,6 +137,8 @@ public sealed partial class LogManager
     private bool IsPartitionDirectory(LogDirectory directory, string name, out TopicPartition partition)
     {
         partition = default;
+        if (!LogFileNames.TryParsePartitionDirectory(name, out var parsed))
+            return false;
         var path = Path.Combine(directory.Path, name);
         if (LogFileNames.HasSuffix(name, LogFileNames.DeleteDirSuffix))
         {
@@ -148,9 +147,7 @@ public sealed partial class LogManager
             return false;
         }
 
-        if (LogFileNames.HasSuffix(name, LogFileNames.StrayDirSuffix))
-            return false;
-        if (!LogFileNames.TryParsePartitionDirectory(name, out var parsed) || parsed.Value.Topic == LogFileNames.ClusterMetadataTopic)
+        if (LogFileNames.HasSuffix(name, LogFileNames.StrayDirSuffix) || parsed.Value.Topic == LogFileNames.ClusterMetadataTopic)
             return false;
         partition = parsed.Value;
         return true;

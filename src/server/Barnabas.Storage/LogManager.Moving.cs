@@ -41,6 +41,16 @@ public sealed partial class LogManager
         }
     }
 
+    /// <summary>Cancels a move whose source was lost, and keeps the copied records as a stray log.</summary>
+    internal void RenameFutureLogToStray(UnifiedLog current)
+    {
+        lock (_lock)
+        {
+            if (_futureLogs.TryRemove(current.TopicPartition, out var future))
+                DiscardDuplicate(future, current);
+        }
+    }
+
     /// <summary>Copies the next chunk of records to the future log.</summary>
     /// <returns>The number of bytes copied: 0 if the future log has caught up, or -1 if there is no future log.</returns>
     /// <exception cref="KafkaStorageException">A disk failed, or the destination disk is full.</exception>

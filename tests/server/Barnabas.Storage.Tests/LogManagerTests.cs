@@ -73,6 +73,30 @@ public sealed class LogManagerTests : IDisposable
         Assert.Equal(["t-0"], Folders());
     }
 
+    [Theory]
+    [InlineData("do-not-delete")]
+    [InlineData("backup-2025")]
+    public void The_files_of_an_unrelated_directory_are_kept(string name)
+    {
+        _fixture.Disk.CreateDirectory($"/data/{name}");
+        _fixture.Disk.WriteAtomically($"/data/{name}/report.deleted", "kept");
+        using var manager = _fixture.NewManager();
+        manager.Startup(isStray: static (_, _) => true);
+        _fixture.Time.Advance(TimeSpan.FromMinutes(2));
+        Assert.Equal("kept", _fixture.Disk.ReadAllText($"/data/{Assert.Single(Folders())}/report.deleted"));
+    }
+
+    [Fact]
+    public void A_second_future_log_becomes_a_stray_log_and_its_directory_stays_online()
+    {
+        foreach (var path in (string[])["/data/t-0.a-future", "/other/t-0.b-future"])
+            _fixture.Disk.CreateDirectory(path);
+        using var manager = new LogManager(new LogManagerOptions { LogDirs = [StorageFixture.LogDir, "/other"] }, _fixture.Services);
+        manager.Startup();
+        Assert.DoesNotContain(manager.Directories, static directory => directory.State.IsOffline);
+        Assert.EndsWith("-stray", Assert.Single(_fixture.Disk.List("/other"), static entry => entry.IsDirectory).Name, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void GetOrCreateLog_rejects_a_different_topic_id()
     {

@@ -56,6 +56,30 @@ public sealed class InstallerRollbackTests
     }
 
     [Fact]
+    public async Task A_replaced_data_disk_must_be_empty_and_its_offline_partitions_are_reported()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz > output 2>&1; }
+            expect() { grep -om 1 "$1" output || { cat output; exit 1; }; }
+            format() { kafka-storage.sh format --ignore-formatted --cluster-id=$(barnabas-service cluster-id) --config /etc/barnabas.properties > output; }
+            run; barnabas-service stop > output
+            sed -i '/^log.dirs/s|$|,/opt/disk|' /etc/barnabas.properties; format
+            barnabas-service restart-now > output
+            barnabas-service topics --create --topic orders --partitions 2 > output
+            barnabas-service restart-now > output; barnabas-service stop > output
+
+            rm -r /opt/disk; mkdir /opt/disk; touch /opt/disk/report
+            run || expect 'contains other files'
+            rm /opt/disk/report; format
+            run; expect 'Offline partitions: 1'
+            """
+        );
+        Assert.Equal("contains other files\nOffline partitions: 1\n", output);
+    }
+
+    [Fact]
     public async Task Files_that_a_rollback_cannot_restore_are_checked_first_and_a_hangup_does_not_leave_the_node_stopped()
     {
         var output = await IsolatedShell.RunAsync(

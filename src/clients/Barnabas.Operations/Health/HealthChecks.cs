@@ -114,7 +114,8 @@ internal static class HealthChecks
             "partition-offline",
             "Offline partitions",
             offline,
-            $"Restore the brokers that have their records: {Summaries.Of(electable.Distinct().Order())}. An unclean leader election can lose records."
+            $"Restore the brokers that have their records: {Summaries.Of(electable.Distinct().Order())}. "
+                + "If they are running, restore their log directories. An unclean leader election can lose records."
         );
         yield return Finding.ForPartitions(
             Severity.Critical,

@@ -28,11 +28,11 @@ internal static class NodeDirectories
         return clusterId;
     }
 
-    /// <summary>Makes the checks of <see cref="PrepareAsync"/> without writing. Accepts a node that is not formatted at all.</summary>
+    /// <summary>Makes the checks of <see cref="PrepareAsync"/> without writing.</summary>
     public static void Verify(BrokerConfig config, IDisk disk, ILogger logger)
     {
         var directories = ReadAndCheckPaths(config, disk);
-        if (directories.TrueForAll(directory => directory.IsEmpty))
+        if (config.FormatsEmptyDirectories && directories.TrueForAll(directory => directory.IsEmpty))
             return;
         var resumesFormat = config.FormatsEmptyDirectories && WasFormatInterrupted(directories, disk);
         VerifyFormatted(config, resumesFormat ? directories.FindAll(directory => !directory.IsEmpty) : directories, disk, logger);

@@ -35,7 +35,6 @@ internal static class StartupValidation
     {
         await RunAsync(config, new NodeEnvironment(transport, disk, time, random, NullLoggerFactory.Instance), NullLogger.Instance);
         OutgoingLoginCheck.WarnIfQuorumCannotForm(config, new WarningsAsErrors());
-        NodeDirectories.Verify(config, disk, NullLogger.Instance);
         var hosts = BoundListeners(config).Select(endpoint => endpoint.Host);
         if (config.GetOptionalString("barnabas.metrics.listener") is { Length: > 0 } address)
             hosts = hosts.Append(TelemetryEndpoint.ParseAddress(address).Host);
@@ -45,6 +44,7 @@ internal static class StartupValidation
             var listener = await transport.ReserveAsync(host, 0);
             await listener.DisposeAsync();
         }
+        NodeDirectories.Verify(config, disk, NullLogger.Instance);
     }
 
     private static IEnumerable<Endpoint> BoundListeners(BrokerConfig config) =>

@@ -100,14 +100,19 @@ internal sealed class ReplicaDirectories(
             var isEmptyReplacement = IsEmptyReplacement(partition, assigned, actual, logs.TakeRemovedLog(partition.TopicPartition));
             // An ELR member has shut down cleanly, with all of its logs, since it was last in sync.
             var mayHaveLostRecords = !registration.HasLeader && !registration.Elr.Contains(localId) && isEmptyReplacement;
+            if (mayHaveLostRecords && future is { LogEndOffset: > 0 })
+            {
+                logs.RenameFutureLogToStray(partition.Log);
+                future = null;
+            }
             if (mayHaveLostRecords && registration.Replicas.Length > 1)
             {
                 ReplicaDirectoriesLogMessages.Withheld(logger, partition.TopicPartition, actual.Path);
                 assignments.Withhold(id);
             }
-            else if (mayHaveLostRecords && WasRemoved(assigned))
+            else if (mayHaveLostRecords && MayReturn(assigned))
             {
-                ReplicaDirectoriesLogMessages.OnlyReplicaWithheld(logger, partition.TopicPartition, assigned);
+                ReplicaDirectoriesLogMessages.OnlyReplicaWithheld(logger, partition.TopicPartition);
                 assignments.Withhold(id);
             }
             else if (assigned != actual.Id && (future is null || assigned != logs.DirectoryOf(future).Id))
@@ -150,11 +155,13 @@ internal sealed class ReplicaDirectories(
         && (assigned == actual.Id ? wasRemoved || logs.CheckpointedHighWatermark(partition.TopicPartition) > 0 : assigned != DirectoryId.Unassigned);
 
     /// <summary>
-    /// Whether this is the first start without a directory. As on Apache Kafka, a second start accepts the loss, because the assignment has changed by then.
+    /// Whether an only replica should wait for its directory. A second start without the directory accepts the loss, unless a directory is offline.
     /// A broker without any earlier storage, such as a re-created container, accepts it immediately.
     /// </summary>
-    private bool WasRemoved(Uuid assigned) =>
-        !hasOnlyNewDirectories && !DirectoryId.IsReserved(assigned) && !logs.Directories.Any(directory => directory.Id == assigned);
+    private bool MayReturn(Uuid assigned) =>
+        assigned == DirectoryId.Lost
+            ? logs.Directories.Any(directory => directory.State.IsOffline)
+            : !hasOnlyNewDirectories && !DirectoryId.IsReserved(assigned) && !logs.Directories.Any(directory => directory.Id == assigned);
 
     private void ReconcileAll(MetadataImage image)
     {
@@ -240,10 +247,10 @@ internal static partial class ReplicaDirectoriesLogMessages
     [LoggerMessage(
         3459,
         LogLevel.Error,
-        "Partition {Partition} is offline: its only replica was in log directory {DirectoryId}, which is not in log.dirs. Add that directory and restart. "
+        "Partition {Partition} is offline: its only replica was in a log directory that is offline or no longer in log.dirs. Restore it and restart. "
             + "A restart without it, or an unclean election, brings the partition online without its records."
     )]
-    public static partial void OnlyReplicaWithheld(ILogger logger, TopicPartition partition, Uuid directoryId);
+    public static partial void OnlyReplicaWithheld(ILogger logger, TopicPartition partition);
 
     [LoggerMessage(
         3453,

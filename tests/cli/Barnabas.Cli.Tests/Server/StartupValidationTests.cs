@@ -67,6 +67,7 @@ public sealed class StartupValidationTests : IDisposable
         Assert.Equal(0, (await VerbRun.RunAsync("kafka-storage", "format", "-t", "q1Sh-9_ISia_zwGINzRvyQ", "-c", Write(""))).Status);
 
         await AssertRejectedAsync("No `meta.properties` found", Write($"log.dirs={Data},{Data}.added"), "--check");
+        await AssertRejectedAsync("No readable meta.properties", Write($"log.dirs={Data}.mistyped"), "--check");
         await AssertRejectedAsync("It is the metadata directory", Write($"log.dirs={Data}.added,{Data}"), "--check");
     }
 

@@ -227,6 +227,7 @@ public sealed class LostRecordsTests
         var home = cluster[1].Broker!.Replicas.Find(DedicatedCluster.Orders)!.Log.LogDirectory.Path;
         var spare = home == "/a" ? "/b" : "/a";
         cluster.Produce(5);
+        RestartWith(spare, leader: -1);
         RestartWith(spare);
         cluster.Produce(producedMeanwhile);
         RestartWith(isListedFirst ? $"{home},{spare}" : $"{spare},{home}");
@@ -234,13 +235,13 @@ public sealed class LostRecordsTests
         Assert.Equal(2, cluster.Image.Cluster.Broker(1)!.Directories.Count);
         Assert.Single(cluster[1].Disk.List(producedMeanwhile == 0 ? spare : home), entry => entry.Name.EndsWith("-stray", StringComparison.Ordinal));
 
-        void RestartWith(string logDirs)
+        void RestartWith(string logDirs, int leader = 1)
         {
             cluster.Stop(1);
             cluster[1].Configure("log.dirs", logDirs);
             cluster.Start(1);
             cluster.RunFor(ShortWait);
-            Assert.Equal(1, cluster.Partition.Leader);
+            Assert.Equal(leader, cluster.Partition.Leader);
         }
     }
 

@@ -147,6 +147,36 @@ public sealed class ReplacedDiskTests
     }
 
     [Fact]
+    public void The_only_replica_stays_offline_while_its_restored_directory_is_unreadable()
+    {
+        var cluster = RemoveDirectoryOfOnlyReplica(WithElr, records: 5);
+        cluster.Stop(1);
+        cluster[1].Disk.CreateDirectory("/failed/meta.properties");
+        cluster[1].Configure("log.dirs", $"{cluster[1].Config.LogDirs[0]},/failed");
+        cluster.Start(1);
+        cluster.RunFor(ObservationTime);
+        Assert.False(cluster.Partition.HasLeader);
+    }
+
+    [Fact]
+    public void A_future_log_is_kept_if_the_source_of_its_move_is_lost()
+    {
+        var cluster = new DedicatedCluster(1, brokerProperties: [("log.dirs", "/data,/more")]).Begin();
+        cluster.Produce(5);
+        cluster.Stop(1);
+        var disk = cluster[1].Disk;
+        var (from, to) = disk.DirectoryExists("/data/orders-0") ? ("/data", "/more") : ("/more", "/data");
+        CopyDirectory(disk, $"{from}/orders-0", $"{to}/orders-0.a-future");
+        cluster[1].Configure("log.dirs", to);
+        cluster.Start(1);
+        cluster.RunFor(ObservationTime);
+
+        var stray = Assert.Single(disk.List(to), entry => entry.Name.EndsWith("-stray", StringComparison.Ordinal)).Name;
+        var segment = LogFileNames.ForOffset(0, LogFileNames.LogSuffix);
+        Assert.Equal(disk.ReadAllBytes($"{from}/orders-0/{segment}"), disk.ReadAllBytes($"{to}/{stray}/{segment}"));
+    }
+
+    [Fact]
     public void An_empty_partition_elects_a_leader_after_a_disk_replacement_once_all_replicas_are_online()
     {
         var cluster = new DedicatedCluster(2).Begin();
@@ -167,12 +197,7 @@ public sealed class ReplacedDiskTests
         cluster.Stop(2, 1);
         var disk = cluster[1].Disk;
         var (from, to) = disk.DirectoryExists("/data/orders-0") ? ("/data/orders-0", "/more/orders-0") : ("/more/orders-0", "/data/orders-0");
-        disk.CreateDirectory(to);
-        foreach (var entry in disk.List(from))
-        {
-            using var copy = disk.Open($"{to}/{entry.Name}", DiskFileMode.CreateOrTruncate);
-            copy.Write(disk.ReadAllBytes($"{from}/{entry.Name}"), 0);
-        }
+        CopyDirectory(disk, from, to);
         disk.DeleteDirectory(from);
         cluster.Start(1);
         Assert.Equal(1, cluster.Partition.Leader);
@@ -224,6 +249,16 @@ public sealed class ReplacedDiskTests
         cluster.RunFor(ObservationTime);
         Assert.False(cluster.Partition.HasLeader);
         return cluster;
+    }
+
+    private static void CopyDirectory(SimulatedDisk disk, string from, string to)
+    {
+        disk.CreateDirectory(to);
+        foreach (var entry in disk.List(from))
+        {
+            using var copy = disk.Open($"{to}/{entry.Name}", DiskFileMode.CreateOrTruncate);
+            copy.Write(disk.ReadAllBytes($"{from}/{entry.Name}"), 0);
+        }
     }
 
     private static void AssertStaysOffline(DedicatedCluster cluster)
