@@ -173,8 +173,8 @@ if [ "$("$scripts/barnabas-service" state)" = outdated ]; then
 else
   "$scripts/barnabas-service" start
   "$scripts/barnabas-service" wait
+  "$scripts/barnabas-service" check-offline
 fi
 "$scripts/barnabas-service" check-min-isr
-"$scripts/barnabas-service" check-offline
 if $python; then bash "$here/install_python_client.sh"; fi
 echo "Barnabas is running. Listeners: $(config_list listeners | paste -sd ' '). Log: $SERVER_LOGS/server.log"

@@ -51,7 +51,9 @@ check_metadata_directory() {
   old=$(previous data_directories | sed -n 1p)
   [ -d "$old/__cluster_metadata-0" ] && [ ! "$old" -ef "${data[0]}" ] || return 0
   fail "The node's metadata log is in $old, but the new configuration expects it in ${data[0]}." \
-    "List $old first in the variable data, or stop the node and move __cluster_metadata-0."
+    "List $old first in log.dirs (the playbook's variable data), or set metadata.log.dir to it." \
+    "To change its disk, stop the node, copy the whole directory, and mount the new disk at the same path." \
+    "Do not move only __cluster_metadata-0: a dynamic quorum identifies the node by its directory ID."
 }
 
 # The configuration file may have been edited since the node's last start.

@@ -97,6 +97,9 @@ is_running() { [ -n "$(node_pids)" ]; }
 # Prints every value, and every part of a value, that could be a path.
 named_paths() { config_lines | sed -n 's/^[^=]*=\s*//p'; config_lines | grep -oE '/[^ ,;:"}]+' || true; }
 
+# A new file system is readable by all users. A directory that the node has used keeps its mode.
+restrict_new_directory() { [ -e "$1/recovery-point-offset-checkpoint" ] || [ -e "$1/__cluster_metadata-0/quorum-state" ] || chmod o= "$1"; }
+
 # check_reachable DIRECTORY...: a directory that even root cannot reach is on a failed disk, which the node treats as offline.
 check_reachable() {
   local path

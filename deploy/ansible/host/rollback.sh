@@ -40,13 +40,13 @@ restore_client_settings() {
   cp "$settings" "$snapshot/settings"
 }
 
-# A rollback cannot repair a JAAS file, a key store or a change of data directories, so these are validated while the node still runs.
+# check_restart CONFIGURATION: a rollback cannot repair a JAAS file, a key store or a change of data directories, so these are validated first.
 # shellcheck disable=SC2034
 check_restart() {
-  local data id
+  local data id installed=$config config=$1
   mapfile -t data < <(data_directories)
   check_recorded_directories
-  is_running || return 0
+  previous is_running || return 0
   id=$(cluster_id)
   [ -n "$id" ] || fail "The metadata directory ${data[0]-} is not formatted. Mount its disk, or see docs/recovery.md."
   check_nested_directories
@@ -68,7 +68,7 @@ stop_and_start() {
 # restart_or_roll_back NEW_CONFIGURATION: the argument is empty if the file was edited in place.
 # A node that runs without responding is left alone: it may be recovering its logs, or accepting records under the new settings.
 restart_or_roll_back() {
-  config=${1:-$config} check_restart
+  check_restart "${1:-$config}"
   rm -rf "$previous_snapshot"
   if is_running_with_snapshot; then cp -a "$snapshot" "$previous_snapshot"; fi
   [ -z "$1" ] || replace_config "$1"

@@ -42,10 +42,7 @@ create_directories() {
     install -d -m 750 -o "$SERVICE_USER" -g "$group" "$path"
     echo "changed: $path"
   done
-  for path in "${data[@]}"; do
-    # A new file system is readable by all users. A directory that the node has used keeps its mode.
-    [ -e "$path/recovery-point-offset-checkpoint" ] || [ -e "$path/__cluster_metadata-0/quorum-state" ] || chmod o= "$path"
-  done
+  for path in "${data[@]}"; do restrict_new_directory "$path"; done
 }
 
 # A running node keeps its settings until its own restart, so that a crash or reboot cannot start it with unproven ones.

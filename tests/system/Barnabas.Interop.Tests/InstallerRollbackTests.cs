@@ -66,17 +66,18 @@ public sealed class InstallerRollbackTests
             format() { kafka-storage.sh format --ignore-formatted --cluster-id=$(barnabas-service cluster-id) --config /etc/barnabas.properties > output; }
             run; barnabas-service stop > output
             sed -i '/^log.dirs/s|$|,/opt/disk|' /etc/barnabas.properties; format
-            barnabas-service restart-now > output
+            barnabas-service restart-now > output; stat -c %a /opt/disk
             barnabas-service topics --create --topic orders --partitions 2 > output
             barnabas-service restart-now > output; barnabas-service stop > output
 
             rm -r /opt/disk; mkdir /opt/disk; touch /opt/disk/report
             run || expect 'contains other files'
             rm /opt/disk/report; format
-            run; expect 'Offline partitions: 1'
+            barnabas-service restart-now > output; expect 'Offline partitions: 1'
+            barnabas-service check-offline > output; expect 'Offline partitions: 1'
             """
         );
-        Assert.Equal("contains other files\nOffline partitions: 1\n", output);
+        Assert.Equal("750\ncontains other files\nOffline partitions: 1\nOffline partitions: 1\n", output);
     }
 
     [Fact]

@@ -78,7 +78,7 @@ public sealed class InstallerRollingChangeTests
             barnabas-service restart-now > restarted
 
             # The invalid file ends a restart that was found to be safe.
-            echo node.id=invalid > invalid; echo START_TIMEOUT=0 >> $settings
+            sed '$a num.partitions=many' $config > invalid; echo START_TIMEOUT=0 >> $settings
             restart() { barnabas-service restart $PWD/invalid 2>&1 | grep -oE 'not in sync|was rejected|needs Describe'; }
             rm /opt/barnabas/bin/kafka-topics.sh
             for isr in 11,1 11,12; do
