@@ -142,8 +142,9 @@ public sealed partial class LogManager
         var path = Path.Combine(directory.Path, name);
         if (LogFileNames.HasSuffix(name, LogFileNames.DeleteDirSuffix))
         {
-            // The previous process renamed the directory but exited before deleting it.
-            ScheduleDirectoryDeletion(directory, path, _options.DefaultConfig.FileDeleteDelay);
+            // The previous process renamed the directory but exited before deleting it. A name such as orders-0.do-not-delete is a user's copy.
+            if (Guid.TryParse(name.AsSpan()[(name.LastIndexOf('.') + 1)..^LogFileNames.DeleteDirSuffix.Length], out _))
+                ScheduleDirectoryDeletion(directory, path, _options.DefaultConfig.FileDeleteDelay);
             return false;
         }
 

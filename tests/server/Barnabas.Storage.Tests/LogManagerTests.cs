@@ -75,6 +75,7 @@ public sealed class LogManagerTests : IDisposable
 
     [Theory]
     [InlineData("do-not-delete")]
+    [InlineData("t-0.do-not-delete")]
     [InlineData("backup-2025")]
     public void The_files_of_an_unrelated_directory_are_kept(string name)
     {

@@ -98,7 +98,7 @@ internal sealed class ReplicaAlterLogDirsManager(
 
     private LogDirectory Destination(TopicPartition topicPartition, string path)
     {
-        if (LogFileNames.FutureDirectory(topicPartition, new string('x', Uuid.Zero.ToString().Length)).Length > MaxDirectoryNameLength)
+        if (LogFileNames.FutureDirectory(topicPartition, Guid.Empty.ToString("N")).Length > MaxDirectoryNameLength)
             throw new KafkaException(ErrorCode.InvalidTopicException, "The topic name is too long.");
         var directory = logs.Directories.FirstOrDefault(d => d.Path == path)
             ?? throw new KafkaException(ErrorCode.LogDirNotFound, $"Log dir '{path}' is not found in the config.");

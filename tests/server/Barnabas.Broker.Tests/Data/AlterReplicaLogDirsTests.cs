@@ -78,6 +78,16 @@ public sealed class AlterReplicaLogDirsTests : IDisposable
         Assert.Equal(ErrorCode.ReplicaNotAvailable, await MoveAsync(words, First, partition: 9));
     }
 
+    [Theory]
+    [InlineData(213, ErrorCode.None)]
+    [InlineData(214, ErrorCode.InvalidTopicException)]
+    public async Task A_move_is_rejected_if_the_future_directory_name_is_too_long(int topicLength, ErrorCode expected)
+    {
+        await using var broker = await StartAsync();
+        await using var topic = await TopicClient.CreateAsync(broker, topic: new string('t', topicLength));
+        Assert.Equal(expected, await MoveAsync(topic, (await DirectoriesOfAsync(topic)).Other));
+    }
+
     private Task<TestBroker> StartAsync() =>
         TestBroker.StartAsync(
             TestBrokerOptions.Default with
