@@ -29,9 +29,10 @@ public sealed class ProtectionTests : IDisposable
     [InlineData("authentication.method=BASIC", "JAAS")]
     [InlineData("authentication.roles=admin", "authentication.method is not set")]
     [InlineData("ssl.client.auth=true", "no https listener")]
+    [InlineData("ssl.client.auth=true ssl.client.authentication=NONE", "Remove one")]
     [InlineData("listeners=https://localhost:0", "needs a certificate")]
     public void A_security_setting_that_would_have_no_effect_fails_the_start(string setting, string expected) =>
-        Assert.Contains(expected, Assert.Throws<ConfigException>(() => Parse(setting)).Message);
+        Assert.Contains(expected, Assert.Throws<ConfigException>(() => Parse(setting.Split(' '))).Message);
 
     [Theory]
     [InlineData("authentication.method=BASIC authentication.roles=admin", "org.eclipse.jetty.jaas.spi", "ann: secret, user,admin\nbob: secret,user")]
@@ -50,6 +51,26 @@ public sealed class ProtectionTests : IDisposable
         {
             api.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
             Assert.Equal(expected, await api.CallAsync("GET /subjects"));
+        }
+    }
+
+    [Theory]
+    [InlineData("hotReload=true", "bob: secret")]
+    [InlineData("reloadInterval=\"5\"", "")]
+    public async Task A_reload_revokes_and_restores_access(string option, string otherUsers)
+    {
+        await File.WriteAllTextAsync(_usersFile, "ann: secret");
+        await using var broker = await TestBroker.StartAsync();
+        var login = $"barnabas.rest.jaas.config=org.eclipse.jetty.jaas.spi.PropertyFileLoginModule required file=\"{_usersFile}\" {option};";
+        await using var api = await StartAsync(broker, ["authentication.method=BASIC", login]);
+        api.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String("ann:secret"u8));
+        Assert.Equal("[]", await api.CallAsync("GET /subjects"));
+
+        foreach (var (users, expected) in new[] { (otherUsers, "401"), ("ann: secret", "[]") })
+        {
+            await File.WriteAllTextAsync(_usersFile, users);
+            while (await api.CallAsync("GET /subjects") != expected)
+                await Task.Delay(50, TestContext.Current.CancellationToken);
         }
     }
 

@@ -99,6 +99,48 @@ public sealed class RegistrationTests
     }
 
     [Fact]
+    public async Task A_producer_gets_the_newest_version_of_its_schema_and_therefore_its_rules()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", "\"int\"");
+        var encrypted = await api.RegisterAsync("s", new { schema = "\"int\"", ruleSet = new { domainRules = new[] { new { name = "encrypt" } } } });
+        await api.RegisterAsync("s", new { schema = "\"long\"", metadata = new { properties = new { release = "2" } } });
+
+        Assert.Equal(encrypted, await api.RegisterAsync("s", "\"int\""));
+        Assert.Equal(encrypted, (int)(await api.JsonAsync("POST /subjects/s", new { schema = "\"int\"" }))["id"]!);
+    }
+
+    [Theory]
+    [InlineData("""{"overrideRuleSet":{"domainRules":[{"name":"encrypt"}]}}""", "[1,2,3,4]")]
+    [InlineData("""{"overrideMetadata":{"tags":{"R.a":["PII"]}}}""", "[1,2,3,4]")]
+    [InlineData("""{"overrideMetadata":{"properties":{"owner":"a"}}}""", "[1,2,3]")]
+    [InlineData("""{"defaultRuleSet":{"domainRules":[{"name":"encrypt"}]}}""", "[1,2,3]")]
+    [InlineData("""{"defaultMetadata":{},"overrideRuleSet":{}}""", "[1,2]")]
+    public async Task A_changed_configuration_applies_to_the_latest_schema_and_override_rules_and_tags_apply_to_all(string config, string versions)
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", AvroRecord());
+        await api.RegisterAsync("s", AvroRecord("a?"));
+        await api.JsonAsync("PUT /config/s", config);
+        for (var round = 0; round < 2; round++)
+        {
+            await api.RegisterAsync("s", AvroRecord("a?"));
+            await api.RegisterAsync("s", AvroRecord());
+            Assert.Equal(versions, await api.CallAsync("GET /subjects/s/versions"));
+        }
+    }
+
+    [Fact]
+    public async Task A_read_only_subject_returns_its_latest_version_after_a_default_changes()
+    {
+        await using var api = await StartAsync();
+        var id = await api.RegisterAsync("s", new { schema = AvroRecord(), metadata = new { properties = new { release = "1" } } });
+        await api.JsonAsync("PUT /config", """{"defaultMetadata":{"properties":{"owner":"a"}}}""");
+        await api.JsonAsync("PUT /mode", new { mode = "READONLY" });
+        Assert.Equal(id, await api.RegisterAsync("s", AvroRecord()));
+    }
+
+    [Fact]
     public async Task Metadata_and_rules_that_clients_cannot_parse_are_rejected()
     {
         await using var api = await StartAsync();

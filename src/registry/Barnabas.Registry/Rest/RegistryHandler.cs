@@ -16,12 +16,12 @@ internal sealed class RegistryHandler : IHttpHandler
     private static readonly string[] MediaTypes = [MediaType, "application/vnd.schemaregistry+json", "application/json"];
 
     private readonly RouteTable _routes = new();
-    private readonly BasicCredentials? _users;
+    private readonly Func<HttpRequest, bool>? _admits;
     private readonly ILogger _logger;
 
     public RegistryHandler(SchemaStore store, RegistryOptions options, ILogger logger)
     {
-        (_users, _logger) = (options.Rest.Users, logger);
+        (_admits, _logger) = (options.Rest.Admits, logger);
         new SchemaRoutes(store).Map(_routes);
         new SubjectRoutes(store).Map(_routes);
         new RegistrationRoutes(store, options).Map(_routes);
@@ -35,7 +35,7 @@ internal sealed class RegistryHandler : IHttpHandler
         RestContext? context = null;
         try
         {
-            if (_users?.Admits(request) == false)
+            if (_admits?.Invoke(request) == false)
                 throw new RegistryException(401, "Unauthorized");
             CheckContentType(request);
             context = CreateContext(request, stop);

@@ -1,6 +1,7 @@
 using Barnabas.Configuration;
 using Barnabas.Configuration.Security;
 using Barnabas.Transport.Tls;
+using Barnabas.Web;
 using Barnabas.Web.Rest;
 using Microsoft.Extensions.Logging;
 
@@ -10,7 +11,7 @@ namespace Barnabas.Registry.Rest;
 internal sealed record RestOptions(
     IReadOnlyList<RestListener> Listeners,
     TlsContext? Tls,
-    BasicCredentials? Users,
+    Func<HttpRequest, bool>? Admits,
     ResponseHeaders Headers,
     CorsPolicy? Origins,
     HostPolicy Hosts
@@ -29,7 +30,7 @@ internal sealed record RestOptions(
         return new RestOptions(
             listeners,
             ReadTls(settings, listeners, time, logger),
-            ReadUsers(settings),
+            ReadUsers(settings, time, logger),
             ResponseHeaders.Parse(settings.Find(ResponseHeaders.Key) ?? ""),
             CorsPolicy.Of(settings.Find(CorsPolicy.OriginsKey) ?? "", settings.Find(CorsPolicy.MethodsKey) ?? ""),
             HostPolicy.Parse(settings.List(HostPolicy.Key)) with
@@ -44,6 +45,8 @@ internal sealed record RestOptions(
         var tls = settings.TakeAll("", key => IsTlsKey(key.Replace("listeners.https.", "", StringComparison.Ordinal)));
         var older = settings.Choice(ClientAuthKey, "TRUE", "FALSE", "REQUIRED", "REQUESTED", "NONE");
         var clientAuth = settings.Choice("ssl.client.authentication", "REQUIRED", "REQUESTED", "NONE") ?? older;
+        if (older is "TRUE" or "REQUIRED" && clientAuth is "REQUESTED" or "NONE")
+            throw new ConfigException($"{ClientAuthKey} requires client certificates, but ssl.client.authentication is {clientAuth}. Remove one of them.");
         tls[ClientAuthKey] = clientAuth switch
         {
             "TRUE" or "REQUIRED" => "required",
@@ -60,7 +63,7 @@ internal sealed record RestOptions(
         static bool IsTlsKey(string key) => key.StartsWith("ssl.", StringComparison.Ordinal) && ConfigDefinitions.Broker.Contains(key);
     }
 
-    private static BasicCredentials? ReadUsers(RegistrySettings settings)
+    private static Func<HttpRequest, bool>? ReadUsers(RegistrySettings settings, TimeProvider time, ILogger logger)
     {
         var (login, realm, roles) = (settings.Find(BasicCredentials.LoginKey), settings.Find(RealmKey), settings.List("authentication.roles"));
         var method = settings.Choice(MethodKey, "NONE", "BASIC");
@@ -69,7 +72,7 @@ internal sealed record RestOptions(
             var users = BasicCredentials.OfExtension(settings.List(BasicCredentials.ExtensionsKey), login);
             if (method is null && (roles.Count > 0 || (users is null && (login ?? realm) is not null)))
                 throw new ConfigException($"Users or roles are configured, but {MethodKey} is not set. Set it to BASIC, or to NONE for anonymous access.");
-            return users;
+            return users is null ? null : users.Admits;
         }
         if (login is null)
         {
@@ -84,7 +87,11 @@ internal sealed record RestOptions(
         // Jetty's files have lines of the form "NAME: PASSWORD,ROLE,ROLE". In Connect's, a comma is part of the password.
         var hasRoles = !entry.Module.StartsWith("org.apache.kafka.", StringComparison.Ordinal);
         var allowsAll = roles.Count == 0 || roles.Contains("*") || roles.Contains("**");
-        return BasicCredentials.Load(entry, MethodKey, PasswordOf);
+        var reloads =
+            "true".Equals(entry["hotReload"], StringComparison.OrdinalIgnoreCase) || (entry["reloadInterval"] ?? entry["refreshInterval"]) is not (null or "0");
+        return reloads ? new ReloadingCredentials(Load, time, logger).Admits : Load().Admits;
+
+        BasicCredentials Load() => BasicCredentials.Load(entry, MethodKey, PasswordOf);
 
         string? PasswordOf(string value)
         {

@@ -10,11 +10,13 @@ internal static class Registration
     {
         var versions = state.Schemas.Versions(request.Subject, includeDeleted: false);
         var eligible = versions.FindAll(version => (request.Id ?? version.Id) == version.Id && (request.Version ?? version.Version) == version.Version);
-        if (candidate.FindSame(eligible) is { } same)
-            return same;
+        var mode = state.ModeOf(request.Subject);
+        if (mode == Modes.Import && request.Id is not null)
+            return candidate.FindSame(eligible);
 
         // An old producer must not make its schema the latest by inheriting the latest metadata. Only the latest schema picks up a changed configuration.
-        return candidate.FindWithAnyContract(eligible) is { } old && old.Version < versions[^1].Version ? old : null;
+        var found = candidate.FindSufficient(eligible);
+        return found is not null && found.Version == versions[^1].Version && mode == Modes.ReadWrite ? candidate.FindSame([found]) : found;
     }
 
     public static Change<SchemaVersion> Decide(RegistryState state, SchemaRequest request)

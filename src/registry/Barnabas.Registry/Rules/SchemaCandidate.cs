@@ -81,33 +81,38 @@ internal sealed class SchemaCandidate
             Contract = Contract,
         };
 
-    /// <summary>Finds the newest version that makes a registration unnecessary.</summary>
-    public SchemaVersion? FindSame(List<SchemaVersion> versions) =>
-        Find(versions.FindAll(version => HasContract(version.Content.Contract)), _normalize || IsDescriptor);
+    /// <summary>Finds the newest version that has this schema and exactly this <see cref="Contract"/>.</summary>
+    public SchemaVersion? FindSame(List<SchemaVersion> versions) => Find(versions, HasContract, _normalize || IsDescriptor);
 
-    /// <summary>Like <see cref="FindSame"/>, but also accepts other spellings, and any metadata or rules that the request omits.</summary>
-    public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
-        FindSame(versions) ?? Find(versions.FindAll(version => _given.Contract.Or(version.Content.Contract) == version.Content.Contract), anySpelling: true);
+    /// <summary>Like <see cref="FindSame"/>, but accepts any metadata or rules that the request omits, if they include the configured overrides.</summary>
+    public SchemaVersion? FindSufficient(List<SchemaVersion> versions) =>
+        Find(versions, stored => MatchesRequest(stored) && stored.HasRulesAndTagsOf(Config.Overrides), _normalize || IsDescriptor);
 
-    /// <summary>For a request without metadata and rules, finds the newest version that has its schema and the configured override rules.</summary>
-    public SchemaVersion? FindWithAnyContract(List<SchemaVersion> versions) =>
-        _given.Contract == default ? Find(versions.FindAll(version => HasOverrideRules(version.Content.Contract)), _normalize || IsDescriptor) : null;
+    /// <summary>Like <see cref="FindSufficient"/>, but also accepts other spellings, and versions that predate the overrides.</summary>
+    public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) => FindSufficient(versions) ?? Find(versions, MatchesRequest, anySpelling: true);
 
     private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
         references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
 
     // The version property differs in each version, so it is compared only if the request specifies a number.
-    private bool HasContract(DataContract stored) =>
-        (_given.Contract.Version is not { } number || number == stored.Version)
-        && stored.WithVersion(null) is var rest
-        && (rest == _given.Contract.WithVersion(null) || rest == Contract.WithVersion(null));
+    private bool HasVersion(DataContract stored) => _given.Contract.Version is not { } number || number == stored.Version;
 
-    private bool HasOverrideRules(DataContract stored) => Config.Overrides.RuleSet is null or "{}" || stored.Merge(Config.Overrides).RuleSet == stored.RuleSet;
+    private bool HasContract(DataContract stored) => HasVersion(stored) && stored.Comparable() == Contract.Comparable();
 
-    private SchemaVersion? Find(List<SchemaVersion> versions, bool anySpelling)
+    private bool MatchesRequest(DataContract stored)
+    {
+        var (given, merged, actual) = (_given.Contract.WithVersion(null), Contract.WithVersion(null), stored.WithVersion(null));
+        return HasVersion(stored)
+            && (given.Metadata is null || actual.Metadata == given.Metadata || actual.Metadata == merged.Metadata)
+            && (given.RuleSet is null || actual.RuleSet == given.RuleSet || actual.RuleSet == merged.RuleSet);
+    }
+
+    private SchemaVersion? Find(List<SchemaVersion> all, Predicate<DataContract> accepts, bool anySpelling)
     {
         var references = _given.References.ToHashSet();
-        versions.RemoveAll(version => version.Content.Type != Type || !references.SetEquals(version.Content.References));
+        var versions = all.FindAll(version =>
+            version.Content.Type == Type && references.SetEquals(version.Content.References) && accepts(version.Content.Contract)
+        );
         return versions.FindLast(version => version.Content.QuotedText.AsSpan().SequenceEqual(_given.QuotedText))
             ?? versions.FindLast(version => Own.Canonical == FingerprintsOf(version)?.Canonical)
             ?? versions.FindLast(version => anySpelling && Own.Normalized == FingerprintsOf(version)?.Normalized);

@@ -15,6 +15,8 @@ internal readonly record struct DataContract(string? Metadata, string? RuleSet)
 
     public int Size => (Metadata?.Length ?? 0) + (RuleSet?.Length ?? 0);
 
+    private string? Tags => Metadata is null ? null : JsonElement.Parse(Metadata).Find("tags")?.GetRawText();
+
     public static DataContract Read(JsonElement json, string metadataField, string ruleSetField)
     {
         var metadata = json.Find(metadataField, JsonValueKind.Object);
@@ -40,11 +42,23 @@ internal readonly record struct DataContract(string? Metadata, string? RuleSet)
         return this with { Metadata = Canonicalize(JsonElement.Parse(metadata.ToJsonString())) is var text and not "{}" ? text : null };
     }
 
+    /// <summary>Removes the version property, and replaces omitted metadata or rules with empty ones.</summary>
+    public DataContract Comparable() => WithVersion(null).Or(new("{}", "{}"));
+
     /// <summary>Takes the metadata or the rules from another contract if this one omits them.</summary>
     public DataContract Or(DataContract fallback) => new(Metadata ?? fallback.Metadata, RuleSet ?? fallback.RuleSet);
 
     /// <summary>Adds another contract's properties, tags and rules, which replace those of the same name.</summary>
     public DataContract Merge(DataContract other) => new(Merge(Metadata, other.Metadata), Merge(RuleSet, other.RuleSet));
+
+    /// <summary>Whether merging another contract would change neither the rules nor the tags, which select the fields that the rules apply to.</summary>
+    public bool HasRulesAndTagsOf(DataContract other)
+    {
+        if (other == default)
+            return true;
+        var merged = Merge(other);
+        return (merged.RuleSet ?? "{}") == (RuleSet ?? "{}") && merged.Tags == Tags;
+    }
 
     private static string? Merge(string? first, string? second)
     {
