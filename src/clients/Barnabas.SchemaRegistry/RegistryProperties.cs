@@ -11,6 +11,7 @@ namespace Barnabas.SchemaRegistry;
 internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> properties)
 {
     private const string Prefix = "schema.registry.";
+    private const string HostVerificationKey = "ssl.endpoint.identification.algorithm";
 
     private static readonly string[] s_keys =
     [
@@ -33,7 +34,7 @@ internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> pro
         "ssl.cipher.suites",
         "ssl.client.auth",
         "ssl.enabled.protocols",
-        "ssl.endpoint.identification.algorithm",
+        HostVerificationKey,
         "ssl.engine.factory.class",
         "ssl.key.password",
         "ssl.keymanager.algorithm",
@@ -118,6 +119,7 @@ internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> pro
             ClientId = Require("bearer.auth.client.id"),
             ClientSecret = Require("bearer.auth.client.secret"),
             Scope = Find("bearer.auth.scope"),
+            Tls = new(s_keys.Where(key => IsTlsKey(key) && key != HostVerificationKey && Find(key) is not null).ToDictionary(key => key, Require)),
         };
 
     private Uri RequireAllowedUrl(string key)
@@ -142,7 +144,7 @@ internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> pro
         try
         {
             // An empty value means unset, except that it disables host name verification.
-            return new(new(key => key == "ssl.endpoint.identification.algorithm" ? FindRaw(key) : Find(key)), time, NullLogger.Instance);
+            return new(new(key => key == HostVerificationKey ? FindRaw(key) : Find(key)), time, NullLogger.Instance);
         }
         catch (TlsException e)
         {

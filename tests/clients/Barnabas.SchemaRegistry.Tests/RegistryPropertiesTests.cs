@@ -59,21 +59,25 @@ public sealed class RegistryPropertiesTests
     public async Task Mutual_TLS_uses_the_stores_and_verifies_the_host_name()
     {
         var ca = TestCertificate.Ca("ca");
-        var settings = ca.Issue("server", "other.invalid").KeyStore.Concat(ca.TrustStore).Append(("ssl.client.auth", "required")).ToDictionary();
-        var tls = new TlsContext(new(settings.GetValueOrDefault), TimeProvider.System, NullLogger.Instance);
-        var handshake = new TlsHandshakeCallbackOptions { OnConnection = _ => new(tls.ServerOptions()) };
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener => listener.UseHttps(handshake)));
-        await using var server = builder.Build();
-        server.MapGet("/subjects", () => "[]");
-        await server.StartAsync();
+        await using var server = await StartTlsServerAsync(ca, "other.invalid");
 
         var (url, key, anyHost) = (server.Urls.Single(), ca.Issue("client").KeyStore, ("schema.registry.ssl.endpoint.identification.algorithm", ""));
         await ListSubjectsAsync(url, [.. key, .. ca.TrustStore, anyHost]);
         await Assert.ThrowsAsync<SchemaRegistryException>(() => ListSubjectsAsync(url, [.. key, .. ca.TrustStore]));
         await Assert.ThrowsAsync<SchemaRegistryException>(() => ListSubjectsAsync(url, [.. key, anyHost]));
         await Assert.ThrowsAsync<SchemaRegistryException>(() => ListSubjectsAsync(url, [.. ca.TrustStore, anyHost]));
+    }
+
+    [Fact]
+    public async Task The_token_endpoint_uses_the_TLS_stores()
+    {
+        var ca = TestCertificate.Ca("ca");
+        await using var provider = await StartTlsServerAsync(ca, "localhost");
+        await using var registry = await TestRegistry.StartAsync();
+        var endpoint = $"https://localhost:{new Uri(provider.Urls.Single()).Port}/token";
+        var oauth = Split($"bearer.auth.issuer.endpoint.url={endpoint} bearer.auth.client.id=a bearer.auth.client.secret=b");
+        await ListSubjectsAsync(registry.Url, [.. ca.Issue("client").KeyStore, .. ca.TrustStore, .. oauth]);
+        Assert.Single(registry.Requests);
     }
 
     [Fact]
@@ -110,6 +114,21 @@ public sealed class RegistryPropertiesTests
         var error = await Assert.ThrowsAsync<ArgumentException>(() => ListSubjectsAsync("http://app:hunter2/x@registry.invalid", []));
         Assert.Contains("percent-encoded", error.Message);
         Assert.DoesNotContain("hunter2", error.Message);
+    }
+
+    private static async Task<WebApplication> StartTlsServerAsync(TestCertificate ca, string host)
+    {
+        var settings = ca.Issue("server", host).KeyStore.Concat(ca.TrustStore).Append(("ssl.client.auth", "required")).ToDictionary();
+        var tls = new TlsContext(new(settings.GetValueOrDefault), TimeProvider.System, NullLogger.Instance);
+        var handshake = new TlsHandshakeCallbackOptions { OnConnection = _ => new(tls.ServerOptions()) };
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener => listener.UseHttps(handshake)));
+        var server = builder.Build();
+        server.MapGet("/subjects", () => "[]");
+        server.MapPost("/token", () => """{"access_token":"issued","expires_in":600}""");
+        await server.StartAsync();
+        return server;
     }
 
     private static (string, string)[] Split(string properties) =>

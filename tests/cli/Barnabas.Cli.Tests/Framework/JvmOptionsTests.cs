@@ -20,6 +20,13 @@ public sealed class JvmOptionsTests
         Assert.Equal(("two words", "opts", "extra", "last"), (options["a"], options["b"], options["c"], options["d"]));
     }
 
+    [Theory]
+    [InlineData("kafka-avro-console-consumer", "1")]
+    [InlineData("json-schema-console-producer", "1")]
+    [InlineData("kafka-console-consumer", null)]
+    public void The_schema_tools_read_SCHEMA_REGISTRY_OPTS(string command, string? expected) =>
+        Assert.Equal(expected, Jvm.Of(command, ("SCHEMA_REGISTRY_OPTS", "-Da=1"))["a"]);
+
     [Fact]
     public void Tools_ignore_EXTRA_ARGS() => Assert.Empty(Jvm.Of("kafka-topics", ("EXTRA_ARGS", "-Da=1")).Properties);
 
