@@ -84,6 +84,24 @@
         that: ["'log.dir' not in properties or 'log.dirs' in properties", "not home.endswith('/')"]
         fail_msg: "{{ 'Remove the trailing slash from home.' if home.endswith('/') else 'log.dir would have no effect. Set the variable data instead.' }}"
         quiet: true
+    # Each node replaces an empty host with its own name. A loopback address is valid only for local clients.
+    - name: Collect the advertised listeners
+      ansible.builtin.set_fact:
+        advertised_endpoints: "{{ endpoints | reject('match', local_only) | unique | list }}"
+      vars:
+        endpoints: "{{ [properties.get('advertised.listeners')] | flatten | join(',') | regex_findall('[\\w.-]+://[^\\s,$]+:[0-9]+') }}"
+        inter_broker: "{{ properties.get('inter.broker.listener.name', properties.get('security.inter.broker.protocol', 'PLAINTEXT')) }}"
+        local_only: '(?i)(?!({{ inter_broker }}|CONTROLLER):).*://(localhost:|127[.]|.::1.:)'
+    - name: Check that each host advertises its own addresses
+      ansible.builtin.assert:
+        that: shared | length == 0 or 'advertised.listeners' in host_settings.DROP_PROPERTIES.split(',')
+        fail_msg: >-
+          Several hosts would advertise {{ shared | join(', ') }}, so clients could not reach each broker. Use the variable ansible_host in
+          advertised.listeners. If the shared address is intended, add -e drop_properties=advertised.listeners.
+        quiet: true
+      vars:
+        others: "{{ ansible_play_hosts | reject('eq', inventory_hostname) | map('extract', hostvars, 'advertised_endpoints') | flatten }}"
+        shared: "{{ advertised_endpoints | intersect(others) | list }}"
     - name: Find the archive (set it with -e archive=FILE)
       ansible.builtin.stat: { path: "{{ lookup('first_found', [archive]) }}", follow: true, get_mime: false, get_attributes: false }
       register: package

@@ -5,6 +5,7 @@ self=$(readlink -f "$0")
 cd "${self%/*}" || exit 1
 service=/usr/local/lib/barnabas-service/barnabas-service
 home=/opt/barnabas
+[ $# -le 1 ] || { echo "${self##*/} acts on all hosts and takes one argument. For one node, run barnabas-service on its host." >&2; exit 2; }
 case $1 in
   start) command="pgrep -f '[b]arnabas kafka-server-start' > /dev/null || LOG_DIR=/var/log/barnabas $home/bin/kafka-server-start.sh -daemon /etc/barnabas.properties" ;;
   # The others go on leading until all are asked: a cluster that stops as a whole stops at once.

@@ -46,7 +46,7 @@ check_restart() {
   local data id installed=$config config=$1
   mapfile -t data < <(data_directories)
   check_recorded_directories
-  previous is_running || return 0
+  previous is_running || [ "$config" != "$installed" ] || return 0
   id=$(cluster_id)
   [ -n "$id" ] || fail "The metadata directory ${data[0]-} is not formatted. Mount its disk, or see docs/recovery.md."
   check_nested_directories

@@ -42,7 +42,10 @@ create_directories() {
     install -d -m 750 -o "$SERVICE_USER" -g "$group" "$path"
     echo "changed: $path"
   done
-  for path in "${data[@]}"; do restrict_new_directory "$path"; done
+  for path in "${data[@]}"; do
+    restrict_new_directory "$path"
+    [ -z "$(find "$path/." -maxdepth 0 -perm -o=x)" ] || echo "not done: The mode of $path lets all local users read the records. Run: chmod o= '$path'"
+  done
 }
 
 # A running node keeps its settings until its own restart, so that a crash or reboot cannot start it with unproven ones.

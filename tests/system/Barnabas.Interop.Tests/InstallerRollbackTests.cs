@@ -56,7 +56,7 @@ public sealed class InstallerRollbackTests
     }
 
     [Fact]
-    public async Task A_replaced_data_disk_must_be_empty_and_its_offline_partitions_are_reported()
+    public async Task The_service_rejects_invalid_input_and_reports_readable_directories_and_offline_partitions()
     {
         var output = await IsolatedShell.RunAsync(
             """
@@ -64,7 +64,12 @@ public sealed class InstallerRollbackTests
             run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz > output 2>&1; }
             expect() { grep -om 1 "$1" output || { cat output; exit 1; }; }
             format() { kafka-storage.sh format --ignore-formatted --cluster-id=$(barnabas-service cluster-id) --config /etc/barnabas.properties > output; }
-            run; barnabas-service stop > output
+            run; chmod o+rx /var/lib/barnabas; run; expect 'all local users'
+            barnabas-service uninstall --help > output 2>&1 || expect usage
+            sh ../deploy/ansible/manage_kafka.sh stop kafka2 > output 2>&1 || expect 'one argument'
+            barnabas-service stop > output
+            sed '$a num.partitions=many' /etc/barnabas.properties > invalid
+            barnabas-service restart $PWD/invalid > output 2>&1 || expect 'was rejected'
             sed -i '/^log.dirs/s|$|,/opt/disk|' /etc/barnabas.properties; format
             barnabas-service restart-now > output; stat -c %a /opt/disk
             barnabas-service topics --create --topic orders --partitions 2 > output
@@ -77,7 +82,7 @@ public sealed class InstallerRollbackTests
             barnabas-service check-offline > output; expect 'Offline partitions: 1'
             """
         );
-        Assert.Equal("750\ncontains other files\nOffline partitions: 1\nOffline partitions: 1\n", output);
+        Assert.Equal("all local users\nusage\none argument\nwas rejected\n750\ncontains other files\nOffline partitions: 1\nOffline partitions: 1\n", output);
     }
 
     [Fact]

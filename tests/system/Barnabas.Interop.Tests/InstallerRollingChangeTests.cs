@@ -22,10 +22,13 @@ public sealed class InstallerRollingChangeTests
                 e: { node_id: 5, properties: { log.dir: /srv/kafka } }
                 f: { node_id: 6, home: /opt/barnabas/ }
                 g: { node_id: 7, properties: { ssl.key.password: 'abc\' } }
+                h: { node_id: 8, properties: { advertised.listeners: "PLAINTEXT://localhost:9092, OUT://h:1,LB://lb:2,LOCAL://localhost:3,ANY://:4" } }
+                i: { node_id: 9, properties: { advertised.listeners: ["PLAINTEXT://localhost:9092", "OUT://i:1", "LB://lb:2,LOCAL://localhost:3,ANY://:4"] } }
             Y
             play() { ansible-playbook -i hosts.yml ../deploy/ansible/kafka_install.yml --limit $1 2>&1 | grep ^fatal; }
             { play a,b,c; play d; } | sed -E '/hunter2/b; s/^fatal: .(.).*(undefined|nested: [a-z.]+).*/\1 \2/' | sort
             test $({ play e,f; play g; } | grep -cE 'no effect|trailing slash|end in a backslash') = 3
+            test "$(play h,i | grep -oE '[A-Z]+://' | sort -u | paste -sd ' ')" = 'LB:// PLAINTEXT://'
             { printf 'properties:\n  super.users: ["User:CN=a,O=b", "{{ omit }}", "Group:c"]\n  '
               ansible-vault encrypt_string secret -n ssl.key.password; } > extra.yml
             printf '\n  broker.rack: "{{ rack | default(omit) }}"\n' >> extra.yml
