@@ -55,9 +55,9 @@ public sealed class ProtectionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("hotReload=true", "bob: secret")]
-    [InlineData("reloadInterval=\"5\"", "")]
-    public async Task A_reload_revokes_and_restores_access(string option, string otherUsers)
+    [InlineData("hotReload=true", "bob: secret", "401")]
+    [InlineData("reloadInterval=\"5\"", "", "503")]
+    public async Task A_reload_revokes_and_restores_access(string option, string otherUsers, string error)
     {
         await File.WriteAllTextAsync(_usersFile, "ann: secret");
         await using var broker = await TestBroker.StartAsync();
@@ -66,7 +66,7 @@ public sealed class ProtectionTests : IDisposable
         api.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String("ann:secret"u8));
         Assert.Equal("[]", await api.CallAsync("GET /subjects"));
 
-        foreach (var (users, expected) in new[] { (otherUsers, "401"), ("ann: secret", "[]") })
+        foreach (var (users, expected) in new[] { (otherUsers, error), ("ann: secret", "[]") })
         {
             await File.WriteAllTextAsync(_usersFile, users);
             while (await api.CallAsync("GET /subjects") != expected)

@@ -44,7 +44,11 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
         var versions = _table.Versions(schema.Subject, request.IncludesDeleted());
         if (versions.Count == 0)
             throw RegistryException.SubjectNotFound(schema.Subject);
-        return request.Describe(_table, new SchemaCandidate(_state, schema).FindEquivalent(versions) ?? throw RegistryException.SchemaNotFound());
+
+        // Deserializers include deleted versions. They need the exact version of a record's schema, because migration rules start there.
+        var candidate = new SchemaCandidate(_state, schema);
+        var exact = request.IncludesDeleted() ? candidate.FindSame(versions) : null;
+        return request.Describe(_table, exact ?? candidate.FindEquivalent(versions) ?? throw RegistryException.SchemaNotFound());
     }
 
     // A subject that does not exist accepts any first schema.

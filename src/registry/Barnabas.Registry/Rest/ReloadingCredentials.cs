@@ -15,13 +15,14 @@ internal sealed partial class ReloadingCredentials(Func<BasicCredentials> load, 
     private long _loadedAt = time.GetTimestamp();
 
     /// <summary>Rejects all requests while the file is invalid, because the previous content may list a removed user.</summary>
+    /// <exception cref="RegistryException">The file is invalid. Clients retry this error, unlike a 401.</exception>
     public bool Admits(HttpRequest request)
     {
         lock (_lock)
         {
             if (_users is null || time.GetElapsedTime(_loadedAt) >= MaxAge)
                 Reload();
-            return _users?.Admits(request) == true;
+            return _users?.Admits(request) ?? throw new RegistryException(503, "Authentication is unavailable. See the server log.");
         }
     }
 

@@ -14,9 +14,15 @@ internal static class Registration
         if (mode == Modes.Import && request.Id is not null)
             return candidate.FindSame(eligible);
 
-        // An old producer must not make its schema the latest by inheriting the latest metadata. Only the latest schema picks up a changed configuration.
-        var found = candidate.FindSufficient(eligible);
-        return found is not null && found.Version == versions[^1].Version && mode == Modes.ReadWrite ? candidate.FindSame([found]) : found;
+        // A request without a schema changes the latest version, even if an earlier one has its metadata and rules.
+        if (request.Content.IsEmpty)
+            eligible.RemoveAll(version => version.Version < versions[^1].Version);
+        if (candidate.FindSufficient(eligible) is not { } found)
+            return null;
+
+        // An old producer must not make its schema the latest, so only the latest schema picks up new default rules and tags.
+        var takesDefaults = found.Version == versions[^1].Version && mode == Modes.ReadWrite;
+        return takesDefaults && !found.Content.Contract.HasRulesAndTagsOf(candidate.Contract) ? null : found;
     }
 
     public static Change<SchemaVersion> Decide(RegistryState state, SchemaRequest request)
@@ -52,6 +58,7 @@ internal static class Registration
         if ((request.Version ?? request.Content.Contract.Version) is { } wanted && wanted != number)
             throw RegistryException.InvalidSchema($"The next version of '{request.Subject}' is {number}, not {wanted}.");
         candidate.Validate();
+        RequireOwnRules(request, candidate, versions);
         if (CompatibilityCheck.Run(state.Schemas, candidate, versions.Where(version => !version.IsDeleted)) is { Count: > 0 } reasons)
             throw RegistryException.Incompatible(request.Subject, reasons);
         var content = candidate.ToContent() with { Contract = candidate.Contract.WithVersion(number) };
@@ -60,6 +67,23 @@ internal static class Registration
         return state.Schemas.FindByContent(candidate.Context, content) is { } same && state.Schemas.FindById(same.Context, same.Id)?.Content == content
             ? Reuse(same, request.Subject, number)
             : new SchemaVersion(request.Subject, number, Increment(state.HighestId(candidate.Context), "schema ID"), content);
+    }
+
+    // An old schema that is registered again inherits from the latest version, which may no longer encrypt one of its fields.
+    private static void RequireOwnRules(SchemaRequest request, SchemaCandidate candidate, List<SchemaVersion> versions)
+    {
+        var active = versions.FindAll(version => !version.IsDeleted);
+        if (request.Content.Contract.RuleSet is not null || !active.Exists(version => version.Content.Contract.RuleSet is not null))
+            return;
+        if (
+            candidate.FindEquivalent(active) is { Content.Contract.RuleSet: not (null or "{}") } old
+            && !candidate.Contract.HasRulesAndTagsOf(old.Content.Contract.Merge(candidate.Contract))
+        )
+        {
+            throw RegistryException.NotPermitted(
+                $"A new version of this schema would lose rules or tags of version {old.Version} of {request.Subject}. Register it with its metadata and ruleSet."
+            );
+        }
     }
 
     private static SchemaVersion Import(RegistryState state, SchemaRequest request, SchemaCandidate candidate, List<SchemaVersion> versions)

@@ -25,6 +25,7 @@ internal sealed class SchemaCandidate
 {
     // Another registry may have stored a schema in its own canonical form. Each stored schema is parsed once to compare it with ours.
     private static readonly ConditionalWeakTable<SchemaContent, Fingerprints> StoredFingerprints = [];
+    private static readonly ConditionalWeakTable<SchemaContent, Fingerprints> InlinedFingerprints = [];
 
     private readonly SchemaTable _table;
     private readonly SchemaContent _given;
@@ -81,12 +82,21 @@ internal sealed class SchemaCandidate
             Contract = Contract,
         };
 
-    /// <summary>Finds the newest version that has this schema and exactly this <see cref="Contract"/>.</summary>
-    public SchemaVersion? FindSame(List<SchemaVersion> versions) => Find(versions, HasContract, _normalize || IsDescriptor);
+    /// <summary>Finds the newest version that has the request's schema, metadata and rules, and nothing else.</summary>
+    public SchemaVersion? FindSame(List<SchemaVersion> versions) => Find(versions, EqualsRequest, _normalize || IsDescriptor);
 
     /// <summary>Like <see cref="FindSame"/>, but accepts any metadata or rules that the request omits, if they include the configured overrides.</summary>
-    public SchemaVersion? FindSufficient(List<SchemaVersion> versions) =>
-        Find(versions, stored => MatchesRequest(stored) && stored.HasRulesAndTagsOf(Config.Overrides), _normalize || IsDescriptor);
+    public SchemaVersion? FindSufficient(List<SchemaVersion> versions)
+    {
+        if (Find(versions, IsSufficient, _normalize || IsDescriptor) is not { } found)
+            return null;
+
+        // A rule may have been added with another spelling of the schema.
+        var stricter = versions.FindAll(version => version.Version > found.Version && !found.Content.Contract.HasRulesAndTagsOf(version.Content.Contract));
+        return Find(stricter, IsSufficient, anySpelling: true) ?? found;
+
+        bool IsSufficient(DataContract stored) => MatchesRequest(stored) && stored.HasRulesAndTagsOf(Config.Overrides);
+    }
 
     /// <summary>Like <see cref="FindSufficient"/>, but also accepts other spellings, and versions that predate the overrides.</summary>
     public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) => FindSufficient(versions) ?? Find(versions, MatchesRequest, anySpelling: true);
@@ -94,35 +104,44 @@ internal sealed class SchemaCandidate
     private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
         references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
 
+    private static ParsedSchema Inline(ParsedSchema schema) => SchemaParser.Parse(schema.Type, schema.Format("resolved"), [], validate: false);
+
     // The version property differs in each version, so it is compared only if the request specifies a number.
     private bool HasVersion(DataContract stored) => _given.Contract.Version is not { } number || number == stored.Version;
 
-    private bool HasContract(DataContract stored) => HasVersion(stored) && stored.Comparable() == Contract.Comparable();
+    private bool EqualsRequest(DataContract stored) => HasVersion(stored) && stored.Comparable() == _given.Contract.Comparable();
 
     private bool MatchesRequest(DataContract stored)
     {
         var (given, merged, actual) = (_given.Contract.WithVersion(null), Contract.WithVersion(null), stored.WithVersion(null));
         return HasVersion(stored)
-            && (given.Metadata is null || actual.Metadata == given.Metadata || actual.Metadata == merged.Metadata)
+            && (given == default || actual.Metadata == given.Metadata || actual.Metadata == merged.Metadata)
             && (given.RuleSet is null || actual.RuleSet == given.RuleSet || actual.RuleSet == merged.RuleSet);
     }
 
     private SchemaVersion? Find(List<SchemaVersion> all, Predicate<DataContract> accepts, bool anySpelling)
     {
         var references = _given.References.ToHashSet();
-        var versions = all.FindAll(version =>
-            version.Content.Type == Type && references.SetEquals(version.Content.References) && accepts(version.Content.Contract)
-        );
+        var accepted = all.FindAll(version => version.Content.Type == Type && accepts(version.Content.Contract));
+        var versions = accepted.FindAll(version => references.SetEquals(version.Content.References));
+
+        // The schema of a generated Avro class contains the referenced types.
+        var mayBeInlined = Type == SchemaContent.Avro && references.Count == 0;
         return versions.FindLast(version => version.Content.QuotedText.AsSpan().SequenceEqual(_given.QuotedText))
             ?? versions.FindLast(version => Own.Canonical == FingerprintsOf(version)?.Canonical)
-            ?? versions.FindLast(version => anySpelling && Own.Normalized == FingerprintsOf(version)?.Normalized);
+            ?? versions.FindLast(version => anySpelling && Own.Normalized == FingerprintsOf(version)?.Normalized)
+            ?? accepted.FindLast(version =>
+                mayBeInlined && version.Content.References is not [] && Own.Normalized == FingerprintsOf(version, inlined: true)?.Normalized
+            );
     }
 
-    private Fingerprints? FingerprintsOf(SchemaVersion version)
+    private Fingerprints? FingerprintsOf(SchemaVersion version, bool inlined = false)
     {
         try
         {
-            return StoredFingerprints.GetValue(version.Content, _ => Fingerprints.Of(_table.Parse(version)));
+            return inlined
+                ? InlinedFingerprints.GetValue(version.Content, _ => Fingerprints.Of(Inline(_table.Parse(version))))
+                : StoredFingerprints.GetValue(version.Content, _ => Fingerprints.Of(_table.Parse(version)));
         }
         catch (Exception error) when (error is InvalidSchemaException or MissingReferenceException)
         {

@@ -54,7 +54,7 @@ internal readonly record struct DataContract(string? Metadata, string? RuleSet)
     /// <summary>Whether merging another contract would change neither the rules nor the tags, which select the fields that the rules apply to.</summary>
     public bool HasRulesAndTagsOf(DataContract other)
     {
-        if (other == default)
+        if (other == default || other == this)
             return true;
         var merged = Merge(other);
         return (merged.RuleSet ?? "{}") == (RuleSet ?? "{}") && merged.Tags == Tags;
