@@ -13,7 +13,7 @@ namespace Barnabas.SchemaRegistry;
 public sealed class SchemaRegistryClient : IDisposable
 {
     private readonly RegistryConnection _connection;
-    private readonly RegistryResponseCache<string, int> _ids;
+    private readonly RegistryResponseCache<string, (int Id, bool HasRules)> _ids;
     private readonly RegistryResponseCache<string, RegisteredSchema> _registeredSchemas;
     private readonly RegistryResponseCache<(int Id, string? Subject), SchemaDefinition> _schemas;
 
@@ -39,13 +39,9 @@ public sealed class SchemaRegistryClient : IDisposable
     /// <exception cref="SchemaRegistryException">The schema is invalid or incompatible with earlier versions, or no registry responded.</exception>
     public Task<int> RegisterAsync(string subject, SchemaDefinition schema, bool normalize = false, CancellationToken cancellationToken = default)
     {
-        return _ids.GetAsync(KeyOf(subject, schema, normalize), FetchAsync, cancellationToken);
+        return IdOfAsync(RegisterCoreAsync(subject, schema, normalize, cancellationToken));
 
-        async Task<int> FetchAsync()
-        {
-            var response = await SendAsync($"register the schema of subject {subject}", $"{PathOf(subject)}/versions{Normalized(normalize)}", schema);
-            return response.Id ?? throw Incomplete("id");
-        }
+        static async Task<int> IdOfAsync(Task<(int Id, bool HasRules)> registration) => (await registration).Id;
     }
 
     /// <summary>Finds a schema among the versions of a subject.</summary>
@@ -118,6 +114,18 @@ public sealed class SchemaRegistryClient : IDisposable
     /// <summary>Closes the connections. Serializers keep working with their cached schemas.</summary>
     public void Dispose() => _connection.Dispose();
 
+    /// <summary>Like <see cref="RegisterAsync"/>, but also returns whether the version has data rules, which it may have inherited.</summary>
+    internal Task<(int Id, bool HasRules)> RegisterCoreAsync(string subject, SchemaDefinition schema, bool normalize, CancellationToken cancellationToken)
+    {
+        return _ids.GetAsync(KeyOf(subject, schema, normalize), FetchAsync, cancellationToken);
+
+        async Task<(int, bool)> FetchAsync()
+        {
+            var response = await SendAsync($"register the schema of subject {subject}", $"{PathOf(subject)}/versions{Normalized(normalize)}", schema);
+            return (response.Id ?? throw Incomplete("id"), HasRules(response));
+        }
+    }
+
     /// <summary>Gets a schema by GUID. The result is not cached.</summary>
     internal async Task<SchemaDefinition> GetSchemaAsync(Guid guid, CancellationToken cancellationToken) =>
         ToSchema(await SendAsync($"read schema {guid}", $"/schemas/guids/{guid}", null, cancellationToken));
@@ -183,12 +191,11 @@ public sealed class SchemaRegistryClient : IDisposable
             "PROTOBUF" => SchemaType.Protobuf,
             var other => throw new SchemaRegistryException($"Unsupported schema type {other}.", HttpStatusCode.OK, 0),
         };
-        return new(message.Schema ?? throw Incomplete("schema"), type)
-        {
-            References = message.References ?? [],
-            HasRules = message.RuleSet?.Values.Any(rules => rules.ValueKind == JsonValueKind.Array && rules.GetArrayLength() > 0) == true,
-        };
+        return new(message.Schema ?? throw Incomplete("schema"), type) { References = message.References ?? [], HasRules = HasRules(message) };
     }
+
+    private static bool HasRules(SchemaMessage message) =>
+        message.RuleSet?.Values.Any(rules => rules.ValueKind == JsonValueKind.Array && rules.GetArrayLength() > 0) == true;
 
     private static SchemaRegistryException Incomplete(string field) => new($"The schema registry response has no field '{field}'.", HttpStatusCode.OK, 0);
 }

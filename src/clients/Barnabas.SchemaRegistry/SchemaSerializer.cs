@@ -74,15 +74,15 @@ public sealed class SchemaSerializer<T> : ISerializer<T>
             if (registered.Type != _format.Type)
                 throw new SerializationException($"The latest schema of subject {subject} is {registered.Type}, but this serializer writes {_format.Type}.");
             // A field that requires encryption must not be written in plaintext.
-            if (registered.HasRules)
+            if (registered.HasRules && !_options.IgnoreDataRules)
                 throw new SerializationException($"The latest schema of subject {subject} has data rules, which this serializer does not support.");
         }
         else
         {
             var schema = await _format.DefineAsync(target.Schema, PlaceAsync);
-            id = _options.AutoRegisterSchemas
-                ? await _registry.RegisterAsync(subject, schema, _options.NormalizeSchemas)
-                : (await _registry.FindAsync(subject, schema, _options.NormalizeSchemas)).Id;
+            (id, var hasRules) = await RegisterOrFindAsync(subject, schema);
+            if (hasRules && !_options.IgnoreDataRules)
+                throw new SerializationException($"Schema {id} of subject {subject} has data rules, which this serializer does not support.");
             if (_format.NeedsRegisteredSchema)
                 registered = await _registry.GetSchemaAsync(subject, id);
         }
@@ -92,6 +92,14 @@ public sealed class SchemaSerializer<T> : ISerializer<T>
             _writers.Clear();
         _writers[target] = writer;
         return writer;
+    }
+
+    private async Task<(int Id, bool HasRules)> RegisterOrFindAsync(string subject, SchemaDefinition schema)
+    {
+        if (_options.AutoRegisterSchemas)
+            return await _registry.RegisterCoreAsync(subject, schema, _options.NormalizeSchemas, CancellationToken.None);
+        var found = await _registry.FindAsync(subject, schema, _options.NormalizeSchemas);
+        return (found.Id, found.Schema.HasRules);
     }
 
     private async Task<RegisteredSchema> PlaceAsync(string subject, SchemaDefinition schema)

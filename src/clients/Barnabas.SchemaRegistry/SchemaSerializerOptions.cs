@@ -15,6 +15,9 @@ public sealed record SchemaSerializerOptions
     /// </summary>
     public bool UseLatestVersion { get; init; }
 
+    /// <summary>Whether to write with a schema that has data rules instead of failing. The rules are not executed, so no field is encrypted.</summary>
+    public bool IgnoreDataRules { get; init; }
+
     /// <summary><c>normalize.schemas</c>: whether schemas that differ only in formatting are considered equal.</summary>
     public bool NormalizeSchemas { get; init; }
 

@@ -50,8 +50,11 @@ public sealed class SchemaSerializerTests
         Assert.Equal(1, Bytes.Of(serializer, new())![4]);
     }
 
-    [Fact]
-    public async Task Serialization_fails_if_the_schema_has_encryption_rules()
+    [Theory]
+    [InlineData(true, true, "The latest schema")]
+    [InlineData(false, true, "Schema 1")]
+    [InlineData(false, false, "Schema 1")]
+    public async Task Serialization_fails_if_the_schema_has_encryption_rules(bool useLatest, bool autoRegister, string schema)
     {
         await using var registry = await TestRegistry.StartAsync();
         using var client = registry.Client();
@@ -65,9 +68,24 @@ public sealed class SchemaSerializerTests
             );
             return true;
         };
-        var serializer = SchemaSerializers.Json(client, ReadingJson.Default.Reading, new() { UseLatestVersion = true });
-        var refused = Assert.Throws<SerializationException>(() => Bytes.Of(serializer, new()));
-        Assert.Equal("The latest schema of subject orders-value has data rules, which this serializer does not support.", refused.Message);
+        var error = Assert.Throws<SerializationException>(() => Serialize(ignoreRules: false));
+        Assert.Equal($"{schema} of subject orders-value has data rules, which this serializer does not support.", error.Message);
+        Assert.Equal(1, Serialize(ignoreRules: true)![4]);
+
+        byte[]? Serialize(bool ignoreRules) =>
+            Bytes.Of(
+                SchemaSerializers.Json(
+                    client,
+                    ReadingJson.Default.Reading,
+                    new()
+                    {
+                        UseLatestVersion = useLatest,
+                        AutoRegisterSchemas = autoRegister,
+                        IgnoreDataRules = ignoreRules,
+                    }
+                ),
+                new()
+            );
     }
 
     [Fact]
