@@ -6,7 +6,7 @@ namespace Barnabas.Tests.Support;
 
 /// <summary>
 /// Applies a timeout to every test in the assembly. A slow test is cancelled through its context's token. If it ignores the cancellation, the run is aborted
-/// with the test's name. A run that hangs after its last test is also aborted.
+/// with the test's name. A run that hangs after its last test is also aborted. A test that declares its own timeout is left to xUnit.
 /// </summary>
 [AttributeUsage(AttributeTargets.Assembly)]
 public sealed class TestLimitAttribute : BeforeAfterTestAttribute
@@ -23,7 +23,8 @@ public sealed class TestLimitAttribute : BeforeAfterTestAttribute
         s_idle.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         var ended = new CancellationTokenSource();
         s_running[test.UniqueID] = ended;
-        _ = WatchAsync(TestContext.Current, test.TestDisplayName, ended.Token);
+        if (test.Timeout == 0)
+            _ = WatchAsync(TestContext.Current, test.TestDisplayName, ended.Token);
     }
 
     public override void After(MethodInfo methodUnderTest, IXunitTest test)
