@@ -108,7 +108,6 @@
       delegate_to: localhost
       become: false
       vars: { ansible_become: false }
-      run_once: true
     # The checksum distinguishes builds of the same version.
     - name: Create the installation directory
       ansible.builtin.file:

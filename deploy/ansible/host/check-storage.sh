@@ -102,12 +102,13 @@ check_empty_directories() {
   done
 }
 
-# Changing the owner of the files would take another broker's log directory offline.
+# Finds a broker that was started with another configuration path. Changing the owner of its files would take its log directory offline.
 check_directories_unused() {
-  local path descriptor
-  for path in "${data[@]}"; do
-    # find fails if a process exits during the search.
-    descriptor=$(find /proc/[0-9]*/fd -lname "$(realpath -m "$path")/.lock" -print -quit 2> /dev/null || true)
+  local path lock descriptor
+  while read -r path; do
+    lock=$(realpath -m "$path")/.lock
+    # find fails if a process exits during the search. In a container, the same path can be another file.
+    descriptor=$(find /proc/[0-9]*/fd -lname "$lock" -exec test {} -ef "$lock" \; -print -quit 2> /dev/null || true)
     [ -z "$descriptor" ] || fail "Process $(cut -d / -f 3 <<< "$descriptor") is using $path. Stop it first."
-  done
+  done < <(data_directories)
 }

@@ -300,6 +300,7 @@ if $is_staged; then check_replication_access; fi
 [ ! -s "$started_cluster" ] || own_id=$(< "$started_cluster")
 if [ -n "$id" ]; then
   if [ "$id" != "$own_id" ] || [ ! -e "$installed" ]; then check_adoption; fi
+  previous is_running || check_directories_unused
   echo "formatted $id"
 elif [ -e "$started" ]; then
   echo emptied

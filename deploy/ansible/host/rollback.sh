@@ -52,7 +52,10 @@ check_restart() {
   check_nested_directories
   check_added_directories
   check_node_id
-  check_reachable "${data[@]}"
+  check_reachable "${data[@]}" "$SERVER_LOGS"
+  [ ! -d "$SERVER_LOGS" ] || [ -w "$SERVER_LOGS" ] || fail "$SERVER_LOGS is read-only."
+  [ "$config" != "$installed" ] || as_service_user test -r "$config" || fail "The user $SERVICE_USER cannot read $config. Run the installer again."
+  as_service_user test -x "$INSTALL_DIR/bin/barnabas" || fail "The user $SERVICE_USER cannot run $INSTALL_DIR/bin/barnabas. Check its permissions."
   check_named_files
   release=$INSTALL_DIR check_startup
 }

@@ -119,6 +119,27 @@ public sealed class InstallerRollbackTests
     }
 
     [Fact]
+    public async Task The_service_handles_deleted_logs_an_unreadable_configuration_and_a_node_that_it_did_not_start()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            mount -t tmpfs none /run
+            run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz; }
+            run > output
+            rm -r /var/log/barnabas; barnabas-service restart-now > output
+            stat -c '%U %a' /var/log/barnabas; test -s /var/log/barnabas/server.log
+            chmod 600 /etc/barnabas.properties
+            barnabas-service restart-now 2>&1 | grep -o 'cannot read'
+            barnabas-service status; barnabas-service stop
+
+            (cd /etc; kafka-server-start.sh -daemon barnabas.properties); barnabas-service topics --list > output
+            for command in run 'barnabas-service stop' 'barnabas-service start'; do $command 2>&1 | grep -o 'is using'; done
+            """
+        );
+        Assert.Equal("barnabas 750\ncannot read\nruns\nstopped\nis using\nis using\nis using\n", output);
+    }
+
+    [Fact]
     public async Task A_package_upgrade_restarts_a_running_node_only_with_valid_settings()
     {
         var output = await IsolatedShell.RunAsync(
