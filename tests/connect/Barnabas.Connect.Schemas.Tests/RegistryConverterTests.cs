@@ -49,7 +49,7 @@ public sealed class RegistryConverterTests() : ConverterTest("AvroConverter", Sc
         using var http = new HttpClient { BaseAddress = new($"{registry.Url}") };
         using var body = new StringContent("""{"metadata":{"properties":{"owner":"a"}}}""", null, "application/json");
         using var response = await http.PostAsync(new Uri("subjects/t-value/versions", UriKind.Relative), body);
-        var second = await WriteAsync(Order, url);
+        var second = await WriteAsync(Order, url, "auto.register.schemas=false", "use.latest.version=true");
 
         Assert.Equal(1, (await ReadAsync(first, url)).Schema!.Version);
         Assert.Equal(2, (await ReadAsync(second, url)).Schema!.Version);

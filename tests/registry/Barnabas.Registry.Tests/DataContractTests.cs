@@ -55,53 +55,53 @@ public sealed class DataContractTests
     }
 
     [Fact]
-    public async Task A_producer_gets_the_newest_version_of_its_schema_and_therefore_its_rules()
+    public async Task An_exact_match_is_preferred_unless_the_configuration_has_rules()
     {
-        await using var api = await StartAsync();
-        await api.RegisterAsync("s", "\"int\"");
-        var encrypted = await api.RegisterAsync("s", new { schema = "\"int\"", ruleSet = new { domainRules = new[] { new { name = "encrypt" } } } });
-        await api.RegisterAsync("s", new { schema = "\"long\"", metadata = new { properties = new { release = "2" } } });
-
-        Assert.Equal(encrypted, await api.RegisterAsync("s", "\"int\""));
-        Assert.Equal(encrypted, (int)(await api.JsonAsync("POST /subjects/s", new { schema = "\"int\"" }))["id"]!);
-        Assert.Equal(1, (int)(await api.JsonAsync("POST /subjects/s?deleted=true", new { schema = "\"int\"" }))["version"]!);
-    }
-
-    [Fact]
-    public async Task A_rule_applies_to_other_spellings_and_can_be_removed_and_restored()
-    {
-        const string Schema = """{"type":"int","b":1,"a":2}""";
         var ruleSet = new { domainRules = new[] { new { name = "encrypt" } } };
         await using var api = await StartAsync();
-        await api.RegisterAsync("s", Schema);
-        await api.JsonAsync("POST /subjects/s/versions?normalize=true", new { schema = Schema, ruleSet });
-        Assert.Equal(2, await api.RegisterAsync("s", Schema));
+        var plain = await api.RegisterAsync("s", "\"int\"");
+        var encrypted = await api.RegisterAsync("s", new { ruleSet });
+        Assert.Equal(plain, await api.RegisterAsync("s", "\"int\""));
 
         await api.RegisterAsync("s", new { ruleSet = new { } });
-        await api.RegisterAsync("s", new { ruleSet });
-        Assert.Equal(4, (int)(await api.JsonAsync("POST /subjects/s", new { schema = Schema }))["version"]!);
+        Assert.Equal(plain, (int)(await api.JsonAsync("POST /subjects/s", new { schema = "\"int\"" }))["id"]!);
+
+        await api.JsonAsync("PUT /config", new { overrideRuleSet = ruleSet });
+        Assert.Equal(encrypted, await api.RegisterAsync("s", "\"int\""));
     }
 
-    [Fact]
-    public async Task An_override_does_not_remove_the_rules_of_an_old_schema()
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData("\"int\"", -1)]
+    [InlineData("\"int\"", 3)]
+    public async Task A_removed_rule_can_be_restored(string? schema, int? version)
     {
-        var old = new { schema = AvroRecord("a?"), ruleSet = new { domainRules = new[] { new { name = "encrypt" } } } };
+        var ruleSet = new { domainRules = new[] { new { name = "encrypt" } } };
         await using var api = await StartAsync();
-        await api.RegisterAsync("s", old);
-        await api.RegisterAsync("s", new { schema = AvroRecord(), ruleSet = new { } });
-        await api.JsonAsync("PUT /config", """{"overrideMetadata":{"tags":{"R.b":["PII"]}}}""");
+        await api.RegisterAsync("s", new { schema = "\"int\"", ruleSet });
+        await api.RegisterAsync("s", new { ruleSet = new { } });
+        for (var round = 0; round < 2; round++)
+            await api.RegisterAsync(
+                "s",
+                new
+                {
+                    schema,
+                    version,
+                    ruleSet,
+                }
+            );
 
-        Assert.Equal("42205", await api.CallAsync("POST /subjects/s/versions", new { old.schema }));
-        Assert.Equal(await api.RegisterAsync("s", old), await api.RegisterAsync("s", old.schema));
+        Assert.Equal("[1,2,3]", await api.CallAsync("GET /subjects/s/versions"));
+        Assert.Contains("encrypt", await api.CallAsync("GET /subjects/s/versions/latest"));
     }
 
     [Theory]
     [InlineData("""{"overrideRuleSet":{"domainRules":[{"name":"encrypt"}]}}""", "[1,2,3,4]")]
     [InlineData("""{"overrideMetadata":{"tags":{"R.a":["PII"]}}}""", "[1,2,3,4]")]
     [InlineData("""{"overrideMetadata":{"properties":{"owner":"a"}}}""", "[1,2]")]
-    [InlineData("""{"defaultRuleSet":{"domainRules":[{"name":"encrypt"}]}}""", "[1,2,3]")]
+    [InlineData("""{"defaultRuleSet":{"domainRules":[{"name":"encrypt"}]}}""", "[1,2,3,4]")]
     [InlineData("""{"defaultMetadata":{},"overrideRuleSet":{}}""", "[1,2]")]
-    public async Task Default_rules_apply_to_the_latest_schema_and_override_rules_and_tags_apply_to_all(string config, string versions)
+    public async Task An_existing_schema_gets_a_new_version_only_for_configured_rules_and_tags(string config, string versions)
     {
         await using var api = await StartAsync();
         await api.RegisterAsync("s", AvroRecord());
@@ -120,7 +120,7 @@ public sealed class DataContractTests
     {
         await using var api = await StartAsync();
         var id = await api.RegisterAsync("s", new { schema = AvroRecord(), metadata = new { properties = new { release = "1" } } });
-        await api.JsonAsync("PUT /config", """{"defaultRuleSet":{"domainRules":[{"name":"encrypt"}]}}""");
+        await api.JsonAsync("PUT /config", """{"defaultMetadata":{"properties":{"owner":"a"}}}""");
         await api.JsonAsync("PUT /mode", new { mode = "READONLY" });
         Assert.Equal(id, await api.RegisterAsync("s", AvroRecord()));
     }

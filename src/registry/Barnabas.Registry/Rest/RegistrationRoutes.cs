@@ -44,11 +44,7 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
         var versions = _table.Versions(schema.Subject, request.IncludesDeleted());
         if (versions.Count == 0)
             throw RegistryException.SubjectNotFound(schema.Subject);
-
-        // Deserializers include deleted versions. They need the exact version of a record's schema, because migration rules start there.
-        var candidate = new SchemaCandidate(_state, schema);
-        var exact = request.IncludesDeleted() ? candidate.FindSame(versions) : null;
-        return request.Describe(_table, exact ?? candidate.FindEquivalent(versions) ?? throw RegistryException.SchemaNotFound());
+        return request.Describe(_table, new SchemaCandidate(_state, schema).FindEquivalent(versions) ?? throw RegistryException.SchemaNotFound());
     }
 
     // A subject that does not exist accepts any first schema.
@@ -103,6 +99,7 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
             )
             {
                 ValidateDefaults = options.ValidatesDefaults,
+                MustBeLatest = content.IsEmpty || (version == -1 && content.Contract != default),
                 Guid = ReadGuid(body),
                 IsDeleted = body.FindBoolean("deleted") == true,
             };

@@ -10,19 +10,14 @@ internal static class Registration
     {
         var versions = state.Schemas.Versions(request.Subject, includeDeleted: false);
         var eligible = versions.FindAll(version => (request.Id ?? version.Id) == version.Id && (request.Version ?? version.Version) == version.Version);
-        var mode = state.ModeOf(request.Subject);
-        if (mode == Modes.Import && request.Id is not null)
+        if (request.Id is not null && state.ModeOf(request.Subject) == Modes.Import)
             return candidate.FindSame(eligible);
-
-        // A request without a schema changes the latest version, even if an earlier one has its metadata and rules.
-        if (request.Content.IsEmpty)
+        if (request.MustBeLatest)
             eligible.RemoveAll(version => version.Version < versions[^1].Version);
-        if (candidate.FindSufficient(eligible) is not { } found)
-            return null;
 
-        // An old producer must not make its schema the latest, so only the latest schema picks up new default rules and tags.
-        var takesDefaults = found.Version == versions[^1].Version && mode == Modes.ReadWrite;
-        return takesDefaults && !found.Content.Contract.HasRulesAndTagsOf(candidate.Contract) ? null : found;
+        // The exact match comes first: some serializers take only the ID from the response, and would not execute another version's rules.
+        var hasConfiguredContract = candidate.Config.Defaults != default || candidate.Config.Overrides != default;
+        return (hasConfiguredContract ? null : candidate.FindSame(eligible)) ?? candidate.FindSufficient(eligible);
     }
 
     public static Change<SchemaVersion> Decide(RegistryState state, SchemaRequest request)
@@ -58,7 +53,6 @@ internal static class Registration
         if ((request.Version ?? request.Content.Contract.Version) is { } wanted && wanted != number)
             throw RegistryException.InvalidSchema($"The next version of '{request.Subject}' is {number}, not {wanted}.");
         candidate.Validate();
-        RequireOwnRules(request, candidate, versions);
         if (CompatibilityCheck.Run(state.Schemas, candidate, versions.Where(version => !version.IsDeleted)) is { Count: > 0 } reasons)
             throw RegistryException.Incompatible(request.Subject, reasons);
         var content = candidate.ToContent() with { Contract = candidate.Contract.WithVersion(number) };
@@ -67,23 +61,6 @@ internal static class Registration
         return state.Schemas.FindByContent(candidate.Context, content) is { } same && state.Schemas.FindById(same.Context, same.Id)?.Content == content
             ? Reuse(same, request.Subject, number)
             : new SchemaVersion(request.Subject, number, Increment(state.HighestId(candidate.Context), "schema ID"), content);
-    }
-
-    // An old schema that is registered again inherits from the latest version, which may no longer encrypt one of its fields.
-    private static void RequireOwnRules(SchemaRequest request, SchemaCandidate candidate, List<SchemaVersion> versions)
-    {
-        var active = versions.FindAll(version => !version.IsDeleted);
-        if (request.Content.Contract.RuleSet is not null || !active.Exists(version => version.Content.Contract.RuleSet is not null))
-            return;
-        if (
-            candidate.FindEquivalent(active) is { Content.Contract.RuleSet: not (null or "{}") } old
-            && !candidate.Contract.HasRulesAndTagsOf(old.Content.Contract.Merge(candidate.Contract))
-        )
-        {
-            throw RegistryException.NotPermitted(
-                $"A new version of this schema would lose rules or tags of version {old.Version} of {request.Subject}. Register it with its metadata and ruleSet."
-            );
-        }
     }
 
     private static SchemaVersion Import(RegistryState state, SchemaRequest request, SchemaCandidate candidate, List<SchemaVersion> versions)

@@ -13,6 +13,9 @@ internal sealed record SchemaRequest(string Subject, SchemaContent Content, bool
     /// <summary>Whether Avro defaults must match their types. Many schemas in use have defaults that do not.</summary>
     public bool ValidateDefaults { get; init; }
 
+    /// <summary>Whether only the latest version can satisfy the request.</summary>
+    public bool MustBeLatest { get; init; }
+
     /// <summary>The GUID of an imported version, by which record headers may refer to it.</summary>
     public Guid? Guid { get; init; }
 
@@ -85,21 +88,13 @@ internal sealed class SchemaCandidate
     /// <summary>Finds the newest version that has the request's schema, metadata and rules, and nothing else.</summary>
     public SchemaVersion? FindSame(List<SchemaVersion> versions) => Find(versions, EqualsRequest, _normalize || IsDescriptor);
 
-    /// <summary>Like <see cref="FindSame"/>, but accepts any metadata or rules that the request omits, if they include the configured overrides.</summary>
-    public SchemaVersion? FindSufficient(List<SchemaVersion> versions)
-    {
-        if (Find(versions, IsSufficient, _normalize || IsDescriptor) is not { } found)
-            return null;
+    /// <summary>Finds the newest version that matches the request, and already has every rule and tag that a new version would get.</summary>
+    public SchemaVersion? FindSufficient(List<SchemaVersion> versions) =>
+        Find(versions, stored => MatchesRequest(stored) && stored.HasRulesAndTagsOf(Contract), _normalize || IsDescriptor);
 
-        // A rule may have been added with another spelling of the schema.
-        var stricter = versions.FindAll(version => version.Version > found.Version && !found.Content.Contract.HasRulesAndTagsOf(version.Content.Contract));
-        return Find(stricter, IsSufficient, anySpelling: true) ?? found;
-
-        bool IsSufficient(DataContract stored) => MatchesRequest(stored) && stored.HasRulesAndTagsOf(Config.Overrides);
-    }
-
-    /// <summary>Like <see cref="FindSufficient"/>, but also accepts other spellings, and versions that predate the overrides.</summary>
-    public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) => FindSufficient(versions) ?? Find(versions, MatchesRequest, anySpelling: true);
+    /// <summary>Like <see cref="FindSame"/>, but falls back to other spellings, and to versions with metadata or rules that the request omits.</summary>
+    public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
+        Find(versions, EqualsRequest, anySpelling: true) ?? Find(versions, MatchesRequest, anySpelling: true);
 
     private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
         references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
@@ -109,7 +104,7 @@ internal sealed class SchemaCandidate
     // The version property differs in each version, so it is compared only if the request specifies a number.
     private bool HasVersion(DataContract stored) => _given.Contract.Version is not { } number || number == stored.Version;
 
-    private bool EqualsRequest(DataContract stored) => HasVersion(stored) && stored.Comparable() == _given.Contract.Comparable();
+    private bool EqualsRequest(DataContract stored) => HasVersion(stored) && stored.WithVersion(null) == _given.Contract.WithVersion(null);
 
     private bool MatchesRequest(DataContract stored)
     {

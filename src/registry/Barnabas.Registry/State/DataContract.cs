@@ -42,9 +42,6 @@ internal readonly record struct DataContract(string? Metadata, string? RuleSet)
         return this with { Metadata = Canonicalize(JsonElement.Parse(metadata.ToJsonString())) is var text and not "{}" ? text : null };
     }
 
-    /// <summary>Removes the version property, and replaces omitted metadata or rules with empty ones.</summary>
-    public DataContract Comparable() => WithVersion(null).Or(new("{}", "{}"));
-
     /// <summary>Takes the metadata or the rules from another contract if this one omits them.</summary>
     public DataContract Or(DataContract fallback) => new(Metadata ?? fallback.Metadata, RuleSet ?? fallback.RuleSet);
 
