@@ -81,7 +81,11 @@ internal sealed class LogSink : IAsyncDisposable
             var hour = _time.GetLocalNow().ToString("yyyy-MM-dd-HH", CultureInfo.InvariantCulture);
             if (_file is null || hour != _hour)
                 Roll(hour);
-            _file!.Write(bytes);
+
+            // FileStream keeps its own position, which is past the end after logrotate has truncated the file.
+            if (_file!.CanSeek)
+                _file.Seek(0, SeekOrigin.End);
+            _file.Write(bytes);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
@@ -113,7 +117,7 @@ internal sealed class LogSink : IAsyncDisposable
         }
 
         // Unbuffered, so that closing the file cannot fail on a full disk.
-        _file = new FileStream(_path!, FileMode.Append, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
+        _file = new FileStream(_path!, FileMode.OpenOrCreate, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
         _hour = hour;
     }
 }

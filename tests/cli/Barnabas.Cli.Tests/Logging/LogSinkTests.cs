@@ -19,4 +19,29 @@ public sealed class LogSinkTests
         Assert.Single(console.ToString().Split('\n'), line => line.StartsWith($"Failed to write {path}", StringComparison.Ordinal));
         Assert.Contains("already in use. Retrying", console.ToString(), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_truncated_file_is_written_from_its_start()
+    {
+        var path = Path.GetTempFileName();
+        await using var file = new FileStream(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete, 0, FileOptions.DeleteOnClose);
+        var time = new FixedClock(File.GetLastWriteTimeUtc(path));
+        await using (var sink = new LogSink(null, path, time))
+        {
+            using var loggers = new NodeLoggerFactory(new LogLevels(), new TextLayout(), sink, time);
+            loggers.CreateLogger("test").LogError("first");
+            while (file.Length == 0)
+                await Task.Delay(10, TestContext.Current.CancellationToken);
+            file.SetLength(0);
+            loggers.CreateLogger("test").LogError("second");
+        }
+
+        Assert.Equal('[', file.ReadByte());
+    }
+
+    // Prevents the hourly roll.
+    private sealed class FixedClock(DateTimeOffset now) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => now;
+    }
 }
