@@ -3,6 +3,7 @@
 # The scripts in host/ do the work on each host; install_kafka.sh uses them too.
 - name: Install
   hosts: kafka
+  strategy: linear
   gather_facts: false
   become: true
   any_errors_fatal: true
@@ -203,6 +204,7 @@
 
 - name: Restart changed nodes
   hosts: kafka
+  strategy: linear
   gather_facts: false
   become: true
   serial: 1
@@ -215,6 +217,7 @@
 
 - name: Finish
   hosts: kafka
+  strategy: linear
   gather_facts: false
   vars: *settings
   tasks:

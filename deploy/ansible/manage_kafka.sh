@@ -1,7 +1,12 @@
 #!/bin/sh
 # Starts, stops or shows the nodes of an inventory: manage_kafka.sh start|stop|status    HOSTS names another than the file hosts beside this one.
 self=$(readlink -f "$0")
-[ -z "$HOSTS" ] || [ ! -e "$HOSTS" ] || [ -e "${self%/*}/$HOSTS" ] || HOSTS=$(realpath "$HOSTS")
+if [ -e "$HOSTS" ]; then
+  if [ -e "${self%/*}/$HOSTS" ] && [ ! "$HOSTS" -ef "${self%/*}/$HOSTS" ]; then
+    echo "${self##*/}: $HOSTS exists in both $PWD and ${self%/*}. Set HOSTS to an absolute path." >&2; exit 2
+  fi
+  HOSTS=$(realpath -s "$HOSTS")
+fi
 cd "${self%/*}" || exit 1
 service=/usr/local/lib/barnabas-service/barnabas-service
 home=/opt/barnabas
@@ -16,4 +21,5 @@ esac
 if [ -z "$HOSTS" ] && grep -qsx INSTALLER=script /etc/default/barnabas-service; then exec $service "$1"; fi
 # The commands above are for hosts that were installed without the service.
 command="if [ -x $service ]; then $service $1 || [ \$? = 3 ]; else $command; fi"
+export ANSIBLE_HOST_PATTERN_MISMATCH=error
 exec ansible kafka -i "${HOSTS:-hosts}" --become --one-line -m ansible.builtin.shell -a "$command"

@@ -1,7 +1,12 @@
 #!/bin/sh
 # Topics of the cluster of an inventory: manage_topics.sh create [NAME [PARTITIONS [REPLICAS]]] | list | describe [NAME]    HOSTS names the inventory.
 self=$(readlink -f "$0")
-[ -z "$HOSTS" ] || [ ! -e "$HOSTS" ] || [ -e "${self%/*}/$HOSTS" ] || HOSTS=$(realpath "$HOSTS")
+if [ -e "$HOSTS" ]; then
+  if [ -e "${self%/*}/$HOSTS" ] && [ ! "$HOSTS" -ef "${self%/*}/$HOSTS" ]; then
+    echo "${self##*/}: $HOSTS exists in both $PWD and ${self%/*}. Set HOSTS to an absolute path." >&2; exit 2
+  fi
+  HOSTS=$(realpath -s "$HOSTS")
+fi
 cd "${self%/*}" || exit 1
 service=/usr/local/lib/barnabas-service/barnabas-service
 # The arguments become part of a shell command.

@@ -52,8 +52,9 @@ check_restart() {
   check_nested_directories
   check_added_directories
   check_node_id
-  check_reachable "${data[@]}" "$SERVER_LOGS"
-  [ ! -d "$SERVER_LOGS" ] || [ -w "$SERVER_LOGS" ] || fail "$SERVER_LOGS is read-only."
+  check_confirmed
+  check_reachable "${data[@]}"
+  { prepare_logs && as_service_user tee -a "$SERVER_LOGS/kafkaServer.out" < /dev/null; } || fail "The user $SERVICE_USER cannot write to $SERVER_LOGS."
   [ "$config" != "$installed" ] || as_service_user test -r "$config" || fail "The user $SERVICE_USER cannot read $config. Run the installer again."
   as_service_user test -x "$INSTALL_DIR/bin/barnabas" || fail "The user $SERVICE_USER cannot run $INSTALL_DIR/bin/barnabas. Check its permissions."
   check_named_files

@@ -128,6 +128,10 @@ public sealed class InstallerRollbackTests
             run > output
             rm -r /var/log/barnabas; barnabas-service restart-now > output
             stat -c '%U %a' /var/log/barnabas; test -s /var/log/barnabas/server.log
+            chmod 640 /var/log/barnabas; barnabas-service restart-now 2>&1 | grep -q 'cannot write'
+            chmod 750 /var/log/barnabas
+            sed -i.saved 's/.*/unconfirmed/' /var/lib/barnabas-service.cluster; barnabas-service restart-now 2>&1 | grep -q 'not been confirmed'
+            mv /var/lib/barnabas-service.cluster{.saved,}
             chmod 600 /etc/barnabas.properties
             barnabas-service restart-now 2>&1 | grep -o 'cannot read'
             barnabas-service status; barnabas-service stop

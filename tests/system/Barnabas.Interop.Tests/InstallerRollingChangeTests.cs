@@ -40,6 +40,20 @@ public sealed class InstallerRollingChangeTests
     }
 
     [Fact]
+    public async Task The_management_scripts_reject_an_ambiguous_or_missing_inventory()
+    {
+        Assert.SkipUnless(Command.IsInstalled("ansible"), "ansible-core is not installed");
+        var output = await IsolatedShell.RunAsync(
+            """
+            touch hosts
+            for command in 'kafka.sh stop' 'topics.sh list'; do HOSTS=./hosts sh ../deploy/ansible/manage_$command 2>&1 | grep -o 'exists in both'; done
+            HOME=$PWD HOSTS=/missing sh ../deploy/ansible/manage_kafka.sh stop > output 2>&1 || echo failed
+            """
+        );
+        Assert.Equal("exists in both\nexists in both\nfailed\n", output);
+    }
+
+    [Fact]
     public async Task A_change_or_restart_that_would_interrupt_the_cluster_is_rejected()
     {
         var output = await IsolatedShell.RunAsync(
