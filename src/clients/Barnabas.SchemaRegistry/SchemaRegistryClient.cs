@@ -41,7 +41,7 @@ public sealed class SchemaRegistryClient : IDisposable
     {
         return IdOfAsync(RegisterCoreAsync(subject, schema, normalize, cancellationToken));
 
-        static async Task<int> IdOfAsync(Task<(int Id, bool HasRules)> registration) => (await registration).Id;
+        static async Task<int> IdOfAsync(Task<(int Id, bool HasRules)> registration) => (await registration.ConfigureAwait(false)).Id;
     }
 
     /// <summary>Finds a schema among the versions of a subject.</summary>

@@ -93,6 +93,44 @@ public sealed class DataContractTests
 
         Assert.Equal("[1,2,3]", await api.CallAsync("GET /subjects/s/versions"));
         Assert.Contains("encrypt", await api.CallAsync("GET /subjects/s/versions/latest"));
+        Assert.Equal(1, (int)(await api.JsonAsync("POST /subjects/s", new { schema = "\"int\"", ruleSet }))["version"]!);
+        Assert.Equal(3, (int)(await api.JsonAsync("POST /subjects/s", await api.CallAsync("GET /schemas/ids/3")))["version"]!);
+    }
+
+    [Fact]
+    public async Task A_contract_matches_the_form_in_which_a_client_sends_it_back()
+    {
+        const string Written = """{"schema":"\"int\"","metadata":{"properties":{"a":1}},"ruleSet":{"domainRules":[{"name":"r","tags":["B","A"]}]}}""";
+        const string Returned = """
+            {"schema":"\"int\"","metadata":{"properties":{"a":"1"}},"ruleSet":{"domainRules":[{"name":"r","tags":["A","B"],"disabled":false}]}}
+            """;
+        await using var api = await StartAsync();
+        await api.JsonAsync("POST /subjects/s/versions", Written);
+        Assert.Equal(1, (int)(await api.JsonAsync("POST /subjects/s", Returned))["id"]!);
+        Assert.Equal(1, (int)(await api.JsonAsync("POST /subjects/s/versions", Returned))["id"]!);
+        Assert.Equal("40403", await api.CallAsync("POST /subjects/s", Returned.Replace("false", "true", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_producer_does_not_get_a_version_with_a_removed_rule()
+    {
+        await using var api = await StartAsync();
+        await api.RegisterAsync("s", new { schema = AvroRecord(), ruleSet = new { domainRules = new[] { new { name = "encrypt" } } } });
+        await api.RegisterAsync("s", new { schema = AvroRecord("a?"), ruleSet = new { } });
+        Assert.Equal(3, await api.RegisterAsync("s", AvroRecord()));
+    }
+
+    [Fact]
+    public async Task A_backup_with_empty_metadata_and_empty_rules_can_be_restored()
+    {
+        await using var source = await StartAsync();
+        await using var target = await StartAsync();
+        await source.RegisterAsync("a", new { schema = AvroRecord(), metadata = new { } });
+        await source.RegisterAsync("b", new { schema = AvroRecord(), ruleSet = new { } });
+        await target.JsonAsync("PUT /mode", new { mode = "IMPORT" });
+        foreach (var subject in (string[])["a", "b"])
+            await target.JsonAsync($"POST /subjects/{subject}/versions", await source.CallAsync($"GET /subjects/{subject}/versions/1"));
+        Assert.Equal(await source.CallAsync("GET /schemas"), await target.CallAsync("GET /schemas"));
     }
 
     [Theory]
@@ -134,6 +172,7 @@ public sealed class DataContractTests
             POST /subjects/s/versions {"schema":"\"int\"","metadata":{"tags":["PII"]}} => 422
             POST /subjects/s/versions {"schema":"\"int\"","metadata":{"tags":{"a":"PII"}}} => 422
             POST /subjects/s/versions {"schema":"\"int\"","ruleSet":{"domainRules":{"name":"r"}}} => 422
+            POST /subjects/s/versions {"schema":"\"int\"","propagateSchemaTags":true} => 422
             PUT /config {"defaultRuleSet":{"domainRules":[{"name":"r","mode":"READWRITE"}]}} => 422
             PUT /config {"overrideMetadata":{"properties":{"owners":["a"]}}} => 422
             """

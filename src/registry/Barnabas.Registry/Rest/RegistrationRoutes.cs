@@ -83,6 +83,8 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
             foreach (var field in (string[])["schemaTagsToAdd", "schemaTagsToRemove"])
                 if (body.Find(field, JsonValueKind.Array)?.GetArrayLength() > 0)
                     throw RegistryException.InvalidRequest($"The field '{field}' is not supported. Put the tags in the schema or its metadata.");
+            if (body.FindBoolean("propagateSchemaTags") == true)
+                throw RegistryException.InvalidRequest("The field 'propagateSchemaTags' is not supported. Put the tags in the schema or its metadata.");
 
             // Clients send 0 or -1 for an unset number, but old registries did assign the ID 0.
             var (id, version) = (body.FindInt("id"), body.FindInt("version"));

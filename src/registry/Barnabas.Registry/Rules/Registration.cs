@@ -57,6 +57,10 @@ internal static class Registration
             throw RegistryException.Incompatible(request.Subject, reasons);
         var content = candidate.ToContent() with { Contract = candidate.Contract.WithVersion(number) };
 
+        // Consumers find a record's version by its schema, and run the migration rules from there. A repeated schema must be distinguishable.
+        if (versions.Exists(old => old.Content.Contract.RuleSet is not null) && versions.Exists(old => !old.IsDeleted && IsRepeat(old.Content, content)))
+            content = content with { Contract = content.Contract.AddVersion(number) };
+
         // In a topic that another registry damaged, the ID of an equal schema may resolve to a different one.
         return state.Schemas.FindByContent(candidate.Context, content) is { } same && state.Schemas.FindById(same.Context, same.Id)?.Content == content
             ? Reuse(same, request.Subject, number)
@@ -69,7 +73,14 @@ internal static class Registration
         var number = request.Version ?? NextVersion(versions);
         if (versions.Find(version => version.Version == number && version.Id != id) is { } taken)
             throw RegistryException.NotPermitted($"Version {number} of subject {request.Subject} already exists with id {taken.Id}");
-        if (request.Guid is { } guid && state.Schemas.WithGuid(guid) is [var first, ..] && candidate.FindSame([first]) is null)
+
+        // A GUID is a hash that does not distinguish empty metadata from empty rules.
+        if (
+            request.Guid is { } guid
+            && state.Schemas.WithGuid(guid) is [var first, ..]
+            && candidate.FindSame([first]) is null
+            && candidate.ToContent().ComputeGuid() != guid
+        )
             throw RegistryException.NotPermitted($"The GUID {guid} belongs to a different schema in subject {first.Subject}.");
         if (state.Schemas.FindById(candidate.Context, id) is not { } owner)
             return new SchemaVersion(request.Subject, number, id, candidate.ToContent()) { StoredGuid = request.Guid, IsDeleted = request.IsDeleted };
@@ -81,6 +92,9 @@ internal static class Registration
                 IsDeleted = request.IsDeleted,
             };
     }
+
+    private static bool IsRepeat(SchemaContent old, SchemaContent added) =>
+        old with { Contract = added.Contract } == added && old.Contract.ToComparable() == added.Contract.ToComparable();
 
     private static SchemaVersion Reuse(SchemaVersion same, string subject, int number) => same with { Subject = subject, Version = number, IsDeleted = false };
 

@@ -32,6 +32,7 @@ internal sealed class SchemaCandidate
 
     private readonly SchemaTable _table;
     private readonly SchemaContent _given;
+    private readonly (DataContract Given, DataContract Merged) _comparable;
     private readonly bool _normalize;
     private readonly bool _validateDefaults;
 
@@ -51,6 +52,7 @@ internal sealed class SchemaCandidate
             state.ModeOf(request.Subject) == Modes.Import
                 ? content.Contract
                 : Config.Defaults.Merge(content.Contract.Or(latest?.Contract ?? default)).Merge(Config.Overrides);
+        _comparable = (_given.Contract.ToComparable(), Contract.ToComparable());
     }
 
     public string Context { get; }
@@ -86,15 +88,15 @@ internal sealed class SchemaCandidate
         };
 
     /// <summary>Finds the newest version that has the request's schema, metadata and rules, and nothing else.</summary>
-    public SchemaVersion? FindSame(List<SchemaVersion> versions) => Find(versions, EqualsRequest, _normalize || IsDescriptor);
+    public SchemaVersion? FindSame(List<SchemaVersion> versions) => FindEqual(versions, _normalize || IsDescriptor);
 
-    /// <summary>Finds the newest version that matches the request, and already has every rule and tag that a new version would get.</summary>
+    /// <summary>Finds the newest version that matches the request, and has the rules and tags that a new version would get.</summary>
     public SchemaVersion? FindSufficient(List<SchemaVersion> versions) =>
-        Find(versions, stored => MatchesRequest(stored) && stored.HasRulesAndTagsOf(Contract), _normalize || IsDescriptor);
+        Find(versions, stored => MatchesRequest(stored) && stored.ToComparable().HasSameRulesAndTags(_comparable.Merged), _normalize || IsDescriptor);
 
     /// <summary>Like <see cref="FindSame"/>, but falls back to other spellings, and to versions with metadata or rules that the request omits.</summary>
     public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
-        Find(versions, EqualsRequest, anySpelling: true) ?? Find(versions, MatchesRequest, anySpelling: true);
+        FindEqual(versions, anySpelling: true) ?? Find(versions, MatchesRequest, anySpelling: true);
 
     private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
         references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
@@ -104,15 +106,19 @@ internal sealed class SchemaCandidate
     // The version property differs in each version, so it is compared only if the request specifies a number.
     private bool HasVersion(DataContract stored) => _given.Contract.Version is not { } number || number == stored.Version;
 
-    private bool EqualsRequest(DataContract stored) => HasVersion(stored) && stored.WithVersion(null) == _given.Contract.WithVersion(null);
+    private bool EqualsRequest(DataContract stored) => HasVersion(stored) && stored.ToComparable() == _comparable.Given;
 
     private bool MatchesRequest(DataContract stored)
     {
-        var (given, merged, actual) = (_given.Contract.WithVersion(null), Contract.WithVersion(null), stored.WithVersion(null));
+        var (given, merged, actual) = (_comparable.Given, _comparable.Merged, stored.ToComparable());
         return HasVersion(stored)
             && (given == default || actual.Metadata == given.Metadata || actual.Metadata == merged.Metadata)
             && (given.RuleSet is null || actual.RuleSet == given.RuleSet || actual.RuleSet == merged.RuleSet);
     }
+
+    // After a rollback, only the version property distinguishes the new version from the original.
+    private SchemaVersion? FindEqual(List<SchemaVersion> versions, bool anySpelling) =>
+        Find(versions, stored => stored.Version == _given.Contract.Version && EqualsRequest(stored), anySpelling) ?? Find(versions, EqualsRequest, anySpelling);
 
     private SchemaVersion? Find(List<SchemaVersion> all, Predicate<DataContract> accepts, bool anySpelling)
     {

@@ -48,14 +48,14 @@ internal readonly record struct DataContract(string? Metadata, string? RuleSet)
     /// <summary>Adds another contract's properties, tags and rules, which replace those of the same name.</summary>
     public DataContract Merge(DataContract other) => new(Merge(Metadata, other.Metadata), Merge(RuleSet, other.RuleSet));
 
-    /// <summary>Whether merging another contract would change neither the rules nor the tags, which select the fields that the rules apply to.</summary>
-    public bool HasRulesAndTagsOf(DataContract other)
-    {
-        if (other == default || other == this)
-            return true;
-        var merged = Merge(other);
-        return (merged.RuleSet ?? "{}") == (RuleSet ?? "{}") && merged.Tags == Tags;
-    }
+    /// <summary>Adds or updates the version property.</summary>
+    public DataContract AddVersion(int number) => Merge(new($$$"""{"properties":{"{{{VersionProperty}}}":"0"}}""", null)).WithVersion(number);
+
+    /// <summary>Returns the form in which contracts are compared: without the version property, and independent of how a client spells the values.</summary>
+    public DataContract ToComparable() => new(ContractNormalizer.Normalize(WithVersion(null).Metadata), ContractNormalizer.Normalize(RuleSet));
+
+    /// <summary>Compares the rules, and the tags that select their fields. Both contracts must be in their comparable form.</summary>
+    public bool HasSameRulesAndTags(DataContract other) => (RuleSet ?? "{}") == (other.RuleSet ?? "{}") && Tags == other.Tags;
 
     private static string? Merge(string? first, string? second)
     {
