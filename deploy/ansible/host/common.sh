@@ -108,6 +108,8 @@ check_reachable() {
   done
 }
 
+check_runnable() { as_service_user "$1/bin/barnabas" --version > /dev/null || fail "The release in $1 does not run on this host as $SERVICE_USER."; }
+
 # A node that ran as root may use key stores that the service user cannot read.
 check_named_files() {
   local path

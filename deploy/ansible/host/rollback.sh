@@ -56,7 +56,7 @@ check_restart() {
   check_reachable "${data[@]}"
   { prepare_logs && as_service_user tee -a "$SERVER_LOGS/kafkaServer.out" < /dev/null; } || fail "The user $SERVICE_USER cannot write to $SERVER_LOGS."
   [ "$config" != "$installed" ] || as_service_user test -r "$config" || fail "The user $SERVICE_USER cannot read $config. Run the installer again."
-  as_service_user test -x "$INSTALL_DIR/bin/barnabas" || fail "The user $SERVICE_USER cannot run $INSTALL_DIR/bin/barnabas. Check its permissions."
+  check_runnable "$INSTALL_DIR"
   check_named_files
   release=$INSTALL_DIR check_startup
 }

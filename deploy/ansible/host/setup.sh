@@ -71,7 +71,7 @@ restrict_config() {
 check_access() {
   check_reachable "${data[@]}" "$SERVER_LOGS"
   config=${staged:-$config} check_named_files
-  as_service_user "$release/bin/barnabas" --version > /dev/null || fail "The release in $release does not run on this host."
+  check_runnable "$release"
 }
 
 activate_release() {

@@ -132,6 +132,10 @@ public sealed class InstallerRollbackTests
             chmod 750 /var/log/barnabas
             sed -i.saved 's/.*/unconfirmed/' /var/lib/barnabas-service.cluster; barnabas-service restart-now 2>&1 | grep -q 'not been confirmed'
             mv /var/lib/barnabas-service.cluster{.saved,}
+            chmod o= /opt/barnabas/libexec; barnabas-service restart-now 2>&1 | grep -q 'does not run on this host'
+            chmod o=rx /opt/barnabas/libexec
+            echo COMMAND_CONFIG=/missing >> /etc/default/barnabas-service; barnabas-service restart-now 2>&1 | grep -q '/missing does not exist'
+            sed -i '$d' /etc/default/barnabas-service
             chmod 600 /etc/barnabas.properties
             barnabas-service restart-now 2>&1 | grep -o 'cannot read'
             barnabas-service status; barnabas-service stop
