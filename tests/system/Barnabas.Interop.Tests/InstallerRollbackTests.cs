@@ -126,8 +126,8 @@ public sealed class InstallerRollbackTests
             mount -t tmpfs none /run
             run() { bash ../deploy/ansible/install_kafka.sh --no-python $packages/barnabas-*-linux-x64.tar.gz; }
             run > output
-            rm -r /var/log/barnabas; barnabas-service restart-now > output
-            stat -c '%U %a' /var/log/barnabas; test -s /var/log/barnabas/server.log
+            rm -r /var/log/barnabas; (umask 077; barnabas-service restart-now > output)
+            stat -c '%U %a' /var/log/barnabas; test $(stat -c %a /var/log/barnabas/server.log) = 644
             chmod 640 /var/log/barnabas; barnabas-service restart-now 2>&1 | grep -q 'cannot write'
             chmod 750 /var/log/barnabas
             sed -i.saved 's/.*/unconfirmed/' /var/lib/barnabas-service.cluster; barnabas-service restart-now 2>&1 | grep -q 'not been confirmed'
@@ -135,6 +135,8 @@ public sealed class InstallerRollbackTests
             chmod o= /opt/barnabas/libexec; barnabas-service restart-now 2>&1 | grep -q 'does not run on this host'
             chmod o=rx /opt/barnabas/libexec
             echo COMMAND_CONFIG=/missing >> /etc/default/barnabas-service; barnabas-service restart-now 2>&1 | grep -q '/missing does not exist'
+            echo security.protocol=TLS > /opt/client; sed -i '$s|/missing|/opt/client|' /etc/default/barnabas-service
+            barnabas-service status 2>&1 | grep -q security.protocol
             sed -i '$d' /etc/default/barnabas-service
             chmod 600 /etc/barnabas.properties
             barnabas-service restart-now 2>&1 | grep -o 'cannot read'
