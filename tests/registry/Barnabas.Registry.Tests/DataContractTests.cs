@@ -120,6 +120,31 @@ public sealed class DataContractTests
         Assert.Equal(3, await api.RegisterAsync("s", AvroRecord()));
     }
 
+    [Theory]
+    [InlineData("DELETE /subjects/s")]
+    [InlineData("DELETE /subjects/s/versions/1")]
+    public async Task Configured_rules_survive_a_soft_delete_and_get_a_default_mode(string delete)
+    {
+        await using var api = await StartAsync();
+        await api.JsonAsync("PUT /config/s", """{"overrideRuleSet":{"domainRules":[{"name":"encrypt"}]}}""");
+        await api.RegisterAsync("s", AvroRecord());
+        await api.JsonAsync(delete);
+        await api.RegisterAsync("s", AvroRecord());
+        Assert.Contains("""{"kind":"TRANSFORM","mode":"WRITEREAD","name":"encrypt"}""", await api.CallAsync("GET /subjects/s/versions/latest"));
+    }
+
+    [Fact]
+    public async Task A_rollback_to_a_deleted_version_gets_a_new_id_and_can_be_repeated()
+    {
+        const string Rollback = """{"schema":"\"int\"","metadata":{},"ruleSet":{},"version":-1}""";
+        await using var api = await StartAsync();
+        await api.JsonAsync("POST /subjects/s/versions", Rollback);
+        await api.JsonAsync("POST /subjects/s/versions", """{"ruleSet":{"migrationRules":[{"name":"m","mode":"UPGRADE"}]}}""");
+        await api.JsonAsync("DELETE /subjects/s/versions/1");
+        for (var round = 0; round < 2; round++)
+            Assert.Equal(3, (int)(await api.JsonAsync("POST /subjects/s/versions", Rollback))["id"]!);
+    }
+
     [Fact]
     public async Task A_backup_with_empty_metadata_and_empty_rules_can_be_restored()
     {
@@ -174,6 +199,8 @@ public sealed class DataContractTests
             POST /subjects/s/versions {"schema":"\"int\"","ruleSet":{"domainRules":{"name":"r"}}} => 422
             POST /subjects/s/versions {"schema":"\"int\"","propagateSchemaTags":true} => 422
             PUT /config {"defaultRuleSet":{"domainRules":[{"name":"r","mode":"READWRITE"}]}} => 422
+            PUT /config {"defaultRuleSet":{"migrationRules":[{"name":"r","mode":"WRITEREAD"}]}} => 422
+            PUT /config {"defaultRuleSet":{"domainRules":[{"name":"r"},{"name":"r"}]}} => 422
             PUT /config {"overrideMetadata":{"properties":{"owners":["a"]}}} => 422
             """
         );

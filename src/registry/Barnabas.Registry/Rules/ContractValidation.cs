@@ -15,17 +15,26 @@ internal static class ContractValidation
         foreach (var tags in Values(metadata, "tags"))
             RequireScalars("tags", tags.ValueKind == JsonValueKind.Array ? tags.EnumerateArray() : throw new JsonException("'tags' must map paths to arrays."));
         foreach (var phase in (string[])["migrationRules", "domainRules", "encodingRules"])
-            Items(ruleSet, phase).ForEach(ValidateRule);
+        {
+            var rules = Items(ruleSet, phase);
+            rules.ForEach(rule => ValidateRule(rule, phase));
+            if (rules.DistinctBy(rule => rule.RequireString("name")).Count() < rules.Count)
+                throw new JsonException($"The rules in '{phase}' must have unique names.");
+        }
     }
 
-    private static void ValidateRule(JsonElement rule)
+    private static void ValidateRule(JsonElement rule, string phase)
     {
         _ = rule.RequireString("name");
         _ = rule.FindBoolean("disabled");
         foreach (var field in (string[])["doc", "type", "expr", "onSuccess", "onFailure"])
             _ = rule.FindString(field);
         RequireChoice(rule, "kind", "TRANSFORM", "CONDITION");
-        RequireChoice(rule, "mode", "UPGRADE", "DOWNGRADE", "UPDOWN", "WRITE", "READ", "WRITEREAD");
+
+        // Clients skip a rule whose mode belongs to another phase.
+        string[] modes = phase == "migrationRules" ? ["UPGRADE", "DOWNGRADE", "UPDOWN"] : ["WRITE", "READ", "WRITEREAD"];
+        if (!modes.Contains(rule.FindString("mode") ?? "WRITEREAD"))
+            throw new JsonException($"The 'mode' of a rule in '{phase}' must be one of {string.Join(", ", modes)}.");
         RequireScalars("tags", Items(rule, "tags"));
         RequireScalars("params", Values(rule, "params"));
     }

@@ -17,7 +17,7 @@ internal static class Deletion
         if (isPermanent)
             return new(version.Version, [SchemaRecord.Remove(version)]) { Reservation = state.Reserve(version.Context, version.Id) };
         var isLast = state.Schemas.Versions(subject, includeDeleted: false).Count == 1;
-        return new(version.Version, [SchemaRecord.Put(version with { IsDeleted = true }), .. isLast ? RemoveSettings(state, subject) : []]);
+        return new(version.Version, [SchemaRecord.Put(version with { IsDeleted = true }), .. isLast ? RemoveSettings(state, subject, isPermanent) : []]);
     }
 
     public static Change<List<int>> OfSubject(RegistryState state, string subject, bool isPermanent)
@@ -35,8 +35,8 @@ internal static class Deletion
 
         // Compaction keeps only the last DELETE_SUBJECT record, so it must also cover the versions that an earlier one deleted.
         if (!isPermanent)
-            return new(numbers, [new DeleteSubjectRecord(subject, last.Version), .. RemoveSettings(state, subject)]);
-        return new(numbers, [.. versions.Select(SchemaRecord.Remove), new DeleteSubjectRecord(subject, null), .. RemoveSettings(state, subject)])
+            return new(numbers, [new DeleteSubjectRecord(subject, last.Version), .. RemoveSettings(state, subject, isPermanent)]);
+        return new(numbers, [.. versions.Select(SchemaRecord.Remove), new DeleteSubjectRecord(subject, null), .. RemoveSettings(state, subject, isPermanent)])
         {
             Reservation = state.Reserve(last.Context, last.Id),
         };
@@ -62,9 +62,10 @@ internal static class Deletion
         }
     }
 
-    private static IEnumerable<RegistryRecord> RemoveSettings(RegistryState state, string subject)
+    // A producer re-creates a soft-deleted subject, and must not lose its encryption rules.
+    private static IEnumerable<RegistryRecord> RemoveSettings(RegistryState state, string subject, bool isPermanent)
     {
-        if (state.OwnConfig(subject) is not null)
+        if (state.OwnConfig(subject) is { } config && (isPermanent || !config.HasContract))
             yield return new ConfigRecord(subject, null);
         if (state.OwnMode(subject) is not null)
             yield return new ModeRecord(subject, null);

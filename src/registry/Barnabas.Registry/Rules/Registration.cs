@@ -16,8 +16,7 @@ internal static class Registration
             eligible.RemoveAll(version => version.Version < versions[^1].Version);
 
         // The exact match comes first: some serializers take only the ID from the response, and would not execute another version's rules.
-        var hasConfiguredContract = candidate.Config.Defaults != default || candidate.Config.Overrides != default;
-        return (hasConfiguredContract ? null : candidate.FindSame(eligible)) ?? candidate.FindSufficient(eligible);
+        return (candidate.Config.HasContract ? null : candidate.FindSame(eligible)) ?? candidate.FindSufficient(eligible);
     }
 
     public static Change<SchemaVersion> Decide(RegistryState state, SchemaRequest request)
@@ -58,7 +57,11 @@ internal static class Registration
         var content = candidate.ToContent() with { Contract = candidate.Contract.WithVersion(number) };
 
         // Consumers find a record's version by its schema, and run the migration rules from there. A repeated schema must be distinguishable.
-        if (versions.Exists(old => old.Content.Contract.RuleSet is not null) && versions.Exists(old => !old.IsDeleted && IsRepeat(old.Content, content)))
+        var isRollback = request.Version is not null || request.MustBeLatest;
+        if (
+            versions.Exists(old => old.Content.Contract.RuleSet is not null)
+            && versions.Exists(old => (isRollback || !old.IsDeleted) && IsRepeat(old.Content, content))
+        )
             content = content with { Contract = content.Contract.AddVersion(number) };
 
         // In a topic that another registry damaged, the ID of an equal schema may resolve to a different one.

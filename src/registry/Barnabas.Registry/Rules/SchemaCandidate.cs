@@ -51,7 +51,7 @@ internal sealed class SchemaCandidate
         Contract =
             state.ModeOf(request.Subject) == Modes.Import
                 ? content.Contract
-                : Config.Defaults.Merge(content.Contract.Or(latest?.Contract ?? default)).Merge(Config.Overrides);
+                : Config.Defaults.Merge(content.Contract.Or(latest?.Contract ?? default)).Merge(Config.Overrides).WithRuleDefaults();
         _comparable = (_given.Contract.ToComparable(), Contract.ToComparable());
     }
 
@@ -96,7 +96,7 @@ internal sealed class SchemaCandidate
 
     /// <summary>Like <see cref="FindSame"/>, but falls back to other spellings, and to versions with metadata or rules that the request omits.</summary>
     public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
-        FindEqual(versions, anySpelling: true) ?? Find(versions, MatchesRequest, anySpelling: true);
+        FindEqual(versions, anySpelling: true) ?? FindSufficient(versions) ?? Find(versions, MatchesRequest, anySpelling: true);
 
     private static IEnumerable<SchemaReference> Sorted(IEnumerable<SchemaReference> references) =>
         references.Distinct().OrderBy(reference => reference.Subject, StringComparer.Ordinal).ThenBy(reference => reference.Name, StringComparer.Ordinal);
@@ -111,6 +111,10 @@ internal sealed class SchemaCandidate
     private bool MatchesRequest(DataContract stored)
     {
         var (given, merged, actual) = (_comparable.Given, _comparable.Merged, stored.ToComparable());
+
+        // Metadata with only the version property was empty before a rollback.
+        if (stored.Version is not null && given.Metadata == "{}")
+            actual = actual.Or(new("{}", null));
         return HasVersion(stored)
             && (given == default || actual.Metadata == given.Metadata || actual.Metadata == merged.Metadata)
             && (given.RuleSet is null || actual.RuleSet == given.RuleSet || actual.RuleSet == merged.RuleSet);

@@ -48,6 +48,20 @@ internal readonly record struct DataContract(string? Metadata, string? RuleSet)
     /// <summary>Adds another contract's properties, tags and rules, which replace those of the same name.</summary>
     public DataContract Merge(DataContract other) => new(Merge(Metadata, other.Metadata), Merge(RuleSet, other.RuleSet));
 
+    /// <summary>Sets each rule's kind and mode if they are omitted. Some clients skip a rule without them.</summary>
+    public DataContract WithRuleDefaults()
+    {
+        if (RuleSet is null)
+            return this;
+        var phases = JsonNode.Parse(RuleSet)!.AsObject();
+        foreach (var rule in phases.Select(phase => phase.Value).OfType<JsonArray>().SelectMany(rules => rules.OfType<JsonObject>()))
+        {
+            rule["kind"] ??= "TRANSFORM";
+            rule["mode"] ??= "WRITEREAD";
+        }
+        return this with { RuleSet = Canonicalize(JsonElement.Parse(phases.ToJsonString())) };
+    }
+
     /// <summary>Adds or updates the version property.</summary>
     public DataContract AddVersion(int number) => Merge(new($$$"""{"properties":{"{{{VersionProperty}}}":"0"}}""", null)).WithVersion(number);
 

@@ -28,6 +28,8 @@ internal sealed record SubjectConfig
 
     public DataContract Overrides { get; init; }
 
+    public bool HasContract => Defaults != default || Overrides != default;
+
     /// <summary>The approximate size in bytes.</summary>
     public int Size => Defaults.Size + Overrides.Size + (Alias?.Length ?? 0) + (Group?.Length ?? 0);
 
