@@ -42,6 +42,9 @@ internal sealed class RegistrySettings(IReadOnlyDictionary<string, string> prope
     {
         var keys = _values.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal) && accepts(key[prefix.Length..])).ToList();
         _read.UnionWith(keys);
+
+        // In Confluent's files, an empty location means that there is no key store or trust store.
+        keys.RemoveAll(key => key.EndsWith("store.location", StringComparison.Ordinal) && Find(key) is null);
         return keys.ToDictionary(key => key[prefix.Length..], key => _values[key]);
     }
 

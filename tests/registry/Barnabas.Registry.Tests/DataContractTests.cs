@@ -35,7 +35,7 @@ public sealed class DataContractTests
             """
         );
 
-        await api.CallAsync("PUT /config", """{"overrideRuleSet":{"domainRules":[{"kind":"TRANSFORM","mode":"WRITEREAD","name":"encrypt"}]}}""");
+        await api.CallAsync("PUT /config", """{"overrideRuleSet":{"domainRules":[{"kind":"TRANSFORM","mode":"WRITEREAD","name":"encrypt","type":"T"}]}}""");
         await api.ExpectAsync("""POST /subjects/s/versions {"schema":"\"int\""} => 409""");
     }
 
@@ -57,7 +57,7 @@ public sealed class DataContractTests
     [Fact]
     public async Task An_exact_match_is_preferred_unless_the_configuration_has_rules()
     {
-        var ruleSet = new { domainRules = new[] { new { name = "encrypt" } } };
+        var ruleSet = new { domainRules = new[] { new { name = "encrypt", type = "T" } } };
         await using var api = await StartAsync();
         var plain = await api.RegisterAsync("s", "\"int\"");
         var encrypted = await api.RegisterAsync("s", new { ruleSet });
@@ -76,7 +76,7 @@ public sealed class DataContractTests
     [InlineData("\"int\"", 3)]
     public async Task A_removed_rule_can_be_restored(string? schema, int? version)
     {
-        var ruleSet = new { domainRules = new[] { new { name = "encrypt" } } };
+        var ruleSet = new { domainRules = new[] { new { name = "encrypt", type = "T" } } };
         await using var api = await StartAsync();
         await api.RegisterAsync("s", new { schema = "\"int\"", ruleSet });
         await api.RegisterAsync("s", new { ruleSet = new { } });
@@ -100,9 +100,10 @@ public sealed class DataContractTests
     [Fact]
     public async Task A_contract_matches_the_form_in_which_a_client_sends_it_back()
     {
-        const string Written = """{"schema":"\"int\"","metadata":{"properties":{"a":1}},"ruleSet":{"domainRules":[{"name":"r","tags":["B","A"]}]}}""";
+        const string Written =
+            """{"schema":"\"int\"","metadata":{"properties":{"a":1}},"ruleSet":{"domainRules":[{"name":"r","type":"T","tags":["B","A"]}]}}""";
         const string Returned = """
-            {"schema":"\"int\"","metadata":{"properties":{"a":"1"}},"ruleSet":{"domainRules":[{"name":"r","tags":["A","B"],"disabled":false}]}}
+            {"schema":"\"int\"","metadata":{"properties":{"a":"1"}},"ruleSet":{"domainRules":[{"name":"r","type":"T","tags":["A","B"],"disabled":false}]}}
             """;
         await using var api = await StartAsync();
         await api.JsonAsync("POST /subjects/s/versions", Written);
@@ -115,7 +116,7 @@ public sealed class DataContractTests
     public async Task A_producer_does_not_get_a_version_with_a_removed_rule()
     {
         await using var api = await StartAsync();
-        await api.RegisterAsync("s", new { schema = AvroRecord(), ruleSet = new { domainRules = new[] { new { name = "encrypt" } } } });
+        await api.RegisterAsync("s", new { schema = AvroRecord(), ruleSet = new { domainRules = new[] { new { name = "encrypt", type = "T" } } } });
         await api.RegisterAsync("s", new { schema = AvroRecord("a?"), ruleSet = new { } });
         Assert.Equal(3, await api.RegisterAsync("s", AvroRecord()));
     }
@@ -126,11 +127,35 @@ public sealed class DataContractTests
     public async Task Configured_rules_survive_a_soft_delete_and_get_a_default_mode(string delete)
     {
         await using var api = await StartAsync();
-        await api.JsonAsync("PUT /config/s", """{"overrideRuleSet":{"domainRules":[{"name":"encrypt"}]}}""");
+        await api.JsonAsync("PUT /config/s", """{"overrideRuleSet":{"domainRules":[{"name":"encrypt","type":"T"}]}}""");
         await api.RegisterAsync("s", AvroRecord());
         await api.JsonAsync(delete);
         await api.RegisterAsync("s", AvroRecord());
-        Assert.Contains("""{"kind":"TRANSFORM","mode":"WRITEREAD","name":"encrypt"}""", await api.CallAsync("GET /subjects/s/versions/latest"));
+        Assert.Contains("""{"kind":"TRANSFORM","mode":"WRITEREAD","name":"encrypt","type":"T"}""", await api.CallAsync("GET /subjects/s/versions/latest"));
+    }
+
+    [Fact]
+    public async Task Permanently_deleting_the_last_version_removes_the_configured_rules()
+    {
+        await using var api = await StartAsync();
+        await api.JsonAsync("PUT /config/s", """{"overrideRuleSet":{"domainRules":[{"name":"encrypt","type":"T"}]}}""");
+        await api.RegisterAsync("s", AvroRecord());
+        await api.RegisterAsync("s", AvroRecord("a?"));
+        await api.JsonAsync("DELETE /subjects/s");
+        await api.JsonAsync("DELETE /subjects/s/versions/1?permanent=true");
+        Assert.Contains("encrypt", await api.CallAsync("GET /config/s"));
+        await api.JsonAsync("DELETE /subjects/s/versions/2?permanent=true");
+        Assert.Equal("40408", await api.CallAsync("GET /config/s"));
+    }
+
+    [Fact]
+    public async Task An_imported_rule_gets_a_default_mode_and_can_be_imported_again()
+    {
+        const string Import = """{"id":7,"version":1,"schema":"\"int\"","ruleSet":{"domainRules":[{"name":"encrypt","type":"T"}]}}""";
+        await using var api = await StartAsync();
+        await api.JsonAsync("PUT /mode", new { mode = "IMPORT" });
+        foreach (var subject in (string[])["a", "a", "b"])
+            Assert.Contains("WRITEREAD", await api.CallAsync($"POST /subjects/{subject}/versions", Import));
     }
 
     [Fact]
@@ -139,7 +164,7 @@ public sealed class DataContractTests
         const string Rollback = """{"schema":"\"int\"","metadata":{},"ruleSet":{},"version":-1}""";
         await using var api = await StartAsync();
         await api.JsonAsync("POST /subjects/s/versions", Rollback);
-        await api.JsonAsync("POST /subjects/s/versions", """{"ruleSet":{"migrationRules":[{"name":"m","mode":"UPGRADE"}]}}""");
+        await api.JsonAsync("POST /subjects/s/versions", """{"ruleSet":{"migrationRules":[{"name":"m","type":"T","mode":"UPGRADE"}]}}""");
         await api.JsonAsync("DELETE /subjects/s/versions/1");
         for (var round = 0; round < 2; round++)
             Assert.Equal(3, (int)(await api.JsonAsync("POST /subjects/s/versions", Rollback))["id"]!);
@@ -159,10 +184,10 @@ public sealed class DataContractTests
     }
 
     [Theory]
-    [InlineData("""{"overrideRuleSet":{"domainRules":[{"name":"encrypt"}]}}""", "[1,2,3,4]")]
+    [InlineData("""{"overrideRuleSet":{"domainRules":[{"name":"encrypt","type":"T"}]}}""", "[1,2,3,4]")]
     [InlineData("""{"overrideMetadata":{"tags":{"R.a":["PII"]}}}""", "[1,2,3,4]")]
     [InlineData("""{"overrideMetadata":{"properties":{"owner":"a"}}}""", "[1,2]")]
-    [InlineData("""{"defaultRuleSet":{"domainRules":[{"name":"encrypt"}]}}""", "[1,2,3,4]")]
+    [InlineData("""{"defaultRuleSet":{"domainRules":[{"name":"encrypt","type":"T"}]}}""", "[1,2,3,4]")]
     [InlineData("""{"defaultMetadata":{},"overrideRuleSet":{}}""", "[1,2]")]
     public async Task An_existing_schema_gets_a_new_version_only_for_configured_rules_and_tags(string config, string versions)
     {
@@ -196,15 +221,16 @@ public sealed class DataContractTests
             """
             POST /subjects/s/versions {"schema":"\"int\"","metadata":{"tags":["PII"]}} => 422
             POST /subjects/s/versions {"schema":"\"int\"","metadata":{"tags":{"a":"PII"}}} => 422
-            POST /subjects/s/versions {"schema":"\"int\"","ruleSet":{"domainRules":{"name":"r"}}} => 422
+            POST /subjects/s/versions {"schema":"\"int\"","ruleSet":{"domainRules":{"name":"r","type":"T"}}} => 422
             POST /subjects/s/versions {"schema":"\"int\"","propagateSchemaTags":true} => 422
-            PUT /config {"defaultRuleSet":{"domainRules":[{"name":"r","mode":"READWRITE"}]}} => 422
-            PUT /config {"defaultRuleSet":{"migrationRules":[{"name":"r","mode":"WRITEREAD"}]}} => 422
-            PUT /config {"defaultRuleSet":{"domainRules":[{"name":"r"},{"name":"r"}]}} => 422
+            PUT /config {"defaultRuleSet":{"domainRules":[{"name":"r","type":"T","mode":"READWRITE"}]}} => 422
+            PUT /config {"defaultRuleSet":{"migrationRules":[{"name":"r","type":"T","mode":"WRITEREAD"}]}} => 422
+            PUT /config {"defaultRuleSet":{"domainRules":[{"name":"r","type":"T"},{"name":"r","type":"T"}]}} => 422
+            PUT /config {"defaultRuleSet":{"domainRules":[{"name":"untyped"}]}} => 422
             PUT /config {"overrideMetadata":{"properties":{"owners":["a"]}}} => 422
             """
         );
-        const string Valid = """{"defaultRuleSet":{"domainRules":[{"kind":"TRANSFORM","mode":"WRITEREAD","name":"r","params":{"a":"b"},"tags":["PII"]}]}}""";
+        const string Valid = """{"defaultRuleSet":{"domainRules":[{"mode":"WRITEREAD","name":"r","params":{"a":"b"},"tags":["PII"],"type":"T"}]}}""";
         Assert.Equal(Valid, await api.CallAsync("PUT /config", Valid));
     }
 }

@@ -119,6 +119,39 @@ public sealed class SettingTests
     }
 
     [Fact]
+    public async Task A_null_clears_only_its_own_field()
+    {
+        await using var api = await StartAsync();
+        await api.JsonAsync("PUT /config/s", """{"compatibility":"NONE","alias":"t","normalize":true,"overrideRuleSet":{}}""");
+        await api.ExpectAsync(
+            """
+            PUT /config/s {"alias":null,"overrideRuleSet":null} => {}
+            GET /config/s => {"normalize":true,"compatibilityLevel":"NONE"}
+            PUT /config/s {"compatibility":null} => {}
+            GET /config/s => {"normalize":true,"compatibilityLevel":"BACKWARD"}
+            PUT /config/s {"normalize":null} => {}
+            GET /config/s => 40408
+            """
+        );
+    }
+
+    [Fact]
+    public async Task A_verbose_compatibility_test_reports_an_invalid_schema_as_incompatible()
+    {
+        await using var api = await StartAsync();
+        Assert.Equal("42201", await api.CallAsync("POST /compatibility/subjects/s/versions", new { schema = "{" }));
+        Assert.False((bool)(await api.JsonAsync("POST /compatibility/subjects/s/versions?verbose=true", new { schema = "{" }))["is_compatible"]!);
+    }
+
+    [Fact]
+    public void An_empty_store_location_is_unset()
+    {
+        var settings = new RegistrySettings(Properties("ssl.truststore.location=", "ssl.endpoint.identification.algorithm="));
+        Assert.Equal(["endpoint.identification.algorithm"], settings.TakeAll("ssl.", _ => true).Keys);
+        Assert.Empty(settings.DescribeUnread());
+    }
+
+    [Fact]
     public async Task An_import_keeps_ids_and_never_overwrites_one()
     {
         await using var api = await StartAsync();

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Barnabas.Registry.Rules;
 using Barnabas.Registry.State;
 using Barnabas.Registry.Store;
+using Barnabas.Schemas;
 using Barnabas.Web.Rest;
 
 namespace Barnabas.Registry.Rest;
@@ -57,15 +58,27 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
             -1 => _table.Latest(schema.Subject, includeDeleted: false) is { } latest ? [latest] : [],
             int given => [_table.Find(schema.Subject, given, includeDeleted: false) ?? throw RegistryException.VersionNotFound(given)],
         };
-        var candidate = new SchemaCandidate(_state, schema);
-        candidate.Validate();
-        var reasons = CompatibilityCheck.Run(_table, candidate, versions);
+        var reasons = FindProblems(schema, versions, request.Flag("verbose"));
         return JsonText.Object(json =>
         {
             json.WriteBoolean("is_compatible", reasons.Count == 0);
             if (request.Flag("verbose"))
                 json.WriteRaw("messages", Encoding.UTF8.GetString(Responses.Strings(reasons)));
         });
+    }
+
+    private List<string> FindProblems(SchemaRequest schema, List<SchemaVersion> versions, bool isVerbose)
+    {
+        try
+        {
+            var candidate = new SchemaCandidate(_state, schema);
+            candidate.Validate();
+            return CompatibilityCheck.Run(_table, candidate, versions);
+        }
+        catch (Exception error) when (isVerbose && error is InvalidSchemaException or MissingReferenceException)
+        {
+            return [error.Message];
+        }
     }
 
     private static Guid? ReadGuid(JsonElement body) =>

@@ -50,6 +50,13 @@ internal sealed class SettingRoutes(SchemaStore store, RegistryOptions options)
         return config;
     }
 
+    private static List<string> ReadNullFields(JsonElement body) =>
+        [
+            .. from field in body.EnumerateObject()
+            where field.Value.ValueKind == JsonValueKind.Null && field.Name != SubjectConfig.StoredLevelField
+            select field.Name == RequestLevelField ? SubjectConfig.StoredLevelField : field.Name,
+        ];
+
     private byte[] GetConfig(RestContext request)
     {
         var scope = ScopeOf(request);
@@ -61,8 +68,9 @@ internal sealed class SettingRoutes(SchemaStore store, RegistryOptions options)
 
     private async Task PutConfigAsync(RestContext request)
     {
-        var update = request.ReadBody(ReadConfig);
-        request.Response.Body = Describe(await store.WriteAsync(() => SettingChanges.UpdateConfig(_state, ScopeOf(request), update)), RequestLevelField);
+        var (update, cleared) = request.ReadBody(body => (ReadConfig(body), ReadNullFields(body)));
+        var applied = await store.WriteAsync(() => SettingChanges.UpdateConfig(_state, ScopeOf(request), update, cleared));
+        request.Response.Body = Describe(applied, RequestLevelField);
     }
 
     private async Task DeleteConfigAsync(RestContext request) =>

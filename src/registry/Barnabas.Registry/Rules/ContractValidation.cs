@@ -26,14 +26,15 @@ internal static class ContractValidation
     private static void ValidateRule(JsonElement rule, string phase)
     {
         _ = rule.RequireString("name");
+        _ = rule.RequireString("type");
         _ = rule.FindBoolean("disabled");
-        foreach (var field in (string[])["doc", "type", "expr", "onSuccess", "onFailure"])
+        foreach (var field in (string[])["doc", "expr", "onSuccess", "onFailure"])
             _ = rule.FindString(field);
         RequireChoice(rule, "kind", "TRANSFORM", "CONDITION");
 
         // Clients skip a rule whose mode belongs to another phase.
         string[] modes = phase == "migrationRules" ? ["UPGRADE", "DOWNGRADE", "UPDOWN"] : ["WRITE", "READ", "WRITEREAD"];
-        if (!modes.Contains(rule.FindString("mode") ?? "WRITEREAD"))
+        if (!modes.Contains(rule.FindString("mode") ?? DataContract.DefaultRuleMode))
             throw new JsonException($"The 'mode' of a rule in '{phase}' must be one of {string.Join(", ", modes)}.");
         RequireScalars("tags", Items(rule, "tags"));
         RequireScalars("params", Values(rule, "params"));

@@ -14,10 +14,10 @@ internal static class Deletion
         if (version.IsDeleted != isPermanent)
             throw isPermanent ? RegistryException.VersionNotSoftDeleted(subject, version.Version) : RegistryException.VersionSoftDeleted(subject, number);
         RequireUnreferenced(version, state.Schemas.Referrers(version, includeDeleted: isPermanent));
-        if (isPermanent)
-            return new(version.Version, [SchemaRecord.Remove(version)]) { Reservation = state.Reserve(version.Context, version.Id) };
-        var isLast = state.Schemas.Versions(subject, includeDeleted: false).Count == 1;
-        return new(version.Version, [SchemaRecord.Put(version with { IsDeleted = true }), .. isLast ? RemoveSettings(state, subject, isPermanent) : []]);
+        var settings = state.Schemas.Versions(subject, includeDeleted: isPermanent).Count == 1 ? RemoveSettings(state, subject, isPermanent) : [];
+        return isPermanent
+            ? new(version.Version, [SchemaRecord.Remove(version), .. settings]) { Reservation = state.Reserve(version.Context, version.Id) }
+            : new(version.Version, [SchemaRecord.Put(version with { IsDeleted = true }), .. settings]);
     }
 
     public static Change<List<int>> OfSubject(RegistryState state, string subject, bool isPermanent)

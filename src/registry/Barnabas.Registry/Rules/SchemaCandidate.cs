@@ -33,6 +33,7 @@ internal sealed class SchemaCandidate
     private readonly SchemaTable _table;
     private readonly SchemaContent _given;
     private readonly (DataContract Given, DataContract Merged) _comparable;
+    private readonly Dictionary<DataContract, DataContract> _comparableForms = [];
     private readonly bool _normalize;
     private readonly bool _validateDefaults;
 
@@ -48,10 +49,8 @@ internal sealed class SchemaCandidate
         if (content.IsEmpty)
             content = latest is not null && content.Contract != default ? latest with { Contract = content.Contract } : throw RegistryException.EmptySchema();
         _given = _table.PinReferences(Context, content);
-        Contract =
-            state.ModeOf(request.Subject) == Modes.Import
-                ? content.Contract
-                : Config.Defaults.Merge(content.Contract.Or(latest?.Contract ?? default)).Merge(Config.Overrides).WithRuleDefaults();
+        var merged = Config.Defaults.Merge(content.Contract.Or(latest?.Contract ?? default)).Merge(Config.Overrides);
+        Contract = (state.ModeOf(request.Subject) == Modes.Import ? content.Contract : merged).WithRuleDefaults();
         _comparable = (_given.Contract.ToComparable(), Contract.ToComparable());
     }
 
@@ -92,7 +91,7 @@ internal sealed class SchemaCandidate
 
     /// <summary>Finds the newest version that matches the request, and has the rules and tags that a new version would get.</summary>
     public SchemaVersion? FindSufficient(List<SchemaVersion> versions) =>
-        Find(versions, stored => MatchesRequest(stored) && stored.ToComparable().HasSameRulesAndTags(_comparable.Merged), _normalize || IsDescriptor);
+        Find(versions, stored => MatchesRequest(stored) && ToComparable(stored).HasSameRulesAndTags(_comparable.Merged), _normalize || IsDescriptor);
 
     /// <summary>Like <see cref="FindSame"/>, but falls back to other spellings, and to versions with metadata or rules that the request omits.</summary>
     public SchemaVersion? FindEquivalent(List<SchemaVersion> versions) =>
@@ -103,14 +102,17 @@ internal sealed class SchemaCandidate
 
     private static ParsedSchema Inline(ParsedSchema schema) => SchemaParser.Parse(schema.Type, schema.Format("resolved"), [], validate: false);
 
+    private DataContract ToComparable(DataContract stored) =>
+        _comparableForms.TryGetValue(stored, out var known) ? known : _comparableForms[stored] = stored.ToComparable();
+
     // The version property differs in each version, so it is compared only if the request specifies a number.
     private bool HasVersion(DataContract stored) => _given.Contract.Version is not { } number || number == stored.Version;
 
-    private bool EqualsRequest(DataContract stored) => HasVersion(stored) && stored.ToComparable() == _comparable.Given;
+    private bool EqualsRequest(DataContract stored) => HasVersion(stored) && ToComparable(stored) == _comparable.Given;
 
     private bool MatchesRequest(DataContract stored)
     {
-        var (given, merged, actual) = (_comparable.Given, _comparable.Merged, stored.ToComparable());
+        var (given, merged, actual) = (_comparable.Given, _comparable.Merged, ToComparable(stored));
 
         // Metadata with only the version property was empty before a rollback.
         if (stored.Version is not null && given.Metadata == "{}")

@@ -5,16 +5,18 @@ namespace Barnabas.Registry.Rules;
 /// <summary>Decides changes of a scope's configuration and mode. A delete returns the previous value. No I/O.</summary>
 internal static class SettingChanges
 {
-    public static Change<SubjectConfig> UpdateConfig(RegistryState state, string scope, SubjectConfig update)
+    public static Change<SubjectConfig> UpdateConfig(RegistryState state, string scope, SubjectConfig update, List<string> cleared)
     {
-        if (update == new SubjectConfig() || (update.Level is { } level && !SubjectConfig.Levels.Contains(level)))
+        if ((update == new SubjectConfig() && cleared is []) || (update.Level is { } level && !SubjectConfig.Levels.Contains(level)))
             throw RegistryException.InvalidConfig($"Invalid compatibility level. Set 'compatibility' to one of {string.Join(", ", SubjectConfig.Levels)}.");
         if (update.Policy is not (null or "STRICT" or "LENIENT"))
             throw RegistryException.InvalidConfig("Invalid compatibility policy. Valid values are STRICT and LENIENT.");
         SubjectNames.Validate(scope);
         state.RequireWritable(scope);
         var old = state.OwnConfig(scope);
-        return new(update, update.Or(old) == old ? [] : [new ConfigRecord(scope, update.Or(old))]);
+        var merged = update.Or(old?.Without(cleared));
+        var stored = merged == new SubjectConfig() ? null : merged;
+        return new(update, stored == old ? [] : [new ConfigRecord(scope, stored)]);
     }
 
     public static Change<SubjectConfig> DeleteConfig(RegistryState state, string scope)

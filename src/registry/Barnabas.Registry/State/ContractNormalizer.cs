@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using static Barnabas.Registry.State.DataContract;
 
 namespace Barnabas.Registry.State;
 
@@ -13,7 +14,7 @@ internal static class ContractNormalizer
         {
             JsonObject fields => new JsonObject(
                 from field in fields
-                where !isRule || (field.Key, field.Value?.ToString()) is not (("disabled", "false") or ("kind", "TRANSFORM") or ("mode", "WRITEREAD"))
+                where !isRule || (field.Key, field.Value?.ToString()) is not (("disabled", "false") or ("kind", DefaultRuleKind) or ("mode", DefaultRuleMode))
                 select KeyValuePair.Create(field.Key, Normalize(field.Value, isRule: false))
             ),
             JsonArray set when set.All(item => item is JsonValue) => new JsonArray([

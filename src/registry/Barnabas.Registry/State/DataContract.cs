@@ -8,6 +8,9 @@ namespace Barnabas.Registry.State;
 /// <summary>A schema's metadata and rules, as JSON with sorted keys. The registry stores and merges them; clients execute the rules.</summary>
 internal readonly record struct DataContract(string? Metadata, string? RuleSet)
 {
+    public const string DefaultRuleKind = "TRANSFORM";
+    public const string DefaultRuleMode = "WRITEREAD";
+
     private const string VersionProperty = "confluent:version";
 
     /// <summary>The version that the metadata specifies. The value 0 requests the next version, and is returned as null.</summary>
@@ -56,8 +59,8 @@ internal readonly record struct DataContract(string? Metadata, string? RuleSet)
         var phases = JsonNode.Parse(RuleSet)!.AsObject();
         foreach (var rule in phases.Select(phase => phase.Value).OfType<JsonArray>().SelectMany(rules => rules.OfType<JsonObject>()))
         {
-            rule["kind"] ??= "TRANSFORM";
-            rule["mode"] ??= "WRITEREAD";
+            rule["kind"] ??= DefaultRuleKind;
+            rule["mode"] ??= DefaultRuleMode;
         }
         return this with { RuleSet = Canonicalize(JsonElement.Parse(phases.ToJsonString())) };
     }

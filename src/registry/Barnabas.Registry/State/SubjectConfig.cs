@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 
 namespace Barnabas.Registry.State;
 
@@ -55,6 +56,15 @@ internal sealed record SubjectConfig
         json.WriteUnlessNull("compatibilityGroup", Group);
         Defaults.Write(json, "defaultMetadata", "defaultRuleSet");
         Overrides.Write(json, "overrideMetadata", "overrideRuleSet");
+    }
+
+    /// <summary>Removes the fields with the given stored names, so that they are inherited again.</summary>
+    public SubjectConfig Without(IEnumerable<string> fields)
+    {
+        var stored = JsonNode.Parse(JsonText.Object(json => Write(json, StoredLevelField)))!.AsObject();
+        foreach (var name in fields)
+            stored.Remove(name);
+        return Read(JsonElement.Parse(stored.ToJsonString()), StoredLevelField);
     }
 
     public SubjectConfig Or(SubjectConfig? fallback) =>
