@@ -7,16 +7,20 @@ internal sealed class JsonArrayRules(JsonCompatibility comparison, JsonSchemaPar
 {
     private int TupleLength => Math.Max(reader.TupleItems.Count, writer.TupleItems.Count);
 
+    private JsonSchemaPart? ReadRest => JsonShapes.RemainingItemsOf(reader);
+
+    private JsonSchemaPart? WrittenRest => JsonShapes.RemainingItemsOf(writer);
+
     public IEnumerable<JsonProblem> Check() => Enumerable.Range(0, TupleLength).SelectMany(CheckPosition).Concat(CheckRemaining()).Concat(CheckUniqueness());
 
     private JsonProblem[] CheckPosition(int index)
     {
         var (read, written) = (reader.TupleItems.ElementAtOrDefault(index), writer.TupleItems.ElementAtOrDefault(index));
         var location = at.Enter("items").Enter($"{index}");
-        var problems = comparison.Compare(read ?? reader.RemainingItems, written ?? writer.RemainingItems, location);
+        var problems = comparison.Compare(read ?? ReadRest, written ?? WrittenRest, location);
         if (problems.Length == 0 || (read is not null && written is not null))
             return problems;
-        var rule = (read, (read is null ? reader : writer).RemainingItems) switch
+        var rule = (read, read is null ? ReadRest : WrittenRest) switch
         {
             (null, { IsFalse: true }) => "ITEM_REMOVED_FROM_CLOSED_CONTENT_MODEL",
             (null, _) => "ITEM_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL",
@@ -28,7 +32,7 @@ internal sealed class JsonArrayRules(JsonCompatibility comparison, JsonSchemaPar
 
     private JsonProblem[] CheckRemaining()
     {
-        var (read, written, location) = (reader.RemainingItems, writer.RemainingItems, at.Enter(TupleLength == 0 ? "items" : "additionalItems"));
+        var (read, written, location) = (ReadRest, WrittenRest, at.Enter(TupleLength == 0 ? "items" : "additionalItems"));
         var problems = comparison.Compare(read, written, location);
         if (problems.Length == 0 || TupleLength == 0 || (read is { IsObject: true } && written is { IsObject: true }))
             return problems;

@@ -12,6 +12,8 @@ internal sealed class JsonCombinationRules(JsonCompatibility comparison, JsonSha
 
     public JsonProblem[] Check()
     {
+        if (IsProduct && writer.Branches is [var only] && reader.Branches.All(branch => comparison.Compare(branch, only, at).Length == 0))
+            return [];
         if (writer.Branches is [var onlyWritten] && !(reader.IsUnion && onlyWritten.IsUnion))
             return comparison.Compare(reader, onlyWritten, at);
         if (reader.Branches is [var onlyRead] && (!writer.IsUnion || reader.Kind == "allOf"))

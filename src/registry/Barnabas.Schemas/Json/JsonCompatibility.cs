@@ -74,7 +74,10 @@ internal sealed class JsonCompatibility
         return (reader.Kind, writer.Kind) switch
         {
             ("object", "object") => values.CheckSize("Properties").Concat(new JsonObjectRules(this, reader.Schema, writer.Schema, at).Check()),
-            ("array", "array") => values.CheckSize("Items").Concat(new JsonArrayRules(this, reader.Schema, writer.Schema, at).Check()),
+            ("array", "array") => values
+                .CheckSize("Items")
+                .Concat(values.CheckSize("Contains"))
+                .Concat(new JsonArrayRules(this, reader.Schema, writer.Schema, at).Check()),
             ("string", "string") => values.CheckSize("Length").Concat(values.CheckPattern()),
             ("integer", "number") => [TypeProblem("TYPE_NARROWED", reader, writer, at)],
             ("integer" or "number", "integer" or "number") => values.CheckNumber(),

@@ -83,7 +83,7 @@ internal sealed class JsonObjectRules(JsonCompatibility comparison, JsonSchemaPa
 
     private JsonProblem[] CheckAdditional()
     {
-        var (read, written, location) = (reader["additionalProperties"], writer["additionalProperties"], at.Enter("additionalProperties"));
+        var (read, written, location) = (JsonShapes.RemainingPropertiesOf(reader), JsonShapes.RemainingPropertiesOf(writer), at.Enter("additionalProperties"));
         var problems = comparison.Compare(read, written, location);
         if (problems.Length == 0 || (read is { IsObject: true } && written is { IsObject: true }))
             return problems;
@@ -112,5 +112,5 @@ internal sealed class JsonObjectRules(JsonCompatibility comparison, JsonSchemaPa
     private static bool IsRequired(JsonSchemaPart schema, string name) => schema["required"]?.Names.Contains(name) == true;
 
     private static bool IsOpen(JsonSchemaPart schema) =>
-        schema["additionalProperties"] is null or { IsTrue: true } && schema.MembersOf("patternProperties").Count == 0;
+        JsonShapes.RemainingPropertiesOf(schema) is null or { IsTrue: true } && schema.MembersOf("patternProperties").Count == 0;
 }

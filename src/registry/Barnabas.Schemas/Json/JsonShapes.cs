@@ -32,13 +32,18 @@ internal sealed class JsonShapes(JsonSchemaSet schemas, WorkBudget budget)
     private readonly JsonShape _any = new(JsonShape.Any, schemas.Root, []);
     private TimeSpan _patternTime;
 
+    public static JsonSchemaPart? RemainingPropertiesOf(JsonSchemaPart schema) =>
+        schema["additionalProperties"] ?? FindAfterDraft7(schema, "unevaluatedProperties");
+
+    public static JsonSchemaPart? RemainingItemsOf(JsonSchemaPart schema) => schema.RemainingItems ?? FindAfterDraft7(schema, "unevaluatedItems");
+
     /// <summary>Returns the shape of a subschema. An absent subschema accepts any value.</summary>
     public JsonShape Of(JsonSchemaPart? schema) => schema is null ? _any : Of(schema, 0);
 
     /// <summary>Returns the schema that an object applies to a property which it does not declare, or null if there is none.</summary>
     public JsonSchemaPart? FindUndeclared(JsonSchemaPart schema, string name) =>
         schema.MembersOf("patternProperties").FirstOrDefault(pattern => schemas.Patterns.IsMatch(pattern.Key, name, ref _patternTime)).Value
-        ?? schema["additionalProperties"];
+        ?? RemainingPropertiesOf(schema);
 
     private JsonShape Of(JsonSchemaPart schema, int depth)
     {
@@ -74,6 +79,9 @@ internal sealed class JsonShapes(JsonSchemaSet schemas, WorkBudget budget)
                 yield return new(keyword, schema, []);
         }
     }
+
+    private static JsonSchemaPart? FindAfterDraft7(JsonSchemaPart schema, string keyword) =>
+        schema.Resource.Draft == JsonSchemaDraft.UpToDraft7 ? null : schema[keyword];
 
     private static JsonShape OfType(string type, JsonSchemaPart schema) =>
         type is "null" or "boolean" or "integer" or "number" or "string" or "array" or "object"

@@ -52,7 +52,7 @@ internal sealed class ProtobufCompatibility(ProtoFile readerFile, ProtoFile writ
     {
         if (CompareTypes(reader, writer) is { } rule)
             Report(rule, reader, $"has the type {Difference(TypeOf(reader), TypeOf(writer))}");
-        else if (reader.IsNumeric && LabelOf(reader) != LabelOf(writer))
+        else if (reader.IsNumeric && LabelOf(reader) != LabelOf(writer) && !(reader.IsRepeated && writer.Label is null))
             Report("FIELD_NUMERIC_LABEL_CHANGED", reader, $"is {Difference(LabelOf(reader), LabelOf(writer))}");
     }
 
@@ -75,14 +75,21 @@ internal sealed class ProtobufCompatibility(ProtoFile readerFile, ProtoFile writ
 
     private void CompareOneofs(ProtoMessage reader, ProtoMessage writer)
     {
+        // A oneof that still exists, even under another name, would look unset if the writer chose a member that the reader lacks.
+        var readerOneofs = reader.Oneofs.Select(oneof => oneof.Name).ToHashSet();
+        foreach (var oneof in writer.Oneofs)
+        {
+            if (!readerOneofs.Contains(oneof.Name) && oneof.Fields.All(field => reader.FindField(field.Number)?.Oneof is null))
+                continue;
+            foreach (var removed in oneof.Fields.Where(field => reader.FindField(field.Number) is null))
+                Report("ONEOF_FIELD_REMOVED", removed, $"is missing from the oneof '{oneof.Name}' in the reader's schema");
+        }
         var writerOneofs = writer.Oneofs.ToDictionary(oneof => oneof.Name);
         foreach (var oneof in reader.Oneofs)
         {
             var existing = oneof.Fields.Select(field => writer.FindField(field.Number)).OfType<ProtoField>().ToList();
             if (writerOneofs.TryGetValue(oneof.Name, out var written))
             {
-                foreach (var removed in written.Fields.Where(field => reader.FindField(field.Number)?.Oneof != oneof))
-                    Report("ONEOF_FIELD_REMOVED", removed, $"is missing from the oneof '{oneof.Name}' in the reader's schema");
                 foreach (var moved in existing.Where(field => field.Oneof != written))
                     Report("FIELD_MOVED_TO_EXISTING_ONEOF", moved, $"is in the existing oneof '{oneof.Name}' only in the reader's schema");
             }

@@ -6,6 +6,8 @@ public sealed class JsonCompatibilityTests
 {
     private const string Text = "{'type':'string'}";
     private const string Closed = "'additionalProperties':false";
+    private const string Modern = "'$schema':'https://json-schema.org/draft/2020-12/schema'";
+    private const string Sealed = $"{Modern},'type':'object','unevaluatedProperties':false";
     private const string Note = $"'properties':{{'note':{Text}}}";
 
     [Theory]
@@ -37,6 +39,10 @@ public sealed class JsonCompatibilityTests
     [InlineData($"{{'items':[{Text}]}}", $"{{'items':[{Text}],'additionalItems':false}}", "ADDITIONAL_ITEMS_REMOVED")]
     [InlineData("{'type':'array'}", "{'uniqueItems':true}", "UNIQUE_ITEMS_ADDED")]
     [InlineData("{'items':{'$ref':'#'}}", "{'items':{'$ref':'#'},'maxItems':2}", "MAX_ITEMS_ADDED")]
+    [InlineData($"{{{Modern},'contains':{Text},'maxContains':5}}", $"{{{Modern},'contains':{Text},'maxContains':4}}", "MAX_CONTAINS_DECREASED")]
+    [InlineData($"{{{Sealed},{Note}}}", $"{{{Sealed}}}", "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL")]
+    [InlineData($"{{{Modern},'prefixItems':[{Text}]}}", $"{{{Modern},'prefixItems':[{Text}],'unevaluatedItems':false}}", "ADDITIONAL_ITEMS_REMOVED")]
+    [InlineData("{'allOf':[{'minimum':1},{'maximum':9}]}", "{'allOf':[{'minimum':2,'maximum':8}]}", "TYPE_CHANGED")]
     public void Wider_schema_reads_the_narrower_one_but_not_the_reverse(string wide, string narrow, string rules)
     {
         Assert.Equal("", Rules(wide, narrow, lenient: false));

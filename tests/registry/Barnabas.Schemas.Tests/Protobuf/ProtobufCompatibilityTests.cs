@@ -25,6 +25,8 @@ public sealed class ProtobufCompatibilityTests
     [InlineData("oneof k { int32 a = 1; int32 b = 2; }", "oneof k { int32 a = 1; }", "ONEOF_FIELD_REMOVED #/M/2")]
     [InlineData("oneof k { int32 a = 1; } int32 b = 2;", "oneof k { int32 a = 1; int32 b = 2; }", "FIELD_MOVED_TO_EXISTING_ONEOF #/M/2")]
     [InlineData("int32 a = 1; int32 b = 2;", "oneof k { int32 a = 1; int32 b = 2; }", "MULTIPLE_FIELDS_MOVED_TO_ONEOF #/M/k")]
+    [InlineData("oneof pay { string card = 3; bool cash = 7; }", "oneof method { bool cash = 7; }", "ONEOF_FIELD_REMOVED #/M/3")]
+    [InlineData("oneof pay { string card = 3; bool cash = 7; }", "string card = 3; oneof pay { bool cash = 7; }", "")]
     public void Change_violates_the_expected_rule(string writer, string reader, string expected)
     {
         var written = Parse($"message M {{ {writer} }}");
@@ -53,6 +55,10 @@ public sealed class ProtobufCompatibilityTests
         static ParsedSchema Order(string type) =>
             Proto3("import 'm'; message Order { Money total = 1; }", new ResolvedReference("m", $"message Money {{ {type} cents = 1; }}"));
     }
+
+    [Fact]
+    public void Number_without_a_label_may_become_repeated() =>
+        Assert.Empty(Proto3("message M { repeated double t = 1; }").CheckCanRead(Proto3("message M { double t = 1; }"), lenient: false));
 
     [Fact]
     public void Long_chain_of_messages_is_compared_without_recursion()
