@@ -37,7 +37,7 @@ internal abstract class ParsedSchema
 /// <summary>The JSON representation of a record.</summary>
 internal enum JsonStyle
 {
-    /// <summary>The format's own JSON encoding, as in Confluent's console tools.</summary>
+    /// <summary>The format's own JSON encoding.</summary>
     Standard,
 
     /// <summary>Only Avro unions of several records are wrapped, logical types are readable, and Protobuf's default values are included.</summary>

@@ -61,8 +61,10 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     public override string DecodeToJson(ReadOnlyMemory<byte> payload, JsonStyle style) => ToJson(Decode(payload.Span), style);
 
-    public string ToJson(DynamicMessage message, JsonStyle style) =>
-        SchemaJson.Print(json => new ProtoJsonWriter(json, _symbols, includeDefaults: style == JsonStyle.Readable).WriteMessage(message, depth: 1));
+    public string ToJson(DynamicMessage message, JsonStyle style, bool useDeclaredNames = false) =>
+        SchemaJson.Print(json =>
+            new ProtoJsonWriter(json, _symbols, includeDefaults: style == JsonStyle.Readable, useDeclaredNames).WriteMessage(message, depth: 1)
+        );
 
     public override byte[] EncodeFromJson(string json, JsonStyle style, string? messageName)
     {

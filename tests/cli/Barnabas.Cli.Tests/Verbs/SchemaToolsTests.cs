@@ -53,7 +53,7 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
         const string Own = "message A { int32 id = 1; }";
         await ProduceAsync("protobuf", "reordered", "{}", Header + "message B { int64 id = 1; }" + Own);
         await ProduceAsync("protobuf", "reordered", "{\"id\":1}", Header + Own, "auto.register=false", "use.latest.version=true");
-        Assert.Equal("{}\n{\"id\":1}\n", (await ConsumeAsync("protobuf", "reordered", 2)).Out);
+        Assert.Equal("{\"id\":\"0\"}\n{\"id\":1}\n", (await ConsumeAsync("protobuf", "reordered", 2)).Out);
     }
 
     [Fact]
@@ -92,6 +92,8 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
     [InlineData("Failed to load the value schema", "value.schema={")]
     [InlineData("Cannot read value.schema.file", "value.schema.file=missing.avsc")]
     [InlineData("value.refs must be", Numbers, "value.refs={}")]
+    [InlineData("value.rule.set is not supported", Numbers, "value.rule.set={}")]
+    [InlineData("value.metadata is not supported", Numbers, "value.metadata={}")]
     public async Task An_invalid_property_gives_one_error(string expected, params string[] properties)
     {
         var run = await ProduceAsync("avro", "unused", "", properties);
@@ -107,6 +109,14 @@ public sealed class SchemaToolsTests(BrokerFixture broker, SchemaToolsTests.Regi
         var failed = await ConsumeAsync("avro", "outage", 2, options.Split(' '));
         Assert.Equal((1, ""), (failed.Status, failed.Out));
         Assert.Equal("1\n2\n", (await ConsumeAsync("avro", "outage", 2, "--group", "outage")).Out);
+    }
+
+    [Fact]
+    public async Task Protobuf_zero_values_are_printed_with_JSON_names_or_declared_names()
+    {
+        await ProduceAsync("protobuf", "zero", "{}", """value.schema=syntax = "proto3"; message A { int32 room_id = 1; }""");
+        Assert.Equal("{\"roomId\":0}\n", (await ConsumeAsync("protobuf", "zero", 1)).Out);
+        Assert.Equal("{\"room_id\":0}\n", (await ConsumeAsync("protobuf", "zero", 1, "--property", "preserve.json.field.name=true")).Out);
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Barnabas.Schemas.Protobuf;
 
 /// <summary>Writes one message in the proto3 JSON mapping.</summary>
-internal sealed class ProtoJsonWriter(Utf8JsonWriter json, SymbolTable symbols, bool includeDefaults)
+internal sealed class ProtoJsonWriter(Utf8JsonWriter json, SymbolTable symbols, bool includeDefaults, bool useDeclaredNames)
 {
     private readonly WireDecoder _anyDecoder = new(symbols);
 
@@ -45,12 +45,12 @@ internal sealed class ProtoJsonWriter(Utf8JsonWriter json, SymbolTable symbols, 
         }
     }
 
-    private static string NameOf(ProtoField field, ProtoMessage type)
+    private string NameOf(ProtoField field, ProtoMessage type)
     {
         if (field.Extendee is not null)
             return $"[{field.FullName}]";
         // Fields such as user_id and userId have the same JSON name.
-        return type.FindField(field.JsonName) == field ? field.JsonName : field.Name;
+        return !useDeclaredNames && type.FindField(field.JsonName) == field ? field.JsonName : field.Name;
     }
 
     private void WriteAny(string url, byte[] payload, int depth)

@@ -4,6 +4,7 @@ using Barnabas.Cli.Verbs.Clients.ConsoleConsumer.Formatting;
 using Barnabas.Client.Serialization;
 using Barnabas.SchemaRegistry;
 using Barnabas.Schemas;
+using Barnabas.Schemas.Protobuf;
 
 namespace Barnabas.Cli.Verbs.Clients.SchemaTools;
 
@@ -13,6 +14,7 @@ internal sealed class SchemaFieldDecoder(ToolProperties properties, Cancellation
     private const int SchemaNotFound = 40403;
 
     private readonly bool _printsIds = properties.Flag("print.schema.ids", false);
+    private readonly bool _usesDeclaredNames = properties.Flag("preserve.json.field.name", false);
     private readonly string _idSeparator = properties.Text("schema.id.separator") ?? "\t";
     private readonly string _nullLiteral = properties.Text("null.literal") ?? "null";
     private readonly RegistryCodec _codec = new(SchemaTool.CreateClient(properties));
@@ -35,7 +37,10 @@ internal sealed class SchemaFieldDecoder(ToolProperties properties, Cancellation
         try
         {
             var schema = _codec.GetAsync(id, $"{record.Partition.Topic}-{part}", stop).GetAwaiter().GetResult().Schema;
-            return Format(schema.DecodeToJson(payload, JsonStyle.Standard), id.ToString());
+            var json = schema is ProtobufSchema protobuf
+                ? protobuf.ToJson(protobuf.Decode(payload.Span), JsonStyle.Readable, _usesDeclaredNames)
+                : schema.DecodeToJson(payload, JsonStyle.Standard);
+            return Format(json, id.ToString());
         }
         catch (SchemaRegistryException error) when (error.RegistryErrorCode == SchemaNotFound)
         {

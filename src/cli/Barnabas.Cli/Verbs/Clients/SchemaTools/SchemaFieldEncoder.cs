@@ -29,6 +29,11 @@ internal sealed class SchemaFieldEncoder
     public SchemaFieldEncoder(RegistryCodec codec, SchemaType type, string topic, bool isKey, ToolProperties properties)
     {
         (_part, _topic) = (isKey ? "key" : "value", topic);
+        foreach (var name in (string[])[$"{_part}.rule.set", $"{_part}.metadata", "use.latest.with.metadata", "rule.executors"])
+        {
+            if (!string.IsNullOrWhiteSpace(properties.Text(name)))
+                throw new VerbException($"The property {name} is not supported, because this tool does not execute data rules such as field encryption");
+        }
         _serializer = isKey && properties.Text("key.serializer") is { } serializer ? FindSerializer(serializer) : null;
         _messageName = type == SchemaType.Protobuf ? properties.Text($"{_part}.schema.full.name") : null;
         _definition = ReadDefinition(type, properties);
