@@ -195,7 +195,10 @@ public sealed class SchemaRegistryClient : IDisposable
     }
 
     private static bool HasRules(SchemaMessage message) =>
-        message.RuleSet?.Values.Any(rules => rules.ValueKind == JsonValueKind.Array && rules.GetArrayLength() > 0) == true;
+        message.RuleSet?.Values.Any(rules => rules.ValueKind == JsonValueKind.Array && !rules.EnumerateArray().All(IsDisabled)) == true;
+
+    private static bool IsDisabled(JsonElement rule) =>
+        rule.ValueKind == JsonValueKind.Object && rule.TryGetProperty("disabled", out var flag) && flag.ValueKind == JsonValueKind.True;
 
     private static SchemaRegistryException Incomplete(string field) => new($"The schema registry response has no field '{field}'.", HttpStatusCode.OK, 0);
 }

@@ -65,13 +65,7 @@ internal sealed record SchemaSelector(RegistryCodec Codec, SchemaType Type, bool
     {
         var subject = SubjectOf(topic, () => own.Value);
         if (UsesOwnSchema)
-        {
-            var definition = new SchemaDefinition(own.Value.CanonicalText, Type) { References = references };
-            var ownId = AutoRegisters
-                ? await Codec.Client.RegisterAsync(subject, definition, Normalizes, cancellationToken)
-                : (await Codec.Client.FindAsync(subject, definition, Normalizes, cancellationToken)).Id;
-            return RequireWritable(await ReadBackAsync(ownId, subject, cancellationToken));
-        }
+            return await ResolveAsync(subject, new(own.Value.CanonicalText, Type) { References = references }, cancellationToken);
 
         var selected = RequireWritable(
             await (Id is { } id ? Codec.GetAsync(new(id), subject, cancellationToken) : Codec.GetVersionAsync(subject, null, cancellationToken))
@@ -83,6 +77,15 @@ internal sealed record SchemaSelector(RegistryCodec Codec, SchemaType Type, bool
                 + string.Join("; ", problems.Take(MaxReportedIncompatibilities).Select(problem => problem.Description.TrimEnd('.')))
                 + $". Set {(Id is null ? "latest" : "id")}.compatibility.strict=false to skip this check."
         );
+    }
+
+    /// <summary>Registers or looks up a record's own schema. Throws the same exceptions as <see cref="SelectAsync"/>.</summary>
+    public async Task<ResolvedSchema> ResolveAsync(string subject, SchemaDefinition definition, CancellationToken cancellationToken)
+    {
+        var id = AutoRegisters
+            ? await Codec.Client.RegisterAsync(subject, definition, Normalizes, cancellationToken)
+            : (await Codec.Client.FindAsync(subject, definition, Normalizes, cancellationToken)).Id;
+        return RequireWritable(await ReadBackAsync(id, subject, cancellationToken));
     }
 
     /// <summary>Looks up a schema's version in the topic's subject, even if it is soft-deleted. Returns null if the strategy gives no subject.</summary>

@@ -45,7 +45,7 @@ public sealed class AvroPipelineProcessTests(MongoServer mongo, PostgreSql postg
         await registry.EndAsync();
         await PostgreSql.ExecuteAsync(connection, "alter table orders add note text; insert into orders (item, price, note) values ('new', 1, 'gift')");
         await worker.AwaitAsync("the source waits for the registry", async () =>
-            $"{await worker.TryGetAsync("/connectors/table/status")}".Contains("Cannot register")
+            $"{await worker.TryGetAsync("/connectors/table/status")}".Contains("cannot be reached")
         );
         using var restarted = StartRegistry();
         await AwaitRowsAsync(3);
@@ -63,6 +63,8 @@ public sealed class AvroPipelineProcessTests(MongoServer mongo, PostgreSql postg
         var options = $"--bootstrap-server {broker.Bootstrap} --topic orders --partition 0 --offset 2 --max-messages 1 --property schema.registry.url={url}";
         var printed = await Distribution.Barnabas.RunAsync("kafka-avro-console-consumer", options.Split(' '));
         Assert.Equal("gift", (string?)JsonNode.Parse(printed.EnsureSuccess().Output)!["note"]!["string"]);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Assert.Contains("\"scale\":2,\"precision\":8", await http.GetStringAsync(new Uri($"{url}/subjects/orders-value/versions/latest/schema")));
 
         PrintingProcess StartRegistry() => new("env", $"LOG_DIR={folder.Path}", Distribution.Barnabas.Tool("schema-registry-start"), properties);
 

@@ -23,6 +23,7 @@ public sealed class Schema : IEquatable<Schema>
         Fields = [.. builder.Fields];
         KeySchema = builder.KeySchema;
         ValueSchema = builder.ValueSchema;
+        Precision = builder.Precision;
         foreach (var field in Fields)
             _fieldsByName.Add(field.Name, field);
         _hash = HashOf();
@@ -112,6 +113,12 @@ public sealed class Schema : IEquatable<Schema>
     /// <summary>Bytes or null.</summary>
     public static Schema OptionalBytes { get; } = SchemaBuilder.OfType(SchemaType.Bytes).Optional().Build();
 
+    /// <summary>
+    /// The precision of a decimal's source column, for the schema registry converters. It is not a parameter, because JsonConverter writes parameters into each
+    /// key, so a new one would move existing keys to other partitions.
+    /// </summary>
+    internal int? Precision { get; }
+
     /// <summary>Returns the field with the given name, or null.</summary>
     public Field? Field(string name) => _fieldsByName.GetValueOrDefault(name);
 
@@ -126,6 +133,7 @@ public sealed class Schema : IEquatable<Schema>
             && Version == other.Version
             && Name == other.Name
             && Doc == other.Doc
+            && Precision == other.Precision
             && ConnectValues.AreEqual(DefaultValue, other.DefaultValue)
             && Equals(KeySchema, other.KeySchema)
             && Equals(ValueSchema, other.ValueSchema)

@@ -21,6 +21,8 @@ public sealed class SchemaBuilder
 
     internal Dictionary<string, string>? Parameters { get; private set; }
 
+    internal int? Precision { get; set; }
+
     internal List<Field> Fields { get; } = [];
 
     internal Schema? KeySchema { get; private init; }
@@ -49,6 +51,7 @@ public sealed class SchemaBuilder
         builder.Name = schema.Name;
         builder.Version = schema.Version;
         builder.Doc = schema.Doc;
+        builder.Precision = schema.Precision;
         builder.Parameters = schema.Parameters.Count == 0 ? null : new Dictionary<string, string>(schema.Parameters);
         return builder;
     }

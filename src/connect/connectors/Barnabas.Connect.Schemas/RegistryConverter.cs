@@ -114,7 +114,7 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
     public void Dispose() => _selector?.Codec.Client.Dispose();
 
     /// <summary>Translates a Connect schema, which is null for schemaless data, to the text of a schema without references.</summary>
-    protected abstract string DeriveSchema(Schema? schema);
+    protected abstract string DeriveSchema(Schema? schema, ColumnDetails details);
 
     /// <summary>Returns the record's Protobuf message in the derived schema, or null if it is the first one.</summary>
     protected virtual string? MessageNameOf(Schema? schema) => null;
@@ -142,12 +142,22 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
         try
         {
             var selector = _selector with { MessageName = MessageNameOf(schema) };
-            return await selector.SelectAsync(topic, new(() => SchemaParser.Parse(type, DeriveSchema(schema), [], validate: true)), [], cancellationToken);
+            var own = new Lazy<ParsedSchema>(() => Derive(ColumnDetails.All));
+            if (!selector.UsesOwnSchema)
+                return await selector.SelectAsync(topic, own, [], cancellationToken);
+
+            // A value gets a new version for more details if it can. A key must keep its ID.
+            var alternatives = selector.IsKey || !selector.AutoRegisters ? ColumnDetails.Reduced.Select(Derive) : [];
+            var subject = selector.SubjectOf(topic, () => own.Value);
+            var definition = await new EquivalentSchemas(selector.Codec.Client, subject).ChooseAsync(own.Value, alternatives, cancellationToken);
+            return await selector.ResolveAsync(subject, definition, cancellationToken);
         }
         catch (Exception error) when (error is not DataException && !cancellationToken.IsCancellationRequested)
         {
             throw RegistryFailures.Translate(error, _selector.UsesOwnSchema);
         }
+
+        ParsedSchema Derive(ColumnDetails details) => SchemaParser.Parse(type, DeriveSchema(schema, details), [], validate: true);
     }
 
     private async Task<ResolvedSchema> FetchAsync(string topic, SchemaId id, CancellationToken cancellationToken)

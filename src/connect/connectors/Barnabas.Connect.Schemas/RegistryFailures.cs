@@ -10,6 +10,7 @@ namespace Barnabas.Connect.Schemas;
 internal static class RegistryFailures
 {
     private const int SubjectNotFound = 40401;
+    private const int VersionNotFound = 40402;
     private const int SchemaNotFound = 40403;
     private const int InvalidSchema = 42201;
 
@@ -29,7 +30,7 @@ internal static class RegistryFailures
     /// <summary>Whether the registry responded that it has no version for a schema, or does not let this client look it up.</summary>
     public static bool IsVersionUnavailable(SchemaRegistryException error) =>
         error
-            is { RegistryErrorCode: SubjectNotFound or SchemaNotFound }
+            is { RegistryErrorCode: SubjectNotFound or VersionNotFound or SchemaNotFound }
                 or { Status: HttpStatusCode.Forbidden or HttpStatusCode.MethodNotAllowed or HttpStatusCode.UnprocessableEntity };
 
     // Some reverse proxies return their own 404 while they have no backend.

@@ -49,7 +49,10 @@ internal static class NumericColumn
 
         if (scale > 0 && (mapping == NumericMapping.BestFitEagerDouble || (mapping == NumericMapping.BestFit && precision <= MaxIntegerDigits)))
             return Double(text);
-        return new(LogicalTypes.DecimalBuilder(scale), reader => Read(text(reader), value => Parse(value).WithScale(scale)));
+        var schema = LogicalTypes.DecimalBuilder(scale);
+        // Avro does not allow a scale above the precision.
+        schema.Precision = scale <= precision ? precision : null;
+        return new(schema, reader => Read(text(reader), value => Parse(value).WithScale(scale)));
     }
 
     private static ColumnType Whole(SchemaType type, Func<DbDataReader, string> text, Func<long, object> cast) =>

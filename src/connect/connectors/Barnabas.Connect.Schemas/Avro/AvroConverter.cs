@@ -22,15 +22,19 @@ internal sealed class AvroConverter() : RegistryConverter(SchemaRegistry.SchemaT
             .Unsupported("generalized.sum.type.support", "false")
             .Unsupported("specific.avro.reader", "false");
 
-    private ConfluentDialect Dialect =>
+    private ConfluentDialect Dialect => CreateDialect(ColumnDetails.All);
+
+    private ConfluentDialect CreateDialect(ColumnDetails details) =>
         new()
         {
+            Details = details,
             HasMetadata = Settings.GetBoolean("connect.meta.data"),
             IsEnhanced = Settings.GetBoolean("enhanced.avro.schema.support"),
             ScrubsNames = Settings.GetBoolean("scrub.invalid.names"),
         };
 
-    protected override string DeriveSchema(Schema? schema) => schema is null ? SchemalessAvro.SchemaText : ConnectToAvroSchema.Translate(schema, Dialect);
+    protected override string DeriveSchema(Schema? schema, ColumnDetails details) =>
+        schema is null ? SchemalessAvro.SchemaText : ConnectToAvroSchema.Translate(schema, CreateDialect(details));
 
     protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
     {

@@ -44,7 +44,7 @@ internal sealed class AvroToConnectSchema(ConfluentDialect dialect, bool replace
         {
             builder = LogicalTypes.DecimalBuilder(FindScale(type) ?? 0);
             if (Property(type, "precision").AsInt() is { } precision and not DefaultPrecision)
-                builder.Parameter(PrecisionParameter, precision.ToString(CultureInfo.InvariantCulture));
+                builder.Parameter(ColumnDetails.PrecisionParameter, precision.ToString(CultureInfo.InvariantCulture));
         }
 
         return type.Kind == AvroKind.Fixed ? builder.Parameter(FixedSizeParameter, type.Size.ToString(CultureInfo.InvariantCulture)) : builder;

@@ -15,12 +15,13 @@ internal sealed class ConfluentDialect : AvroDialect
     public const string RecordDocParameter = Prefix + "record.doc";
     public const string FieldDocPrefix = Prefix + "field.doc.";
     public const string FieldDefaultParameter = Prefix + "field.default";
-    public const string PrecisionParameter = "connect.decimal.precision";
     public const string FixedSizeParameter = "connect.fixed.size";
     public const string InternalTypeProperty = "connect.internal.type";
     public const int DefaultPrecision = 64;
 
     private const string Prefix = AvroSchemaWriter.DefaultNamespace + ".";
+
+    public required ColumnDetails Details { get; init; }
 
     public required bool HasMetadata { get; init; }
 
@@ -56,7 +57,8 @@ internal sealed class ConfluentDialect : AvroDialect
 
     public override bool IsAvroMap(Schema map) => map.KeySchema is { Type: SchemaType.String, IsOptional: false };
 
-    public override int PrecisionOf(Schema decimalSchema) => FindNumber(decimalSchema, PrecisionParameter) ?? DefaultPrecision;
+    public override int PrecisionOf(Schema decimalSchema) =>
+        int.TryParse(Details.PrecisionOf(decimalSchema), CultureInfo.InvariantCulture, out var precision) ? precision : DefaultPrecision;
 
     public override void ValidateDefault(Schema schema, object value)
     {

@@ -50,8 +50,8 @@ internal sealed class ConnectToAvroSchema(ConfluentDialect dialect) : AvroSchema
     protected override bool HaveSameDefinition(Schema first, Schema second) =>
         base.HaveSameDefinition(first, second) && (first.Type == SchemaType.Struct || TypeParameters(first).SequenceEqual(TypeParameters(second)));
 
-    private static IEnumerable<KeyValuePair<string, string>> TypeParameters(Schema schema) =>
-        schema.Parameters.Where(pair => pair.Key != FieldDefaultParameter);
+    private IEnumerable<KeyValuePair<string, string>> TypeParameters(Schema schema) =>
+        dialect.Details.ParametersOf(schema).Where(pair => pair.Key != FieldDefaultParameter);
 
     private JsonNode? EnumOrFixed(Schema schema)
     {

@@ -4,7 +4,7 @@ using Barnabas.Connect.Data;
 namespace Barnabas.Connect.Schemas.Json;
 
 /// <summary>Translates Connect schemas to JSON schemas with Confluent's annotations.</summary>
-internal sealed class ConnectToJsonSchema(JsonMappingOptions options)
+internal sealed class ConnectToJsonSchema(JsonMappingOptions options, ColumnDetails details)
 {
     public const string OneOfName = Prefix + "OneOf";
     public const string EnumParameter = Prefix + "Enum";
@@ -51,7 +51,7 @@ internal sealed class ConnectToJsonSchema(JsonMappingOptions options)
             .With("connect.index", index)
             .With("connect.version", schema.Version)
             .With("connect.type", connectType)
-            .With("connect.parameters", schema.Parameters.Where(pair => !pair.Key.StartsWith(Prefix, StringComparison.Ordinal)).ToAnnotation());
+            .With("connect.parameters", details.ParametersOf(schema).Where(pair => !pair.Key.StartsWith(Prefix, StringComparison.Ordinal)).ToAnnotation());
         return schema.Type switch
         {
             SchemaType.String when schema.Parameters.ContainsKey(EnumParameter) => json.With("enum", SchemaMapping.SymbolsOf(schema, EnumParameter)),

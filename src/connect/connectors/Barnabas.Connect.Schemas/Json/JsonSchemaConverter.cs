@@ -37,7 +37,7 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
             AllowsRounding = Settings.GetBoolean(JsonNumbers.AllowRoundingKey),
         };
 
-    protected override string DeriveSchema(Schema? schema) => new ConnectToJsonSchema(Options).Translate(schema).ToJsonString();
+    protected override string DeriveSchema(Schema? schema, ColumnDetails details) => new ConnectToJsonSchema(Options, details).Translate(schema).ToJsonString();
 
     protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
     {

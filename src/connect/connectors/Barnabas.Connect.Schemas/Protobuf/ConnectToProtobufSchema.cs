@@ -5,7 +5,7 @@ using Barnabas.Schemas.Protobuf;
 namespace Barnabas.Connect.Schemas.Protobuf;
 
 /// <summary>Translates one Connect schema to a proto3 file. Each type is declared in the message that uses it.</summary>
-internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping)
+internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping, ColumnDetails details)
 {
     private static readonly string[] s_keywords =
     [
@@ -132,13 +132,13 @@ internal sealed class ConnectToProtobufSchema(ProtobufMapping mapping)
         return name;
     }
 
-    private static IEnumerable<OptionValue> ParametersOf(Schema schema)
+    private IEnumerable<OptionValue> ParametersOf(Schema schema)
     {
         if (schema.Type is SchemaType.Int8 or SchemaType.Int16)
             yield return Parameter("connect.type", schema.Type == SchemaType.Int8 ? "int8" : "int16");
         if (schema.Name != LogicalTypes.Decimal)
             yield break;
-        if (schema.Parameters.TryGetValue(ProtobufMapping.PrecisionParameter, out var precision))
+        if (details.PrecisionOf(schema) is { } precision)
             yield return Parameter("precision", precision);
         yield return Parameter("scale", $"{LogicalTypes.ScaleOf(schema)}");
 

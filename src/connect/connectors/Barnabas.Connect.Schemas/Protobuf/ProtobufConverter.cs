@@ -32,7 +32,7 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
 
     private ProtobufMapping Mapping => new(Settings);
 
-    protected override string DeriveSchema(Schema? schema) => new ConnectToProtobufSchema(Mapping).Translate(Require(schema));
+    protected override string DeriveSchema(Schema? schema, ColumnDetails details) => new ConnectToProtobufSchema(Mapping, details).Translate(Require(schema));
 
     protected override string? MessageNameOf(Schema? schema) => ProtobufMapping.WrapperOf(Require(schema));
 

@@ -80,7 +80,7 @@ internal static class ProtobufLogicalTypes
         // Connect's Decimal has one scale for all values. If the field declares none, only text can hold every value.
         if (FindScale(field) is not { } scale)
             return new(SchemaBuilder.OfType(SchemaType.String), (value, budget) => ReadDecimal((DynamicMessage)value, 0, budget).ToPlainString());
-        var builder = LogicalTypes.DecimalBuilder(scale).SetParameter(ProtobufMapping.PrecisionParameter, ProtobufMapping.FindParameter(field, "precision"));
+        var builder = LogicalTypes.DecimalBuilder(scale).SetParameter(ColumnDetails.PrecisionParameter, ProtobufMapping.FindParameter(field, "precision"));
         return new(builder, (value, budget) => ReadDecimal((DynamicMessage)value, scale, budget).WithScale(scale));
     }
 

@@ -13,7 +13,6 @@ internal sealed class ProtobufMapping(ConfigValues settings)
     public const string TypeParameter = "io.confluent.connect.protobuf.Type";
     public const string EnumParameter = "io.confluent.connect.protobuf.Enum";
     public const string UnionPrefix = "io.confluent.connect.protobuf.Union.";
-    public const string PrecisionParameter = "connect.decimal.precision";
 
     public bool UsesOptional => settings.GetBoolean("optional.for.nullables");
 
