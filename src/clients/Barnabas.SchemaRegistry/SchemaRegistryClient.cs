@@ -140,7 +140,16 @@ public sealed class SchemaRegistryClient : IDisposable
 
     /// <summary>Gets a referenced schema, even if it was soft-deleted. Not cached, because a permanently deleted version's number can be reused.</summary>
     internal async Task<SchemaDefinition> GetReferencedAsync(SchemaReference reference) =>
-        (await FetchVersionAsync(reference.Subject, $"{reference.Version}?deleted=true")).Schema;
+        (await GetVersionIncludingDeletedAsync(reference.Subject, reference.Version, CancellationToken.None)).Schema;
+
+    internal Task<RegisteredSchema> GetVersionIncludingDeletedAsync(string subject, int version, CancellationToken cancellationToken) =>
+        FetchVersionAsync(subject, $"{version}?deleted=true", cancellationToken);
+
+    internal Task<int[]> ListVersionsAsync(string subject, bool includeDeleted, CancellationToken cancellationToken)
+    {
+        var path = $"{PathOf(subject)}/versions{(includeDeleted ? "?deleted=true" : "")}";
+        return _connection.SendAsync($"list the versions of subject {subject}", path, null, RegistryJson.Default.Int32Array, cancellationToken);
+    }
 
     private async Task<RegisteredSchema> FetchVersionAsync(string subject, string version, CancellationToken cancellationToken = default) =>
         ToRegisteredSchema(await SendAsync($"read a version of subject {subject}", $"{PathOf(subject)}/versions/{version}", null, cancellationToken));

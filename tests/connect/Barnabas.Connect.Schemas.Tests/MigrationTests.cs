@@ -60,10 +60,43 @@ public sealed class MigrationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_value_gets_a_version_for_each_precision_if_it_may_register()
+    public async Task A_value_reuses_a_version_without_a_precision() =>
+        Assert.Equal(await _client.RegisterAsync("t-value", new(Avro, Format.Avro)), await WriteAsync(Format.Avro, isKey: false));
+
+    [Theory]
+    [InlineData(Format.Avro)]
+    [InlineData(Format.Json)]
+    [InlineData(Format.Protobuf)]
+    public async Task A_key_keeps_its_ID_when_its_column_is_widened(Format format) =>
+        Assert.Equal(await WriteAsync(format, isKey: true, precision: 9), await WriteAsync(format, isKey: true, precision: 12));
+
+    [Fact]
+    public async Task A_key_keeps_the_ID_of_a_soft_deleted_version()
     {
-        var id = await _client.RegisterAsync("t-value", new(Avro, Format.Avro));
-        Assert.Equal(id, await WriteAsync(Format.Avro, isKey: false, registers: false));
+        var id = await _client.RegisterAsync("t-key", new(Protobuf, Format.Protobuf));
+        await SendAsync(HttpMethod.Delete, "/subjects/t-key", "");
+        Assert.Equal(id, await WriteAsync(Format.Protobuf, isKey: true));
+    }
+
+    [Fact]
+    public async Task A_key_with_several_equivalent_IDs_fails_the_task()
+    {
+        await _client.RegisterAsync("t-key", new(Protobuf, Format.Protobuf));
+        await _client.RegisterAsync("t-key", new(Protobuf + "option go_package = 'shop';", Format.Protobuf));
+        Assert.Contains("IDs 2, 1", (await Assert.ThrowsAsync<DependencyException>(() => WriteAsync(Format.Protobuf, isKey: true))).Message);
+    }
+
+    [Fact]
+    public async Task An_equivalent_version_does_not_bypass_the_rules_of_the_latest()
+    {
+        await _client.RegisterAsync("t-value", new(Protobuf, Format.Protobuf));
+        await SendAsync(HttpMethod.Post, "/subjects/t-value/versions", """{"ruleSet":{"domainRules":[{"name":"r","type":"ENCRYPT"}]}}""");
+        Assert.Contains("data rules", (await Assert.ThrowsAsync<DependencyException>(() => WriteAsync(Format.Protobuf, isKey: false))).Message);
+    }
+
+    [Fact]
+    public async Task A_value_gets_a_version_for_each_precision()
+    {
         foreach (var precision in (int[])[9, 12])
             Assert.Contains($"\"precision\":{precision}", (await _client.GetSchemaAsync(await WriteAsync(Format.Avro, isKey: false, precision))).Text);
     }
@@ -75,6 +108,7 @@ public sealed class MigrationTests : IAsyncLifetime
         await SendAsync(HttpMethod.Put, "/config", """{"overrideRuleSet":{"domainRules":[{"name":"r","type":"ENCRYPT"}]}}""");
         Assert.Contains("data rules", (await Assert.ThrowsAnyAsync<ConnectException>(() => WriteAsync(Format.Avro, isKey: true))).Message);
         await SendAsync(HttpMethod.Put, "/config", """{"overrideRuleSet":{"domainRules":[{"name":"r","type":"ENCRYPT","disabled":true}]}}""");
+        await SendAsync(HttpMethod.Delete, "/subjects/t-key/versions/2", "");
         Assert.Equal(3, await WriteAsync(Format.Avro, isKey: true));
     }
 

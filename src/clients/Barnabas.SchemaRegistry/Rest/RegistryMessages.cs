@@ -25,4 +25,5 @@ internal sealed record CompatibilityMessage([property: JsonPropertyName("is_comp
 [JsonSerializable(typeof(ErrorMessage))]
 [JsonSerializable(typeof(CompatibilityMessage))]
 [JsonSerializable(typeof(string[]))]
+[JsonSerializable(typeof(int[]))]
 internal sealed partial class RegistryJson : JsonSerializerContext;

@@ -6,32 +6,67 @@ namespace Barnabas.Connect.Schemas;
 /// <summary>
 /// Finds the text under which another converter registered a derived schema. A different text would get a new ID, which changes a key's bytes and partition.
 /// </summary>
-internal sealed class EquivalentSchemas(SchemaRegistryClient client, string subject)
+internal sealed class EquivalentSchemas(SchemaRegistryClient client, string subject, bool isKey)
 {
     private const int MaxVersions = 50;
 
-    /// <summary>Returns the definition to register or look up: an equivalent one from the subject, or else the derived one.</summary>
+    /// <summary>Returns the definition to register or look up, or null if the subject has no equivalent schema.</summary>
     /// <param name="own">The derived schema.</param>
     /// <param name="alternatives">Other acceptable schemas, best first.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public async Task<SchemaDefinition> ChooseAsync(ParsedSchema own, IEnumerable<ParsedSchema> alternatives, CancellationToken cancellationToken)
+    /// <exception cref="NotSupportedException">The user must select the version.</exception>
+    public async Task<SchemaDefinition?> FindAsync(ParsedSchema own, IEnumerable<ParsedSchema> alternatives, CancellationToken cancellationToken)
     {
         var derived = new SchemaDefinition(own.CanonicalText, own.Type);
-        if (await UnlessUnavailableAsync(client.FindAsync(subject, derived, normalize: false, cancellationToken)) is { } found)
-            return found.Schema;
+        var found = await UnlessUnavailableAsync(client.FindAsync(subject, derived, normalize: false, cancellationToken));
+        if (found is not null && (found.Schema.References.Count > 0 || TryParse(found.Schema)?.CanonicalText == derived.Text))
+            return derived;
 
-        var registered = new Dictionary<string, SchemaDefinition>();
-        var latest = await UnlessUnavailableAsync(client.GetLatestAsync(subject, cancellationToken));
-        for (var number = latest?.Version ?? 0; number > 0 && latest!.Version - number < MaxVersions; number--)
-        {
-            var version = number == latest.Version ? latest : await UnlessUnavailableAsync(client.GetVersionAsync(subject, number, cancellationToken));
-            if (version?.Schema.Type == own.Type && TryParse(version.Schema) is { } parsed)
-                registered.TryAdd(ToComparable(parsed), version.Schema);
-        }
-        return alternatives.Prepend(own).Select(ToComparable).FirstOrDefault(registered.ContainsKey) is { } match ? registered[match] : derived;
+        var wanted = alternatives.Prepend(own);
+        var active = await ReadVersionsAsync(includeDeleted: false, cancellationToken);
+        var match = Match(wanted, active) ?? (isKey ? Match(wanted, await ReadVersionsAsync(includeDeleted: true, cancellationToken)) : null);
+
+        // A new version would inherit the rules, so an older one must not bypass them.
+        return match is not null && active is [{ Schema.HasRules: true }, ..]
+            ? throw RequireSelection("its latest version has data rules, which are not supported")
+            : match;
     }
 
-    private static async Task<RegisteredSchema?> UnlessUnavailableAsync(Task<RegisteredSchema> request)
+    private SchemaDefinition? Match(IEnumerable<ParsedSchema> wanted, List<RegisteredSchema> versions)
+    {
+        var parsed = versions.Select(version => (Version: version, Schema: TryParse(version.Schema))).Where(entry => entry.Schema is not null);
+        var byContent = parsed.ToLookup(entry => ToComparable(entry.Schema!));
+        foreach (var schema in wanted)
+        {
+            var matches = byContent[ToComparable(schema)].DistinctBy(entry => entry.Schema!.CanonicalText).ToList();
+            if (matches.Find(entry => entry.Schema!.CanonicalText == schema.CanonicalText).Version is { } exact)
+                return exact.Schema;
+            if (isKey && matches.Count > 1)
+                throw RequireSelection($"existing keys may have any of the equivalent IDs {string.Join(", ", matches.Select(entry => entry.Version.Id))}");
+            if (matches is [var newest, ..])
+                return newest.Version.Schema;
+        }
+        return null;
+    }
+
+    private NotSupportedException RequireSelection(string reason) =>
+        new($"Cannot select a schema of subject {subject}: {reason}. To select one, set the converter's use.schema.id and auto.register.schemas=false.");
+
+    // The newest version comes first.
+    private async Task<List<RegisteredSchema>> ReadVersionsAsync(bool includeDeleted, CancellationToken cancellationToken)
+    {
+        var versions = new List<RegisteredSchema>();
+        var numbers = await UnlessUnavailableAsync(client.ListVersionsAsync(subject, includeDeleted, cancellationToken)) ?? [];
+        foreach (var number in numbers.OrderDescending().Take(MaxVersions))
+        {
+            if (await UnlessUnavailableAsync(client.GetVersionIncludingDeletedAsync(subject, number, cancellationToken)) is { } version)
+                versions.Add(version);
+        }
+        return versions;
+    }
+
+    private static async Task<T?> UnlessUnavailableAsync<T>(Task<T> request)
+        where T : class
     {
         try
         {
@@ -58,7 +93,8 @@ internal sealed class EquivalentSchemas(SchemaRegistryClient client, string subj
 
     // Protobuf's imports and file options differ between libraries. The other formats have one line.
     private static string ToComparable(ParsedSchema schema) =>
-        string.Join(
+        schema.Type
+        + string.Join(
             '\n',
             schema.NormalizedText.Split('\n', StringSplitOptions.RemoveEmptyEntries).Where(line => line.Split(' ', 2)[0] is not ("import" or "option"))
         );

@@ -146,10 +146,12 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
             if (!selector.UsesOwnSchema)
                 return await selector.SelectAsync(topic, own, [], cancellationToken);
 
-            // A value gets a new version for more details if it can. A key must keep its ID.
-            var alternatives = selector.IsKey || !selector.AutoRegisters ? ColumnDetails.Reduced.Select(Derive) : [];
             var subject = selector.SubjectOf(topic, () => own.Value);
-            var definition = await new EquivalentSchemas(selector.Codec.Client, subject).ChooseAsync(own.Value, alternatives, cancellationToken);
+            var registered = new EquivalentSchemas(selector.Codec.Client, subject, selector.IsKey);
+            var definition = await registered.FindAsync(own.Value, ColumnDetails.Reduced.Select(Derive), cancellationToken);
+
+            // A new key schema omits the precision, so that it keeps its ID when the column is widened.
+            definition ??= new(Derive(ColumnDetails.All with { HasPrecision = !selector.IsKey }).CanonicalText, type);
             return await selector.ResolveAsync(subject, definition, cancellationToken);
         }
         catch (Exception error) when (error is not DataException && !cancellationToken.IsCancellationRequested)
