@@ -76,7 +76,7 @@ internal sealed class JsonCompatibility
             ("object", "object") => values.CheckSize("Properties").Concat(new JsonObjectRules(this, reader.Schema, writer.Schema, at).Check()),
             ("array", "array") => values
                 .CheckSize("Items")
-                .Concat(values.CheckSize("Contains"))
+                .Concat(values.CheckContains())
                 .Concat(new JsonArrayRules(this, reader.Schema, writer.Schema, at).Check()),
             ("string", "string") => values.CheckSize("Length").Concat(values.CheckPattern()),
             ("integer", "number") => [TypeProblem("TYPE_NARROWED", reader, writer, at)],

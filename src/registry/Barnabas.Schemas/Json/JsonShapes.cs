@@ -28,14 +28,16 @@ internal sealed class JsonShape(string kind, JsonSchemaPart schema, IEnumerable<
 /// <summary>Converts subschemas to shapes. References are followed, a list of types is an anyOf, and several constraints are an allOf.</summary>
 internal sealed class JsonShapes(JsonSchemaSet schemas, WorkBudget budget)
 {
+    private static readonly string[] s_applicators = ["$ref", "$dynamicRef", "$recursiveRef", "allOf", "anyOf", "oneOf", "if", "dependentSchemas", "contains"];
+
     private readonly Dictionary<JsonSchemaPart, JsonShape> _shapes = [];
     private readonly JsonShape _any = new(JsonShape.Any, schemas.Root, []);
     private TimeSpan _patternTime;
 
     public static JsonSchemaPart? RemainingPropertiesOf(JsonSchemaPart schema) =>
-        schema["additionalProperties"] ?? FindAfterDraft7(schema, "unevaluatedProperties");
+        schema["additionalProperties"] ?? FindUnevaluated(schema, "unevaluatedProperties");
 
-    public static JsonSchemaPart? RemainingItemsOf(JsonSchemaPart schema) => schema.RemainingItems ?? FindAfterDraft7(schema, "unevaluatedItems");
+    public static JsonSchemaPart? RemainingItemsOf(JsonSchemaPart schema) => schema.RemainingItems ?? FindUnevaluated(schema, "unevaluatedItems");
 
     /// <summary>Returns the shape of a subschema. An absent subschema accepts any value.</summary>
     public JsonShape Of(JsonSchemaPart? schema) => schema is null ? _any : Of(schema, 0);
@@ -80,8 +82,9 @@ internal sealed class JsonShapes(JsonSchemaSet schemas, WorkBudget budget)
         }
     }
 
-    private static JsonSchemaPart? FindAfterDraft7(JsonSchemaPart schema, string keyword) =>
-        schema.Resource.Draft == JsonSchemaDraft.UpToDraft7 ? null : schema[keyword];
+    // An "unevaluated" keyword equals its "additional" form only if no subschema evaluates other members.
+    private static JsonSchemaPart? FindUnevaluated(JsonSchemaPart schema, string keyword) =>
+        schema[keyword] is { } rest && schema.Resource.Draft != JsonSchemaDraft.UpToDraft7 && !s_applicators.Any(schema.Members.ContainsKey) ? rest : null;
 
     private static JsonShape OfType(string type, JsonSchemaPart schema) =>
         type is "null" or "boolean" or "integer" or "number" or "string" or "array" or "object"

@@ -12,6 +12,16 @@ internal sealed class JsonValueRules(JsonCompatibility comparison, JsonSchemaPar
             .. reader[$"min{unit}"]?.Integer == 0 ? [] : CheckBound($"min{unit}", $"MIN_{unit.ToUpperInvariant()}", isUpper: false),
         ];
 
+    /// <summary>Checks the number of items that must match <c>contains</c>. A minimum of 1 is the default.</summary>
+    public JsonProblem[] CheckContains() =>
+        reader["contains"] is null
+            ? []
+            :
+            [
+                .. CheckBound("maxContains", "MAX_CONTAINS", isUpper: true),
+                .. (reader["minContains"]?.Integer ?? 1) > (writer["minContains"]?.Integer ?? 1) ? Report("MIN_CONTAINS_INCREASED", "minContains") : [],
+            ];
+
     public JsonProblem[] CheckNumber() =>
         [
             .. CheckBound("maximum", "MAXIMUM", isUpper: true),
@@ -78,7 +88,7 @@ internal sealed class JsonValueRules(JsonCompatibility comparison, JsonSchemaPar
 
     private JsonProblem[] Report(string rule, string keyword)
     {
-        var (read, written) = (ValueOf(reader, keyword), (object?)ValueOf(writer, keyword) ?? "none");
+        var (read, written) = ((object?)ValueOf(reader, keyword) ?? "none", (object?)ValueOf(writer, keyword) ?? "none");
         return [new(rule, at.Enter(keyword), $"has {keyword} {read} in the reader schema but {written} in the writer schema")];
     }
 }

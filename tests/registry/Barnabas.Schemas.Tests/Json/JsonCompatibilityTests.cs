@@ -43,6 +43,7 @@ public sealed class JsonCompatibilityTests
     [InlineData($"{{{Sealed},{Note}}}", $"{{{Sealed}}}", "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL")]
     [InlineData($"{{{Modern},'prefixItems':[{Text}]}}", $"{{{Modern},'prefixItems':[{Text}],'unevaluatedItems':false}}", "ADDITIONAL_ITEMS_REMOVED")]
     [InlineData("{'allOf':[{'minimum':1},{'maximum':9}]}", "{'allOf':[{'minimum':2,'maximum':8}]}", "TYPE_CHANGED")]
+    [InlineData($"{{{Modern},'contains':{Text},'minContains':0}}", $"{{{Modern},'contains':{Text}}}", "MIN_CONTAINS_INCREASED")]
     public void Wider_schema_reads_the_narrower_one_but_not_the_reverse(string wide, string narrow, string rules)
     {
         Assert.Equal("", Rules(wide, narrow, lenient: false));
@@ -65,6 +66,10 @@ public sealed class JsonCompatibilityTests
     [InlineData("object", "minProperties")]
     public void A_minimum_size_of_zero_is_not_a_constraint(string type, string keyword) =>
         Assert.Empty(ParseJson($"{{'type':'{type}','{keyword}':0}}").CheckCanRead(ParseJson($"{{'type':'{type}'}}"), false));
+
+    [Fact]
+    public void Property_of_a_base_schema_does_not_count_as_unevaluated() =>
+        Assert.NotEmpty(Rules($"{{{Sealed},'properties':{{'note':{{'type':'integer'}}}}}}", $"{{{Sealed},'allOf':[{{{Note}}}]}}", lenient: false));
 
     [Fact]
     public void Connect_bytes_may_change_from_number_to_string() =>
