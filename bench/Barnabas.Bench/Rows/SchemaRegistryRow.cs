@@ -35,6 +35,7 @@ internal sealed class SchemaRegistryRow : IRow
         var topic = await FillAsync(context, count);
         using var scratch = new ScratchDirectory(context.Options.WorkFolder, "registry");
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
+        http.DefaultRequestHeaders.Add("Confluent-Accept-Unknown-Properties", "true");
         var file = scratch.PathOf("registry.properties");
         await File.WriteAllLinesAsync(
             file,

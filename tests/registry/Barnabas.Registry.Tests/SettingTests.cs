@@ -129,6 +129,7 @@ public sealed class SettingTests
             GET /config/s => {"normalize":true,"compatibilityLevel":"NONE"}
             PUT /config/s {"compatibility":null} => {}
             GET /config/s => {"normalize":true,"compatibilityLevel":"BACKWARD"}
+            PUT /config/s {"unknown":null} => 42203
             PUT /config/s {"normalize":null} => {}
             GET /config/s => 40408
             """

@@ -178,6 +178,15 @@ public sealed class SubjectTests
     }
 
     [Fact]
+    public async Task A_lookup_by_ID_returns_the_GUID_to_a_client_that_accepts_new_fields()
+    {
+        await using var api = await StartAsync();
+        api.Http.DefaultRequestHeaders.Add("Confluent-Accept-Unknown-Properties", "true");
+        var registered = await api.JsonAsync("POST /subjects/s/versions", new { schema = AvroRecord() });
+        Assert.Equal((Guid)registered["guid"]!, (Guid)(await api.JsonAsync("GET /schemas/ids/1?subject=s"))["guid"]!);
+    }
+
+    [Fact]
     public async Task Metadata_is_inherited_merged_and_selects_the_compatibility_group()
     {
         await using var api = await StartAsync();

@@ -75,7 +75,7 @@ internal sealed class RegistrationRoutes(SchemaStore store, RegistryOptions opti
             candidate.Validate();
             return CompatibilityCheck.Run(_table, candidate, versions);
         }
-        catch (Exception error) when (isVerbose && error is InvalidSchemaException or MissingReferenceException)
+        catch (InvalidSchemaException error) when (isVerbose)
         {
             return [error.Message];
         }

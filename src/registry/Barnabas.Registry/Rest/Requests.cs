@@ -34,10 +34,12 @@ internal static class Requests
 
     public static bool IncludesDeleted(this RestContext request) => request.Flag("deleted") || request.Flag("deletedOnly");
 
+    public static bool AcceptsNewFields(this RestContext request) => request.Request.Header("Confluent-Accept-Unknown-Properties") is not null;
+
     /// <summary>Whether the caller may be an old Java client, which fails on any unknown response field.</summary>
     public static bool RejectsNewFields(this RestContext request) =>
         request.Request.Header("User-Agent")?.StartsWith("Java/", StringComparison.Ordinal) == true
-        && request.Request.Header("Confluent-Accept-Unknown-Properties") is null
+        && !request.AcceptsNewFields()
         && request.QueryValue("normalize") is null;
 
     /// <summary>Applies <c>offset</c> and <c>limit</c>.</summary>

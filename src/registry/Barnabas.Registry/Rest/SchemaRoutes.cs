@@ -81,6 +81,10 @@ internal sealed class SchemaRoutes(SchemaStore store)
         {
             var content = request.Format(_table, version);
             (version.Context == SubjectHint(request).Context ? content : QualifyReferences(content, version.Context)).Write(json);
+
+            // A client caches this response, and its serializers may then write the GUID into a header.
+            if (request.AcceptsNewFields())
+                json.WriteString("guid", version.Guid);
             if (request.Flag("fetchMaxId"))
                 json.WriteNumber("maxId", store.State.HighestId(version.Context));
         });

@@ -12,6 +12,19 @@ internal sealed class SettingRoutes(SchemaStore store, RegistryOptions options)
 {
     private const string RequestLevelField = "compatibility";
 
+    private static readonly string[] ConfigFields =
+    [
+        RequestLevelField,
+        "compatibilityPolicy",
+        "compatibilityGroup",
+        "alias",
+        "normalize",
+        "defaultMetadata",
+        "defaultRuleSet",
+        "overrideMetadata",
+        "overrideRuleSet",
+    ];
+
     private readonly RegistryState _state = store.State;
 
     public void Map(RouteTable routes)
@@ -53,7 +66,7 @@ internal sealed class SettingRoutes(SchemaStore store, RegistryOptions options)
     private static List<string> ReadNullFields(JsonElement body) =>
         [
             .. from field in body.EnumerateObject()
-            where field.Value.ValueKind == JsonValueKind.Null && field.Name != SubjectConfig.StoredLevelField
+            where field.Value.ValueKind == JsonValueKind.Null && ConfigFields.Contains(field.Name)
             select field.Name == RequestLevelField ? SubjectConfig.StoredLevelField : field.Name,
         ];
 

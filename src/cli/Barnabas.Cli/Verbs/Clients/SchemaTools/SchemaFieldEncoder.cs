@@ -29,11 +29,9 @@ internal sealed class SchemaFieldEncoder
     public SchemaFieldEncoder(RegistryCodec codec, SchemaType type, string topic, bool isKey, ToolProperties properties)
     {
         (_part, _topic) = (isKey ? "key" : "value", topic);
-        foreach (var name in (string[])[$"{_part}.rule.set", $"{_part}.metadata", "use.latest.with.metadata", "rule.executors"])
-        {
-            if (!string.IsNullOrWhiteSpace(properties.Text(name)))
-                throw new VerbException($"The property {name} is not supported, because this tool does not execute data rules such as field encryption");
-        }
+        string[] ruleProperties = [$"{_part}.rule.set", $"{_part}.metadata", "use.latest.with.metadata", "rule.executors"];
+        if (properties.Where(ruleProperties.Contains).FirstOrDefault(pair => !string.IsNullOrWhiteSpace(pair.Value)).Key is { } name)
+            throw new VerbException($"The property {name} is not supported, because this tool does not execute data rules such as field encryption");
         _serializer = isKey && properties.Text("key.serializer") is { } serializer ? FindSerializer(serializer) : null;
         _messageName = type == SchemaType.Protobuf ? properties.Text($"{_part}.schema.full.name") : null;
         _definition = ReadDefinition(type, properties);
