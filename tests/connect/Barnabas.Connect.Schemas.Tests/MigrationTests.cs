@@ -79,6 +79,20 @@ public sealed class MigrationTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_key_does_not_move_to_a_later_version_with_its_precision()
+    {
+        var id = await WriteAsync(Format.Avro, isKey: true);
+        await _client.RegisterAsync("t-key", await _client.GetSchemaAsync(await WriteAsync(Format.Avro, isKey: false)));
+        await Assert.ThrowsAsync<DependencyException>(() => WriteAsync(Format.Avro, isKey: true));
+        await SendAsync(HttpMethod.Delete, "/subjects/t-key/versions/2", "");
+        Assert.Equal(id, await WriteAsync(Format.Avro, isKey: true));
+    }
+
+    [Fact]
+    public async Task A_key_declares_a_precision_above_the_default() =>
+        Assert.Contains("\"precision\":78", (await _client.GetSchemaAsync(await WriteAsync(Format.Avro, isKey: true, precision: 78))).Text);
+
+    [Fact]
     public async Task A_key_with_several_equivalent_IDs_fails_the_task()
     {
         await _client.RegisterAsync("t-key", new(Protobuf, Format.Protobuf));

@@ -4,19 +4,23 @@ using Barnabas.Connect.Data;
 namespace Barnabas.Connect.Schemas;
 
 /// <summary>Selects the details of a source column that a derived schema includes. They do not affect how values are encoded.</summary>
-internal sealed record ColumnDetails(bool HasPrecision, bool HasMySqlType)
+internal sealed record ColumnDetails(int MaxOmittedPrecision, bool HasMySqlType)
 {
     public const string PrecisionParameter = "connect.decimal.precision";
 
     private const string MySqlTypeParameter = "mysql.type";
 
-    public static ColumnDetails All { get; } = new(HasPrecision: true, HasMySqlType: true);
+    public static ColumnDetails All { get; } = new(MaxOmittedPrecision: 0, HasMySqlType: true);
 
-    /// <summary>The selections with which another JDBC source may have registered the same table, most detailed first.</summary>
-    public static IReadOnlyList<ColumnDetails> Reduced { get; } = [new(true, false), new(false, true), new(false, false)];
+    /// <summary>Omits a precision that Avro's default covers, so that a key keeps its schema ID when its column is widened.</summary>
+    public static ColumnDetails ForKeys { get; } = new(Avro.ConfluentDialect.DefaultPrecision, HasMySqlType: true);
+
+    /// <summary>The other selections with which a JDBC source may have registered the same table, most detailed first.</summary>
+    public static IReadOnlyList<ColumnDetails> Reduced { get; } = [new(0, HasMySqlType: false), ForKeys, new(int.MaxValue, HasMySqlType: false)];
 
     public string? PrecisionOf(Schema schema) =>
-        schema.Parameters.GetValueOrDefault(PrecisionParameter) ?? (HasPrecision ? schema.Precision?.ToString(CultureInfo.InvariantCulture) : null);
+        schema.Parameters.GetValueOrDefault(PrecisionParameter)
+        ?? (schema.Precision > MaxOmittedPrecision ? schema.Precision?.ToString(CultureInfo.InvariantCulture) : null);
 
     public IEnumerable<KeyValuePair<string, string>> ParametersOf(Schema schema)
     {

@@ -14,21 +14,27 @@ internal sealed class EquivalentSchemas(SchemaRegistryClient client, string subj
     /// <param name="own">The derived schema.</param>
     /// <param name="alternatives">Other acceptable schemas, best first.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="NotSupportedException">The user must select the version.</exception>
+    /// <exception cref="NotSupportedException">The subject has data rules, or a key's version is ambiguous.</exception>
     public async Task<SchemaDefinition?> FindAsync(ParsedSchema own, IEnumerable<ParsedSchema> alternatives, CancellationToken cancellationToken)
     {
         var derived = new SchemaDefinition(own.CanonicalText, own.Type);
+        var wanted = alternatives.Prepend(own).DistinctBy(schema => schema.CanonicalText);
+
+        // Existing keys may use an alternative, even if the exact text was registered later.
+        var mayBeAmbiguous = isKey && wanted.Skip(1).Any();
         var found = await UnlessUnavailableAsync(client.FindAsync(subject, derived, normalize: false, cancellationToken));
-        if (found is not null && (found.Schema.References.Count > 0 || TryParse(found.Schema)?.CanonicalText == derived.Text))
+        var isExact = found is not null && (found.Schema.References.Count > 0 || TryParse(found.Schema)?.CanonicalText == derived.Text);
+        if (isExact && !mayBeAmbiguous)
             return derived;
 
-        var wanted = alternatives.Prepend(own);
         var active = await ReadVersionsAsync(includeDeleted: false, cancellationToken);
-        var match = Match(wanted, active) ?? (isKey ? Match(wanted, await ReadVersionsAsync(includeDeleted: true, cancellationToken)) : null);
+        var match = Match(wanted, active) ?? (isExact ? derived : null);
+        if (match is null && isKey)
+            match = Match(wanted, await ReadVersionsAsync(includeDeleted: true, cancellationToken));
 
         // A new version would inherit the rules, so an older one must not bypass them.
         return match is not null && active is [{ Schema.HasRules: true }, ..]
-            ? throw RequireSelection("its latest version has data rules, which are not supported")
+            ? throw new NotSupportedException($"The latest version of subject {subject} has data rules, which are not supported.")
             : match;
     }
 
@@ -36,21 +42,20 @@ internal sealed class EquivalentSchemas(SchemaRegistryClient client, string subj
     {
         var parsed = versions.Select(version => (Version: version, Schema: TryParse(version.Schema))).Where(entry => entry.Schema is not null);
         var byContent = parsed.ToLookup(entry => ToComparable(entry.Schema!));
+        var matches = new List<RegisteredSchema>();
         foreach (var schema in wanted)
         {
-            var matches = byContent[ToComparable(schema)].DistinctBy(entry => entry.Schema!.CanonicalText).ToList();
-            if (matches.Find(entry => entry.Schema!.CanonicalText == schema.CanonicalText).Version is { } exact)
-                return exact.Schema;
-            if (isKey && matches.Count > 1)
-                throw RequireSelection($"existing keys may have any of the equivalent IDs {string.Join(", ", matches.Select(entry => entry.Version.Id))}");
-            if (matches is [var newest, ..])
-                return newest.Version.Schema;
+            var spellings = byContent[ToComparable(schema)].DistinctBy(entry => entry.Schema!.CanonicalText).ToList();
+            var exact = spellings.FindAll(entry => entry.Schema!.CanonicalText == schema.CanonicalText);
+            matches.AddRange((exact is [] ? spellings : exact).Select(entry => entry.Version));
         }
-        return null;
+        if (!isKey || matches.Count < 2)
+            return matches.FirstOrDefault()?.Schema;
+        throw new NotSupportedException(
+            $"Subject {subject} has equivalent key schemas with the IDs {string.Join(", ", matches.Select(version => version.Id))}, which partition keys "
+                + "differently. Keep the version that the latest records use active, and soft-delete the others."
+        );
     }
-
-    private NotSupportedException RequireSelection(string reason) =>
-        new($"Cannot select a schema of subject {subject}: {reason}. To select one, set the converter's use.schema.id and auto.register.schemas=false.");
 
     // The newest version comes first.
     private async Task<List<RegisteredSchema>> ReadVersionsAsync(bool includeDeleted, CancellationToken cancellationToken)

@@ -149,9 +149,7 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
             var subject = selector.SubjectOf(topic, () => own.Value);
             var registered = new EquivalentSchemas(selector.Codec.Client, subject, selector.IsKey);
             var definition = await registered.FindAsync(own.Value, ColumnDetails.Reduced.Select(Derive), cancellationToken);
-
-            // A new key schema omits the precision, so that it keeps its ID when the column is widened.
-            definition ??= new(Derive(ColumnDetails.All with { HasPrecision = !selector.IsKey }).CanonicalText, type);
+            definition ??= new((selector.IsKey ? Derive(ColumnDetails.ForKeys) : own.Value).CanonicalText, type);
             return await selector.ResolveAsync(subject, definition, cancellationToken);
         }
         catch (Exception error) when (error is not DataException && !cancellationToken.IsCancellationRequested)
