@@ -7,9 +7,9 @@ internal sealed class JsonArrayRules(JsonCompatibility comparison, JsonSchemaPar
 {
     private int TupleLength => Math.Max(reader.TupleItems.Count, writer.TupleItems.Count);
 
-    private JsonSchemaPart? ReadRest => JsonShapes.RemainingItemsOf(reader);
+    private JsonSchemaPart? ReadRest => reader.RemainingItems ?? comparison.FindUnevaluated("unevaluatedItems", reader, writer);
 
-    private JsonSchemaPart? WrittenRest => JsonShapes.RemainingItemsOf(writer);
+    private JsonSchemaPart? WrittenRest => writer.RemainingItems ?? comparison.FindUnevaluated("unevaluatedItems", writer, reader);
 
     public IEnumerable<JsonProblem> Check() => Enumerable.Range(0, TupleLength).SelectMany(CheckPosition).Concat(CheckRemaining()).Concat(CheckUniqueness());
 

@@ -5,6 +5,8 @@ namespace Barnabas.Schemas.Json;
 /// <summary>Compares two JSON Schemas by structure. docs/schema-compatibility.md lists the rules.</summary>
 internal sealed class JsonCompatibility
 {
+    private static readonly string[] s_applicators = ["$ref", "$dynamicRef", "$recursiveRef", "allOf", "anyOf", "oneOf", "if", "dependentSchemas", "contains"];
+
     private readonly Dictionary<(JsonShape Reader, JsonShape Writer), JsonProblem[]?> _results = [];
     private readonly HashSet<(JsonShape, JsonShape)> _assumed = [];
     private readonly Stack<(JsonShape, JsonShape)> _compatible = [];
@@ -65,6 +67,14 @@ internal sealed class JsonCompatibility
         Budget.Spend(1 + (text.Length / 64), _depth);
         return text;
     }
+
+    /// <summary>Returns an <c>unevaluated</c> keyword, unless the members that it covers depend on a subschema that the other version lacks.</summary>
+    public JsonSchemaPart? FindUnevaluated(string keyword, JsonSchemaPart schema, JsonSchemaPart other) =>
+        schema[keyword] is { } rest
+        && schema.Resource.Draft != JsonSchemaDraft.UpToDraft7
+        && s_applicators.All(name => schema[name] is not { } applied || Charge(applied.Key) == other[name]?.Key)
+            ? rest
+            : null;
 
     private IEnumerable<JsonProblem> FindProblems(JsonShape reader, JsonShape writer, JsonLocation at)
     {

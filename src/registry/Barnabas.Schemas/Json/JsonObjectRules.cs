@@ -7,6 +7,12 @@ internal sealed class JsonObjectRules(JsonCompatibility comparison, JsonSchemaPa
 {
     private const string OpenModelAdvice = "Set additionalProperties to false from the first version, or set the subject's compatibilityPolicy to LENIENT";
 
+    private JsonSchemaPart? ReadRest => reader["additionalProperties"] ?? comparison.FindUnevaluated("unevaluatedProperties", reader, writer);
+
+    private JsonSchemaPart? WrittenRest => writer["additionalProperties"] ?? comparison.FindUnevaluated("unevaluatedProperties", writer, reader);
+
+    private bool IsWriterOpen => WrittenRest is null or { IsTrue: true } && writer.MembersOf("patternProperties").Count == 0;
+
     public IEnumerable<JsonProblem> Check() =>
         reader
             .MembersOf("properties")
@@ -25,15 +31,18 @@ internal sealed class JsonObjectRules(JsonCompatibility comparison, JsonSchemaPa
         var problems = written is null ? CheckAdded(name, read, location) : comparison.Compare(read, written, location);
         if (!IsRequired(reader, name) || IsRequired(writer, name) || (read["default"] ?? comparison.Readers.Of(read).Schema["default"]) is not null)
             return problems;
-        var rule = written is null ? $"REQUIRED_PROPERTY_ADDED_TO_{(IsOpen(writer) ? "OPEN" : "UNOPEN")}_CONTENT_MODEL" : "REQUIRED_ATTRIBUTE_ADDED";
+        var rule = written is null ? $"REQUIRED_PROPERTY_ADDED_TO_{(IsWriterOpen ? "OPEN" : "UNOPEN")}_CONTENT_MODEL" : "REQUIRED_ATTRIBUTE_ADDED";
         return [new(rule, location, $"is required and has no default in the reader schema, but the writer schema does not require it"), .. problems];
     }
 
     private JsonProblem[] CheckAdded(string name, JsonSchemaPart read, JsonLocation location)
     {
-        if (comparison.IsLenient || comparison.Compare(read, comparison.Writers.FindUndeclared(writer, name), location).Length == 0)
+        if (comparison.IsLenient)
             return [];
-        if (IsOpen(writer))
+        var undeclared = comparison.Writers.FindByPattern(writer, name) ?? WrittenRest;
+        if (comparison.Compare(read, undeclared, location).Length == 0)
+            return [];
+        if (IsWriterOpen)
             return
             [
                 new(
@@ -43,7 +52,7 @@ internal sealed class JsonObjectRules(JsonCompatibility comparison, JsonSchemaPa
                 ),
             ];
         // A writer with patternProperties does not count as open, even for a name that matches no pattern.
-        return comparison.Writers.FindUndeclared(writer, name) is null or { IsTrue: true }
+        return undeclared is null or { IsTrue: true }
             ? []
             :
             [
@@ -59,7 +68,7 @@ internal sealed class JsonObjectRules(JsonCompatibility comparison, JsonSchemaPa
     {
         if (comparison.IsLenient)
             return [];
-        var undeclared = comparison.Readers.FindUndeclared(reader, name);
+        var undeclared = comparison.Readers.FindByPattern(reader, name) ?? ReadRest;
         if (comparison.Compare(undeclared, written, location).Length == 0)
             return [];
         return undeclared is { IsFalse: true }
@@ -83,7 +92,7 @@ internal sealed class JsonObjectRules(JsonCompatibility comparison, JsonSchemaPa
 
     private JsonProblem[] CheckAdditional()
     {
-        var (read, written, location) = (JsonShapes.RemainingPropertiesOf(reader), JsonShapes.RemainingPropertiesOf(writer), at.Enter("additionalProperties"));
+        var (read, written, location) = (ReadRest, WrittenRest, at.Enter("additionalProperties"));
         var problems = comparison.Compare(read, written, location);
         if (problems.Length == 0 || (read is { IsObject: true } && written is { IsObject: true }))
             return problems;
@@ -110,7 +119,4 @@ internal sealed class JsonObjectRules(JsonCompatibility comparison, JsonSchemaPa
     }
 
     private static bool IsRequired(JsonSchemaPart schema, string name) => schema["required"]?.Names.Contains(name) == true;
-
-    private static bool IsOpen(JsonSchemaPart schema) =>
-        JsonShapes.RemainingPropertiesOf(schema) is null or { IsTrue: true } && schema.MembersOf("patternProperties").Count == 0;
 }

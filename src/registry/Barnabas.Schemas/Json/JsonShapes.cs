@@ -28,24 +28,16 @@ internal sealed class JsonShape(string kind, JsonSchemaPart schema, IEnumerable<
 /// <summary>Converts subschemas to shapes. References are followed, a list of types is an anyOf, and several constraints are an allOf.</summary>
 internal sealed class JsonShapes(JsonSchemaSet schemas, WorkBudget budget)
 {
-    private static readonly string[] s_applicators = ["$ref", "$dynamicRef", "$recursiveRef", "allOf", "anyOf", "oneOf", "if", "dependentSchemas", "contains"];
-
     private readonly Dictionary<JsonSchemaPart, JsonShape> _shapes = [];
     private readonly JsonShape _any = new(JsonShape.Any, schemas.Root, []);
     private TimeSpan _patternTime;
 
-    public static JsonSchemaPart? RemainingPropertiesOf(JsonSchemaPart schema) =>
-        schema["additionalProperties"] ?? FindUnevaluated(schema, "unevaluatedProperties");
-
-    public static JsonSchemaPart? RemainingItemsOf(JsonSchemaPart schema) => schema.RemainingItems ?? FindUnevaluated(schema, "unevaluatedItems");
-
     /// <summary>Returns the shape of a subschema. An absent subschema accepts any value.</summary>
     public JsonShape Of(JsonSchemaPart? schema) => schema is null ? _any : Of(schema, 0);
 
-    /// <summary>Returns the schema that an object applies to a property which it does not declare, or null if there is none.</summary>
-    public JsonSchemaPart? FindUndeclared(JsonSchemaPart schema, string name) =>
-        schema.MembersOf("patternProperties").FirstOrDefault(pattern => schemas.Patterns.IsMatch(pattern.Key, name, ref _patternTime)).Value
-        ?? RemainingPropertiesOf(schema);
+    /// <summary>Returns the first schema in <c>patternProperties</c> that applies to a property, or null.</summary>
+    public JsonSchemaPart? FindByPattern(JsonSchemaPart schema, string name) =>
+        schema.MembersOf("patternProperties").FirstOrDefault(pattern => schemas.Patterns.IsMatch(pattern.Key, name, ref _patternTime)).Value;
 
     private JsonShape Of(JsonSchemaPart schema, int depth)
     {
@@ -81,10 +73,6 @@ internal sealed class JsonShapes(JsonSchemaSet schemas, WorkBudget budget)
                 yield return new(keyword, schema, []);
         }
     }
-
-    // An "unevaluated" keyword equals its "additional" form only if no subschema evaluates other members.
-    private static JsonSchemaPart? FindUnevaluated(JsonSchemaPart schema, string keyword) =>
-        schema[keyword] is { } rest && schema.Resource.Draft != JsonSchemaDraft.UpToDraft7 && !s_applicators.Any(schema.Members.ContainsKey) ? rest : null;
 
     private static JsonShape OfType(string type, JsonSchemaPart schema) =>
         type is "null" or "boolean" or "integer" or "number" or "string" or "array" or "object"

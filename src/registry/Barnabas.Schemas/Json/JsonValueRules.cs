@@ -13,14 +13,13 @@ internal sealed class JsonValueRules(JsonCompatibility comparison, JsonSchemaPar
         ];
 
     /// <summary>Checks the number of items that must match <c>contains</c>. A minimum of 1 is the default.</summary>
-    public JsonProblem[] CheckContains() =>
-        reader["contains"] is null
-            ? []
-            :
-            [
-                .. CheckBound("maxContains", "MAX_CONTAINS", isUpper: true),
-                .. (reader["minContains"]?.Integer ?? 1) > (writer["minContains"]?.Integer ?? 1) ? Report("MIN_CONTAINS_INCREASED", "minContains") : [],
-            ];
+    public JsonProblem[] CheckContains()
+    {
+        if (reader["contains"] is null || writer["contains"] is null)
+            return CheckSize("Contains");
+        var isIncreased = (reader["minContains"]?.Integer ?? 1) > (writer["minContains"]?.Integer ?? 1);
+        return [.. CheckBound("maxContains", "MAX_CONTAINS", isUpper: true), .. isIncreased ? Report("MIN_CONTAINS_INCREASED", "minContains") : []];
+    }
 
     public JsonProblem[] CheckNumber() =>
         [

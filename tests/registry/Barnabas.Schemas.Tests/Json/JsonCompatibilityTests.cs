@@ -44,6 +44,7 @@ public sealed class JsonCompatibilityTests
     [InlineData($"{{{Modern},'prefixItems':[{Text}]}}", $"{{{Modern},'prefixItems':[{Text}],'unevaluatedItems':false}}", "ADDITIONAL_ITEMS_REMOVED")]
     [InlineData("{'allOf':[{'minimum':1},{'maximum':9}]}", "{'allOf':[{'minimum':2,'maximum':8}]}", "TYPE_CHANGED")]
     [InlineData($"{{{Modern},'contains':{Text},'minContains':0}}", $"{{{Modern},'contains':{Text}}}", "MIN_CONTAINS_INCREASED")]
+    [InlineData("{'type':'array'}", $"{{{Modern},'contains':{Text},'minContains':1}}", "MIN_CONTAINS_ADDED")]
     public void Wider_schema_reads_the_narrower_one_but_not_the_reverse(string wide, string narrow, string rules)
     {
         Assert.Equal("", Rules(wide, narrow, lenient: false));
@@ -70,6 +71,14 @@ public sealed class JsonCompatibilityTests
     [Fact]
     public void Property_of_a_base_schema_does_not_count_as_unevaluated() =>
         Assert.NotEmpty(Rules($"{{{Sealed},'properties':{{'note':{{'type':'integer'}}}}}}", $"{{{Sealed},'allOf':[{{{Note}}}]}}", lenient: false));
+
+    [Fact]
+    public void Closed_schema_with_an_unchanged_base_may_gain_a_property_but_not_lose_one()
+    {
+        const string Derived = Sealed + ",'$ref':'#/base','base':{'properties':{'id':{'type':'integer'}}}";
+        Assert.Empty(Rules($"{{{Derived},{Note}}}", $"{{{Derived}}}", lenient: false));
+        Assert.NotEmpty(Rules($"{{{Derived}}}", $"{{{Derived},{Note}}}", lenient: false));
+    }
 
     [Fact]
     public void Connect_bytes_may_change_from_number_to_string() =>
