@@ -178,10 +178,20 @@ public sealed class SubjectTests
     }
 
     [Fact]
-    public async Task A_lookup_by_ID_returns_the_GUID_to_a_client_that_accepts_new_fields()
+    public void The_GUID_is_the_MD5_of_the_text_and_is_not_copied_to_other_content()
+    {
+        var original = new State.SchemaContent("JSON", [], [], default).WithText("""{"title":"센서 😀"}""");
+        Assert.Equal(new Guid("df85f268-aa96-b2ec-dc41-034f0c551437"), original.ComputeGuid());
+        Assert.NotEqual(original.ComputeGuid(), original.WithText("{}").ComputeGuid());
+    }
+
+    [Theory]
+    [InlineData("Confluent-Accept-Unknown-Properties", "true")]
+    [InlineData("Confluent-Client-Version", "python/2.14.0")]
+    public async Task A_lookup_by_ID_returns_the_GUID_to_a_client_that_accepts_new_fields(string header, string value)
     {
         await using var api = await StartAsync();
-        api.Http.DefaultRequestHeaders.Add("Confluent-Accept-Unknown-Properties", "true");
+        api.Http.DefaultRequestHeaders.Add(header, value);
         var registered = await api.JsonAsync("POST /subjects/s/versions", new { schema = AvroRecord() });
         Assert.Equal((Guid)registered["guid"]!, (Guid)(await api.JsonAsync("GET /schemas/ids/1?subject=s"))["guid"]!);
     }

@@ -34,7 +34,8 @@ internal static class Requests
 
     public static bool IncludesDeleted(this RestContext request) => request.Flag("deleted") || request.Flag("deletedOnly");
 
-    public static bool AcceptsNewFields(this RestContext request) => request.Request.Header("Confluent-Accept-Unknown-Properties") is not null;
+    public static bool AcceptsNewFields(this RestContext request) =>
+        (request.Request.Header("Confluent-Accept-Unknown-Properties") ?? request.Request.Header("Confluent-Client-Version")) is not null;
 
     /// <summary>Whether the caller may be an old Java client, which fails on any unknown response field.</summary>
     public static bool RejectsNewFields(this RestContext request) =>

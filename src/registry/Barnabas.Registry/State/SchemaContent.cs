@@ -18,9 +18,28 @@ internal sealed record SchemaContent(string Type, byte[] QuotedText, IReadOnlyLi
     public const string Json = "JSON";
     public const string Protobuf = "PROTOBUF";
 
+    // Creating a hash costs more than hashing a schema.
+    [ThreadStatic]
+    private static IncrementalHash? _hash;
+
+    private Guid _guid;
+    private volatile bool _hasGuid;
+
+    // A modified copy must not inherit the GUID.
+    private SchemaContent(SchemaContent original) => (Type, QuotedText, References, Contract) = original;
+
     public string Text => JsonElement.Parse(QuotedText).GetString()!;
 
-    public byte[] Utf8Text => Encoding.UTF8.GetBytes(Text);
+    public byte[] Utf8Text
+    {
+        get
+        {
+            var buffer = new byte[QuotedText.Length];
+            var reader = new Utf8JsonReader(QuotedText);
+            reader.Read();
+            return buffer[..reader.CopyString(buffer)];
+        }
+    }
 
     public bool IsEmpty => QuotedText.Length == "\"\"".Length;
 
@@ -66,10 +85,12 @@ internal sealed record SchemaContent(string Type, byte[] QuotedText, IReadOnlyLi
 
     public SchemaContent WithText(string text) => this with { QuotedText = Quote(text) };
 
-    /// <summary>Derives a GUID from the content, so that all instances agree on it without storing it.</summary>
+    /// <summary>Derives a GUID from the content, so that all instances agree on it without storing it. The result is cached.</summary>
     public Guid ComputeGuid()
     {
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+        if (_hasGuid)
+            return _guid;
+        var hash = _hash ??= IncrementalHash.CreateHash(HashAlgorithmName.MD5);
         hash.AppendData(Utf8Text);
         Span<byte> version = stackalloc byte[sizeof(int)];
         foreach (var reference in References)
@@ -79,7 +100,9 @@ internal sealed record SchemaContent(string Type, byte[] QuotedText, IReadOnlyLi
             hash.AppendData(version);
         }
         hash.AppendData(Encoding.UTF8.GetBytes(Contract.Metadata + Contract.RuleSet));
-        return new Guid(hash.GetHashAndReset(), bigEndian: true);
+        _guid = new Guid(hash.GetHashAndReset(), bigEndian: true);
+        _hasGuid = true;
+        return _guid;
     }
 
     public bool Equals(SchemaContent? other) =>
