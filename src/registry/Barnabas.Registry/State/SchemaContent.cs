@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -30,16 +31,7 @@ internal sealed record SchemaContent(string Type, byte[] QuotedText, IReadOnlyLi
 
     public string Text => JsonElement.Parse(QuotedText).GetString()!;
 
-    public byte[] Utf8Text
-    {
-        get
-        {
-            var buffer = new byte[QuotedText.Length];
-            var reader = new Utf8JsonReader(QuotedText);
-            reader.Read();
-            return buffer[..reader.CopyString(buffer)];
-        }
-    }
+    public byte[] Utf8Text => Encoding.UTF8.GetBytes(Text);
 
     public bool IsEmpty => QuotedText.Length == "\"\"".Length;
 
@@ -91,7 +83,7 @@ internal sealed record SchemaContent(string Type, byte[] QuotedText, IReadOnlyLi
         if (_hasGuid)
             return _guid;
         var hash = _hash ??= IncrementalHash.CreateHash(HashAlgorithmName.MD5);
-        hash.AppendData(Utf8Text);
+        AppendText(hash);
         Span<byte> version = stackalloc byte[sizeof(int)];
         foreach (var reference in References)
         {
@@ -120,6 +112,15 @@ internal sealed record SchemaContent(string Type, byte[] QuotedText, IReadOnlyLi
         foreach (var reference in References)
             hash.Add(reference);
         return hash.ToHashCode();
+    }
+
+    private void AppendText(IncrementalHash hash)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(QuotedText.Length);
+        var reader = new Utf8JsonReader(QuotedText);
+        reader.Read();
+        hash.AppendData(buffer, 0, reader.CopyString(buffer));
+        ArrayPool<byte>.Shared.Return(buffer);
     }
 
     private static SchemaReference ReadReference(JsonElement json) =>

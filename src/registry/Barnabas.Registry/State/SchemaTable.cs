@@ -13,7 +13,7 @@ internal sealed class SchemaTable
     private readonly Index<(string Context, int Id)> _byId = new();
     private readonly Index<(string Subject, int Version)> _byReference = new();
 
-    // Built on first use, because hashing every schema would delay the start.
+    // Built on first use, because indexing every schema would delay the start.
     private Index<SchemaContent>? _byContent;
     private Index<Guid>? _byGuid;
     private long _size;

@@ -23,6 +23,9 @@ internal sealed partial class RecordLoader(RegistryState state, ILogger logger)
                 RegistryLogMessages.ConflictingId(logger, offset, added.Id, first.Subject, first.Version);
             if (record is not NoopRecord)
                 TrackSpelling(new ByteKey(RecordFormat.KeyOf(record)), new ByteKey(key), isTombstone: value is null);
+
+            // Caches the GUID, which would otherwise slow down the first lookup of each ID.
+            _ = (record as SchemaRecord)?.Value?.Guid;
             state.Apply(record);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
