@@ -22,6 +22,8 @@ internal sealed class RegistrySettings(IReadOnlyDictionary<string, string> prope
         return _values.GetValueOrDefault(key)?.Trim() is { Length: > 0 } value ? value : null;
     }
 
+    public bool IsEmpty(string key) => _values.ContainsKey(key) && Find(key) is null;
+
     public IReadOnlyList<string> List(string key) => ConfigValue.SplitList(Find(key) ?? "");
 
     public bool Flag(string key, bool unset) => Find(key) is { } text ? (bool)ConfigValue.Parse(key, text, ConfigType.Boolean)! : unset;
@@ -44,7 +46,7 @@ internal sealed class RegistrySettings(IReadOnlyDictionary<string, string> prope
         _read.UnionWith(keys);
 
         // In Confluent's files, an empty location means that there is no key store or trust store.
-        keys.RemoveAll(key => key.EndsWith("store.location", StringComparison.Ordinal) && Find(key) is null);
+        keys.RemoveAll(key => key.EndsWith("store.location", StringComparison.Ordinal) && IsEmpty(key));
         return keys.ToDictionary(key => key[prefix.Length..], key => _values[key]);
     }
 

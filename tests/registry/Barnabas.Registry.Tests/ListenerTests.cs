@@ -3,6 +3,7 @@ using System.Text;
 using Barnabas.Configuration;
 using Barnabas.Testing;
 using Barnabas.Web.Rest;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Registry.Tests;
 
@@ -26,6 +27,15 @@ public sealed class ListenerTests
             api.Http.DefaultRequestHeaders.Host = host;
             Assert.Equal((host, rejected.Split(' ').Contains(host) ? "421" : "[]"), (host, await api.CallAsync("GET /subjects")));
         }
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("listeners.https.")]
+    public void Required_client_certificates_reject_an_empty_trust_store_location(string prefix)
+    {
+        var settings = new RegistrySettings(RegistryApi.Properties($"{prefix}ssl.client.auth=required", $"{prefix}ssl.truststore.location="));
+        Assert.Contains("is empty", Assert.Throws<ConfigException>(() => Rest.RestOptions.Read(settings, TimeProvider.System, NullLogger.Instance)).Message);
     }
 
     [Fact]

@@ -53,6 +53,14 @@ internal sealed record RestOptions(
             "REQUESTED" => "requested",
             _ => "none",
         };
+
+        // An unset variable must not admit every client with a certificate from a public CA.
+        foreach (var prefix in (string[])["", "listeners.https."])
+        {
+            var isRequired = "required".Equals(tls.GetValueOrDefault(prefix + ClientAuthKey)?.Trim(), StringComparison.OrdinalIgnoreCase);
+            if (isRequired && settings.IsEmpty($"{prefix}ssl.truststore.location"))
+                throw new ConfigException($"Client certificates are required, but {prefix}ssl.truststore.location is empty. Set it or remove it.");
+        }
         RestTls.CheckClientAuth(tls, ListenersKey, listeners);
         if (listeners.Exists(listener => listener.IsTls))
             return RestTls.Of(tls, ListenersKey, listeners, time, logger);
