@@ -71,8 +71,9 @@ public sealed class MigrationTests : IAsyncLifetime
         Assert.Equal(await WriteAsync(format, isKey: true, precision: 9), await WriteAsync(format, isKey: true, precision: 12));
 
     [Fact]
-    public async Task A_key_keeps_the_ID_of_a_soft_deleted_version()
+    public async Task A_key_keeps_the_ID_of_the_newest_soft_deleted_version()
     {
+        await _client.RegisterAsync("t-key", new(Protobuf + "option go_package = 'shop';", Format.Protobuf));
         var id = await _client.RegisterAsync("t-key", new(Protobuf, Format.Protobuf));
         await SendAsync(HttpMethod.Delete, "/subjects/t-key", "");
         Assert.Equal(id, await WriteAsync(Format.Protobuf, isKey: true));

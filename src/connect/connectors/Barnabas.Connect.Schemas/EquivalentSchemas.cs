@@ -28,9 +28,9 @@ internal sealed class EquivalentSchemas(SchemaRegistryClient client, string subj
             return derived;
 
         var active = await ReadVersionsAsync(includeDeleted: false, cancellationToken);
-        var match = Match(wanted, active) ?? (isExact ? derived : null);
+        var match = Choose(Match(wanted, active)) ?? (isExact ? derived : null);
         if (match is null && isKey)
-            match = Match(wanted, await ReadVersionsAsync(includeDeleted: true, cancellationToken));
+            match = Match(wanted, await ReadVersionsAsync(includeDeleted: true, cancellationToken)).FirstOrDefault()?.Schema;
 
         // A new version would inherit the rules, so an older one must not bypass them.
         return match is not null && active is [{ Schema.HasRules: true }, ..]
@@ -38,7 +38,7 @@ internal sealed class EquivalentSchemas(SchemaRegistryClient client, string subj
             : match;
     }
 
-    private SchemaDefinition? Match(IEnumerable<ParsedSchema> wanted, List<RegisteredSchema> versions)
+    private static List<RegisteredSchema> Match(IEnumerable<ParsedSchema> wanted, List<RegisteredSchema> versions)
     {
         var parsed = versions.Select(version => (Version: version, Schema: TryParse(version.Schema))).Where(entry => entry.Schema is not null);
         var byContent = parsed.ToLookup(entry => ToComparable(entry.Schema!));
@@ -49,11 +49,16 @@ internal sealed class EquivalentSchemas(SchemaRegistryClient client, string subj
             var exact = spellings.FindAll(entry => entry.Schema!.CanonicalText == schema.CanonicalText);
             matches.AddRange((exact is [] ? spellings : exact).Select(entry => entry.Version));
         }
+        return matches;
+    }
+
+    private SchemaDefinition? Choose(List<RegisteredSchema> matches)
+    {
         if (!isKey || matches.Count < 2)
             return matches.FirstOrDefault()?.Schema;
         throw new NotSupportedException(
             $"Subject {subject} has equivalent key schemas with the IDs {string.Join(", ", matches.Select(version => version.Id))}, which partition keys "
-                + "differently. Keep the version that the latest records use active, and soft-delete the others."
+                + "differently. Soft-delete the versions that the latest records do not use."
         );
     }
 
