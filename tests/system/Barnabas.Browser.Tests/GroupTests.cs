@@ -24,9 +24,7 @@ public sealed class GroupTests
         await visit.ChooseAsync("Reset to", "Specific offset");
         await visit.Field("Offset").FillAsync("2");
         await visit.Field("Offset").BlurAsync();
-        var finished = visit.Page.WaitForRequestFinishedAsync(new() { Predicate = request => request.Method == "POST" });
-        release();
-        await finished;
+        Assert.Equal(200, (await ReleasePostAsync(visit.Page, release))?.Status);
         await visit.Button("Preview").HoverAsync();
         Assert.True(await visit.Button("Reset").IsDisabledAsync());
         await visit.Button("Preview").ClickAsync();
@@ -96,5 +94,21 @@ public sealed class GroupTests
 
         async Task RunAsync(string tool, params string[] arguments) =>
             (await Command.RunAsync(Distribution.Barnabas.Tool(tool), [.. at, .. arguments])).EnsureSuccess();
+    }
+
+    // Chromium can report a streamed response as aborted after it has delivered the whole body, so either event ends the request.
+    private static async Task<IResponse?> ReleasePostAsync(IPage page, Action release)
+    {
+        var ended = new TaskCompletionSource<IRequest>(TaskCreationOptions.RunContinuationsAsynchronously);
+        page.RequestFinished += OnEnded;
+        page.RequestFailed += OnEnded;
+        release();
+        return await (await ended.Task.WaitAsync(TimeSpan.FromMinutes(1))).ResponseAsync();
+
+        void OnEnded(object? sender, IRequest request)
+        {
+            if (request.Method == "POST")
+                ended.TrySetResult(request);
+        }
     }
 }
