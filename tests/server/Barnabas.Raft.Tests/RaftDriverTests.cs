@@ -167,11 +167,29 @@ public sealed class RaftDriverTests : IDisposable
         }
     }
 
+    [Fact]
+    public void An_observer_retries_a_fetch_after_an_unexpected_exception()
+    {
+        var network = new FaultyNetwork();
+        var controller = new Voter(new(2, new Uuid(5, 6)), [new VoterEndpoint("CONTROLLER", "localhost", 9094)], 0, 1);
+        var driver = Open(voters: VoterSet.Of(controller), network: network);
+        using var loop = driver.Loop;
+        driver.Start();
+        Assert.True(SpinWait.SpinUntil(HasRetried, TimeSpan.FromSeconds(30)), $"{network.Requests} requests were sent");
+        Assert.False(driver.Completion.IsCompleted);
+
+        bool HasRetried()
+        {
+            loop.RunPending();
+            return network.Requests >= 3;
+        }
+    }
+
     private string LogDirectory => Path.Combine(_directory, "__cluster_metadata-0");
 
     private static ReadOnlyMemory<byte> Value(string text) => System.Text.Encoding.UTF8.GetBytes(text);
 
-    private RaftDriver Open(MemoryLog? log = null, VoterSet? voters = null, long maxBytes = -1) =>
+    private RaftDriver Open(MemoryLog? log = null, VoterSet? voters = null, long maxBytes = -1, IRaftNetwork? network = null) =>
         RaftDriver.Open(
             new RaftOptions
             {
@@ -179,7 +197,7 @@ public sealed class RaftDriverTests : IDisposable
                 DirectoryId = Self.DirectoryId,
                 ClusterId = "cluster",
                 Endpoints = [new VoterEndpoint("CONTROLLER", "localhost", 9093)],
-                Network = new DeadNetwork(),
+                Network = network ?? new DeadNetwork(),
                 Random = new Random(1),
                 LogDirectory = LogDirectory,
                 StaticVoters = voters ?? VoterSet.Of(new Voter(Self, [], 0, 1)),
@@ -198,6 +216,14 @@ public sealed class RaftDriverTests : IDisposable
     {
         public Task<TResponse> SendAsync<TResponse>(VoterEndpoint to, IRequest<TResponse> request, TimeSpan timeout, CancellationToken cancellation)
             where TResponse : IResponse, new() => throw new PeerGoneException($"Connection to {to} refused");
+    }
+
+    private sealed class FaultyNetwork : IRaftNetwork
+    {
+        public int Requests { get; private set; }
+
+        public Task<TResponse> SendAsync<TResponse>(VoterEndpoint to, IRequest<TResponse> request, TimeSpan timeout, CancellationToken cancellation)
+            where TResponse : IResponse, new() => throw new IOException($"Request {++Requests} failed");
     }
 
     private sealed class Recorder : IRaftListener

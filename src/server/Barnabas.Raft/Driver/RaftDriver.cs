@@ -58,7 +58,7 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
         _cleaner = new SnapshotCleaner(options, _storage, _status, _loop, time, logger);
         _peers = new PeerEndpoints(options, _node.Self, _storage.VoterHistory, _status, logger);
         _directories = new VoterDirectories(options, _node, _storage.VoterHistory, _status);
-        _sender = new RequestSender(options.Network, _loop);
+        _sender = new RequestSender(options.Network, _loop, logger);
         _listeners = new ListenerNotifier(_node, _storage, _status);
         _appends = new AppendQueue(options.NodeId, log, _status, _loop, DrainAppends);
 

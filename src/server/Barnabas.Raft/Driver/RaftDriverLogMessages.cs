@@ -103,4 +103,7 @@ internal static partial class RaftDriverLogMessages
             + "controller.quorum.bootstrap.servers, controller.quorum.voters or zookeeper.connect. Retrying."
     )]
     internal static partial void LeaderAddressUnknown(ILogger logger, int leaderId);
+
+    [LoggerMessage(3635, LogLevel.Error, "Failed to send {Api} to {Host}:{Port}: {Reason}")]
+    internal static partial void RequestFailedUnexpectedly(ILogger logger, Protocol.ApiKey api, string host, int port, string reason, Exception error);
 }

@@ -2,13 +2,17 @@ using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Barnabas.Raft.Quorum;
 using Barnabas.Raft.Threading;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Raft.Driver;
 
 /// <summary>Sends requests to other replicas and posts their results to the Raft thread.</summary>
-internal sealed class RequestSender(IRaftNetwork network, EventLoop loop) : IDisposable
+internal sealed class RequestSender(IRaftNetwork network, EventLoop loop, ILogger logger) : IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
+
+    // An unexpected exception is logged once until the peer responds again. Used only on the Raft thread.
+    private readonly HashSet<VoterEndpoint> _failingPeers = [];
 
     /// <summary>Sends a request and handles its response or error on the Raft thread.</summary>
     internal void Send<TResponse>(VoterEndpoint to, IRequest<TResponse> request, TimeSpan timeout, Action<TResponse?, KafkaException?> onResponse)
@@ -32,7 +36,18 @@ internal sealed class RequestSender(IRaftNetwork network, EventLoop loop) : IDis
             {
                 return;
             }
-            loop.Post(() => onResponse(response, error));
+            catch (Exception e)
+            {
+                // The callback schedules the retry. Without it, an observer would never fetch again.
+                error = new KafkaException(ErrorCode.NetworkException, e.Message, e);
+                loop.Post(() => ReportFailure(to, request.ApiKey, e));
+            }
+            loop.Post(() =>
+            {
+                if (response is not null)
+                    _failingPeers.Remove(to);
+                onResponse(response, error);
+            });
         }
     }
 
@@ -40,4 +55,10 @@ internal sealed class RequestSender(IRaftNetwork network, EventLoop loop) : IDis
     internal Task CancelAsync() => _stopping.CancelLaterAsync();
 
     public void Dispose() => _stopping.Dispose();
+
+    private void ReportFailure(VoterEndpoint peer, ApiKey api, Exception error)
+    {
+        if (!_stopping.IsCancellationRequested && _failingPeers.Add(peer))
+            RaftDriverLogMessages.RequestFailedUnexpectedly(logger, api, peer.Host, peer.Port, error.Message, error);
+    }
 }
