@@ -8,8 +8,8 @@ public sealed class SchemaRegistryException : KafkaException
 {
     private const int MaxQuotedCharacters = 500;
 
-    internal SchemaRegistryException(string message, Exception? inner = null)
-        : base(ErrorCode.NetworkException, message, inner) { }
+    internal SchemaRegistryException(string message, Exception? inner = null, ErrorCode code = ErrorCode.NetworkException)
+        : base(code, message, inner) { }
 
     internal SchemaRegistryException(string message, HttpStatusCode status, int registryErrorCode, Exception? inner = null)
         : base(ErrorCode.UnknownServerError, message, inner) => (Status, RegistryErrorCode) = (status, registryErrorCode);

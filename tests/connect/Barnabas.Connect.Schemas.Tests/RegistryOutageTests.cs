@@ -18,6 +18,7 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
 
     private readonly string _file = Path.GetTempFileName();
     private bool _isWorkerConverter;
+    private bool _usesOAuth;
 
     protected override void CleanUp() => System.IO.File.Delete(_file);
 
@@ -49,6 +50,31 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
         await AssertDeliveredAsync(harness);
     }
 
+    [Theory]
+    [InlineData(400)]
+    [InlineData(401)]
+    public async Task Rejected_OAuth_credentials_fail_the_task_without_skipping_a_record(int status)
+    {
+        _usesOAuth = true;
+        await using var harness = await StartSinkAsync(status);
+        var shown = (await harness.WaitForStateAsync(RunState.Failed)).Tasks[0].Trace + harness.Log;
+        Assert.Contains($"/token: HTTP status {status}", shown);
+        Assert.DoesNotContain("s3cret", shown);
+        Registry.Instead = IssueTokenAsync;
+        await harness.RestartAsync();
+        await AssertDeliveredAsync(harness);
+    }
+
+    [Fact]
+    public async Task A_sink_waits_for_a_token_endpoint_whose_proxy_has_no_backend()
+    {
+        _usesOAuth = true;
+        await using var harness = await StartSinkAsync(404);
+        await AwaitRetryAsync(harness);
+        Registry.Instead = IssueTokenAsync;
+        await AssertDeliveredAsync(harness);
+    }
+
     [Fact]
     public async Task A_source_that_is_restarted_during_an_outage_drops_nothing()
     {
@@ -60,6 +86,14 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
         Registry.Instead = null;
         var records = await Task.WhenAll((await harness.ReadAsync("t", 2)).Select(record => ReadAsync(record.Value)));
         Assert.Equal(["a", "b"], records.Select(record => record.Value));
+    }
+
+    private static async Task<bool> IssueTokenAsync(HttpContext context)
+    {
+        if (context.Request.Path != "/token")
+            return false;
+        await context.Response.WriteAsync("""{"access_token":"issued","expires_in":600}""");
+        return true;
     }
 
     private static Task AwaitRetryAsync(ConnectorHarness harness) =>
@@ -90,11 +124,14 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
                 await Results.Text($$"""{"message":"{{Login}} {{context.Request.Headers.Authorization}}"}""", statusCode: status).ExecuteAsync(context);
             return true;
         };
+        string[] credentials = _usesOAuth
+            ? [$"bearer.auth.issuer.endpoint.url={Registry.Url}/token", "bearer.auth.client.id=app", "bearer.auth.client.secret=s3cret-p4ss"]
+            : [$"basic.auth.user.info={Login}"];
         string[] converter =
         [
             "value.converter=AvroConverter",
             $"value.converter.schema.registry.url={Registry.Url}",
-            $"value.converter.basic.auth.user.info={Login}",
+            .. credentials.Select(setting => $"value.converter.{setting}"),
             "value.converter.max.retries=0",
         ];
         var options = new ConnectorHarnessOptions { Plugins = [() => new AvroConverter()], WorkerProperties = Settings(_isWorkerConverter ? converter : []) };

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Barnabas.Protocol;
 using Barnabas.Transport.Sasl;
 using Barnabas.Transport.Sasl.OAuth;
 using Barnabas.Transport.Tls;
@@ -93,7 +94,8 @@ internal sealed class RegistryConnection : IDisposable
                 }
                 catch (SaslException e)
                 {
-                    throw new SchemaRegistryException($"Cannot {purpose}: {e.Message}", e);
+                    var code = e.IsTokenDenied ? ErrorCode.SaslAuthenticationFailed : ErrorCode.NetworkException;
+                    throw new SchemaRegistryException($"Cannot {purpose}: {e.Message}", e, code);
                 }
                 catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
                 {

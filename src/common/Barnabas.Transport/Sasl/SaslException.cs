@@ -8,6 +8,9 @@ public sealed class SaslException(string message, string? peerMessage = null) : 
     /// <summary>The message that is safe to send to the peer.</summary>
     public string? PeerMessage { get; } = peerMessage;
 
+    /// <summary>Whether an OAuth provider rejected the client's credentials or scope.</summary>
+    internal bool IsTokenDenied { get; init; }
+
     /// <summary>Creates an exception whose message is also sent to the peer.</summary>
     public static SaslException Told(string message) => new(message, message);
 }

@@ -90,7 +90,10 @@ public sealed class TokenEndpoint : IDisposable
                     is not (JsonException or HttpRequestException { StatusCode: < HttpStatusCode.InternalServerError and not HttpStatusCode.TooManyRequests });
                 var isUntrusted = e.InnerException is AuthenticationException;
                 if (!mayPass || isUntrusted || _time.GetElapsedTime(startedAt) + PauseAfter(failures) >= _options.RetryBackoffMax)
-                    throw new SaslException($"Failed to get a token from {DisplayAddress}: {ProviderErrors.Describe(e)}");
+                    throw new SaslException($"Failed to get a token from {DisplayAddress}: {ProviderErrors.Describe(e)}")
+                    {
+                        IsTokenDenied = ProviderErrors.IsDenial(e),
+                    };
                 // The caller's timeout may expire before the last attempt.
                 if (failures == 1)
                     SaslLogMessages.TokenNotFetched(_logger, DisplayAddress, $"{ProviderErrors.Describe(e)}. Retrying");
