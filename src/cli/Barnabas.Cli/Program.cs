@@ -12,12 +12,15 @@ using var stop = new CancellationTokenSource();
 var isInterrupted = false;
 void Handle(PosixSignalContext signal)
 {
-    signal.Cancel = signal.Signal == PosixSignal.SIGTERM || !Interlocked.Exchange(ref isInterrupted, true);
+    signal.Cancel = signal.Signal != PosixSignal.SIGINT || !Interlocked.Exchange(ref isInterrupted, true);
     stop.Cancel();
 }
 
 using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Handle);
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Handle);
+
+// Under nohup, the runtime leaves SIGHUP ignored. A tool must exit immediately, or it could commit offsets of records that it can no longer print.
+using var hangup = ServerCommands.Matches(args) ? PosixSignalRegistration.Create(PosixSignal.SIGHUP, Handle) : null;
 var context = VerbContext.OfProcess(stop.Token);
 int exitCode;
 using (RunningNodes.Register(context, args, stop.Cancel, context.Error))

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Barnabas.Server.Logging;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Framework;
@@ -13,6 +14,7 @@ internal sealed class ToolLoggerFactory(Func<string, LogLevel> lowest, TextWrite
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
+    private readonly LogConsole _console = new(error, LogLevel.Trace, hasColours: false);
     private readonly Dictionary<string, long> _warnings = new(StringComparer.Ordinal);
 
     public ILogger CreateLogger(string categoryName) => new ToolLogger(this, categoryName, lowest(categoryName));
@@ -21,10 +23,10 @@ internal sealed class ToolLoggerFactory(Func<string, LogLevel> lowest, TextWrite
 
     public void Dispose() { }
 
-    private void Write(string line)
+    private void Write(LogLevel level, string line)
     {
         lock (_gate)
-            error.WriteLine(line);
+            _console.Write(level, line);
     }
 
     private bool IsDue(string warning)
@@ -56,7 +58,7 @@ internal sealed class ToolLoggerFactory(Func<string, LogLevel> lowest, TextWrite
                 text += ": " + exception.Message;
             text = text.ReplaceLineEndings(" ");
             if (logLevel != LogLevel.Warning || owner.IsDue(text))
-                owner.Write($"[{owner.Now()}] {Name(logLevel)} {text} ({category})");
+                owner.Write(logLevel, $"[{owner.Now()}] {Name(logLevel)} {text} ({category})");
         }
 
         private static string Name(LogLevel logLevel) =>

@@ -35,7 +35,7 @@ internal sealed class LogConsole(TextWriter output, LogLevel lowest, bool hasCol
         }
         catch (IOException)
         {
-            // The output pipe is closed. The log file is still written.
+            // The pipe or terminal is closed, which must not interrupt a shutdown. A server's log file is still written.
         }
     }
 }

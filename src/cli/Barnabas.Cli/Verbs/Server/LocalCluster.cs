@@ -9,10 +9,12 @@ using Barnabas.Metadata.Formatting;
 using Barnabas.Protocol;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
+using Barnabas.Server.Logging;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
 using Barnabas.Transport.Sockets;
 using Barnabas.WebConsole;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Cli.Verbs.Server;
@@ -40,6 +42,7 @@ internal sealed class LocalCluster(
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
+    private readonly LogConsole _nodeErrors = new(context.Error, LogLevel.Error, hasColours: false);
 
     // Each node's last error line during startup. After startup, errors are printed immediately.
     private readonly Dictionary<int, string> _lastErrors = [];
@@ -252,7 +255,7 @@ internal sealed class LocalCluster(
         lock (_gate)
         {
             if (_hasStarted)
-                context.Error.WriteLine(line);
+                _nodeErrors.Write(LogLevel.Error, line);
             else
                 _lastErrors[process] = line;
         }
