@@ -44,5 +44,22 @@ public sealed class LauncherPathTests : IDisposable
         Assert.Contains("kafkaServer.out", result.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("kafka-server-start.sh -daemon", "kafkaServer.out")]
+    [InlineData("kafka-run-class.sh -daemon kafka.Kafka", "kafka-run-class.out")]
+    [InlineData("kafka-run-class.sh -name one -loggc -daemon kafka.Kafka", "one.out")]
+    public async Task A_daemon_survives_a_hangup_that_arrives_before_nohup_runs(string command, string output)
+    {
+        var result = await RunAsync(
+            $"""
+            printf '#!/bin/sh\nkill -HUP $$\nexec "$@"\n' > path/nohup
+            chmod +x path/nohup
+            LOG_DIR=. kafka/bin/{command} server.properties > /dev/null
+            timeout 30 sh -c 'until grep -s kafka {output}; do sleep 0.05; done'
+            """
+        );
+        Assert.EndsWith("/kafka\n", result.EnsureSuccess().Output, StringComparison.Ordinal);
+    }
+
     private Task<CommandResult> RunAsync(string command) => Command.RunAsync("sh", ["-ec", Setup + command, _directory, Repository.Root]);
 }
