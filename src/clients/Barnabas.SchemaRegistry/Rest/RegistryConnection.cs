@@ -133,17 +133,31 @@ internal sealed class RegistryConnection : IDisposable
     {
         using var timeout = new CancellationTokenSource(_options.RequestTimeout, _options.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        using var request = new HttpRequestMessage(method, address.Root + path);
-        foreach (var (name, value) in _options.Headers)
-            request.Headers.Add(name, value);
-        if (_tokens is not null)
-            request.Headers.Authorization = new("Bearer", await _tokens.GetAsync(either.Token));
-        else if (address.Credentials is { } credentials)
-            request.Headers.Authorization = await credentials.HeaderAsync(either.Token);
-        if (content is not null)
-            request.Content = new ByteArrayContent(content) { Headers = { ContentType = s_contentType } };
-        // Buffer the whole response, so that the timeout covers the body.
-        return await _http.SendAsync(request, HttpCompletionOption.ResponseContentRead, either.Token);
+        if (_tokens is null)
+            return await SendWithAsync(address.Credentials is { } credentials ? await credentials.HeaderAsync(either.Token) : null);
+
+        var token = await _tokens.GetAsync(either.Token);
+        var response = await SendWithAsync(new("Bearer", token));
+        if (response.StatusCode != HttpStatusCode.Unauthorized)
+            return response;
+
+        // The token may have been revoked. The endpoint limits how often it is replaced.
+        response.Dispose();
+        _tokens.Reject(token);
+        return await SendWithAsync(new("Bearer", await _tokens.GetAsync(either.Token)));
+
+        async Task<HttpResponseMessage> SendWithAsync(AuthenticationHeaderValue? authorization)
+        {
+            using var request = new HttpRequestMessage(method, address.Root + path);
+            foreach (var (name, value) in _options.Headers)
+                request.Headers.Add(name, value);
+            if (authorization is not null)
+                request.Headers.Authorization = authorization;
+            if (content is not null)
+                request.Content = new ByteArrayContent(content) { Headers = { ContentType = s_contentType } };
+            // Buffer the whole response, so that the timeout covers the body.
+            return await _http.SendAsync(request, HttpCompletionOption.ResponseContentRead, either.Token);
+        }
     }
 
     private static T Read<T>(HttpResponseMessage response, byte[] responseBody, JsonTypeInfo<T> type, string failed)

@@ -118,6 +118,8 @@ public sealed class TokenEndpoint : IDisposable
         {
             var pause = PauseAfter(current.Failures + 1);
             var left = _time.GetElapsedTime(_time.GetTimestamp(), current.EndTimestamp);
+            if (left <= TimeSpan.Zero)
+                return await FetchWithRetriesAsync(cancellationToken);
             SaslLogMessages.TokenNotRenewed(_logger, DisplayAddress, ProviderErrors.Describe(e), (long)left.TotalSeconds, (long)pause.TotalMilliseconds);
             return current with { RenewTimestamp = After(pause), Failures = current.Failures + 1 };
         }
@@ -156,9 +158,11 @@ public sealed class TokenEndpoint : IDisposable
             root.ValueKind != JsonValueKind.Object
             || !root.TryGetProperty("access_token", out var granted)
             || granted.ValueKind != JsonValueKind.String
-            || granted.GetString() is not { Length: > 0 } token
+            || granted.GetString()?.Trim() is not { Length: > 0 } token
         )
             throw new JsonException("the response has no access_token");
+        if (token.Any(char.IsControl))
+            throw new JsonException("the access_token contains a control character");
         var life = TokenLifetime.Of(root, token, _time.GetUtcNow());
         return new Token(token, After(life * _options.RenewalShare), After(life), After(MinReplacementInterval), 0);
     }
