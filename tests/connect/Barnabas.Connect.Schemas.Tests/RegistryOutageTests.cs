@@ -88,6 +88,15 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
         Assert.Equal(["a", "b"], records.Select(record => record.Value));
     }
 
+    [Fact]
+    public async Task A_source_warns_when_it_skips_records_with_an_incompatible_schema()
+    {
+        await System.IO.File.WriteAllLinesAsync(_file, ["a"]);
+        await using var harness = await StartAsync(() => new FileStreamSourceConnector(), 409, "topic=t");
+        await harness.WaitUntilAsync("the warning is logged", () => harness.Log.Contains("is skipping records"));
+        Assert.Contains("AvroConverter (1 skipped so far)", harness.Log);
+    }
+
     private static async Task<bool> IssueTokenAsync(HttpContext context)
     {
         if (context.Request.Path != "/token")

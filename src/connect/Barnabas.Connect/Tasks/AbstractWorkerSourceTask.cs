@@ -36,7 +36,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     {
         Source = task;
         Setup = setup;
-        Conversion = new SourceRecordConversion(id, setup, Uses, logger) { WaitsFor = Waits.Retrying };
+        Conversion = new SourceRecordConversion(id, setup, Uses, time, logger) { WaitsFor = Waits.Retrying };
         setup.Topics.Watch = topic => Watch("the topic {0} to be created", topic);
         WantsRecordCommits = IsOverridden(task.CommitRecordAsync);
         WantsCommits = IsOverridden(task.CommitAsync);

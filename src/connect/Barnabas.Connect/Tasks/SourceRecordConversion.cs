@@ -8,9 +8,11 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>Converts source records to producer records (transforms first, then converters) and creates missing topics. Belongs to one task's loop.</summary>
-internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup setup, Action<string> uses, ILogger logger)
+internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup setup, Action<string> uses, TimeProvider time, ILogger logger)
     : IRecordConversion<ProducerRecord<byte[]?, byte[]?>?>
 {
+    private static readonly TimeSpan SkipWarningInterval = TimeSpan.FromMinutes(1);
+
     private readonly HashSet<string> _existingTopics = [];
     private readonly HashSet<string> _reportedTopics = [];
     private readonly TaskPipeline _pipeline = setup.Pipeline;
@@ -18,6 +20,8 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
     private readonly string _keyConverterName = setup.Pipeline.KeyConverter.GetType().FullName!;
     private readonly string _valueConverterName = setup.Pipeline.ValueConverter.GetType().FullName!;
     private Progress _progress;
+    private long _skipped;
+    private long? _lastSkipWarning;
 
     public RecordStep Step { get; } = new(ErrorStage.Transformation, "");
 
@@ -35,7 +39,7 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
         var result = await setup.Tolerance.ExecuteAsync(this, cancellationToken);
         _progress = default;
         if (setup.Tolerance.Failure is { } failure)
-            ReportSkipped(RecordOrigin.Of(record), failure);
+            ReportConversionFailure(record, failure);
         else if (result is null)
             Journal?.OnDropped(record.SourceOffset, null);
         if (result is { Topic: var topic } && !_reportedTopics.Contains(topic))
@@ -94,6 +98,17 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
             Timestamp = record.Timestamp,
             Headers = _progress.Headers,
         };
+    }
+
+    // A source has no dead letter queue, so a skipped record must leave a trace. The error may quote the record, and needs errors.log.enable.
+    private void ReportConversionFailure(SourceRecord record, RecordFailure failure)
+    {
+        ReportSkipped(RecordOrigin.Of(record), failure);
+        _skipped++;
+        if (setup.Errors.IsLogged || (_lastSkipWarning is { } last && time.GetElapsedTime(last) < SkipWarningInterval))
+            return;
+        _lastSkipWarning = time.GetTimestamp();
+        SourceTaskLogMessages.RecordsNotConverted(logger, id, failure.PluginName, _skipped);
     }
 
     /// <summary>The current record and the results of its completed steps.</summary>

@@ -29,6 +29,12 @@ internal static partial class SourceTaskLogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} skipped records that Kafka rejected: {Reason}. Set errors.log.enable to log each one.")]
     public static partial void RecordsRejected(ILogger logger, ConnectorTaskId task, string reason);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Task {Task} is skipping records that fail in {Plugin} ({Count} skipped so far). Set errors.log.enable to log each failure."
+    )]
+    public static partial void RecordsNotConverted(ILogger logger, ConnectorTaskId task, string plugin, long count);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to close the clients of the offsets topic {Topic}: {Reason}")]
     public static partial void OffsetsTopicCloseFailed(ILogger logger, string topic, string reason, Exception error);
 }
