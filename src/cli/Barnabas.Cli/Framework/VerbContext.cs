@@ -1,6 +1,6 @@
 using System.Text;
 using Barnabas.Server;
-using Microsoft.Win32.SafeHandles;
+using Barnabas.Transport;
 
 namespace Barnabas.Cli.Framework;
 
@@ -37,7 +37,7 @@ internal sealed class VerbContext : HostContext
     /// <summary>The context of this process.</summary>
     public static VerbContext OfProcess(CancellationToken stop)
     {
-        var output = OpenOutput();
+        var output = StandardOutput.Open();
         // The launcher scripts set BARNABAS_HOME. A .NET tool has no distribution directory and logs under the working directory.
         var (home, launcher, logs) = Environment.GetEnvironmentVariable("BARNABAS_HOME") is { Length: > 0 } distribution
             ? (distribution, (string?)null, distribution)
@@ -55,18 +55,5 @@ internal sealed class VerbContext : HostContext
             IsTerminal = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("TERM") is not "dumb",
             Stop = stop,
         };
-    }
-
-    /// <summary>
-    /// Opens standard output. The console stream ignores a broken pipe, so a streaming tool would never exit; pipes are therefore written directly. Files use
-    /// the console stream, which shares its file position with standard error.
-    /// </summary>
-    private static Stream OpenOutput()
-    {
-        const int standardOutput = 1;
-        if (OperatingSystem.IsWindows() || !Console.IsOutputRedirected)
-            return Console.OpenStandardOutput();
-        var pipe = new FileStream(new SafeFileHandle(standardOutput, ownsHandle: false), FileAccess.Write, bufferSize: 0);
-        return pipe.CanSeek ? Console.OpenStandardOutput() : pipe;
     }
 }

@@ -4,6 +4,7 @@ using Barnabas.Connect.Converters;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
+using Barnabas.Transport;
 
 namespace Barnabas.Connect.File;
 
@@ -30,7 +31,7 @@ public sealed class FileStreamSinkTask : SinkTask
         try
         {
             if (_name is null)
-                _console = Console.OpenStandardOutput();
+                _console = StandardOutput.Open();
             else
                 _file = new AppendedFile(_name);
         }
