@@ -10,10 +10,5 @@ internal static class ServerCommands
         || arguments is ["connect-standalone" or "connect-distributed" or "connect-mirror-maker" or "kafka-mirror-maker" or "mirror-maker", ..]
         || (arguments is ["kafka-run-class" or "run-class", ..] && Array.Exists(arguments, IsWorkerClass));
 
-    private static bool IsWorkerClass(string argument) =>
-        argument
-            is "org.apache.kafka.connect.cli.ConnectStandalone"
-                or "org.apache.kafka.connect.cli.ConnectDistributed"
-                or "org.apache.kafka.connect.mirror.MirrorMaker"
-                or "kafka.tools.MirrorMaker";
+    private static bool IsWorkerClass(string argument) => argument.Split('.')[^1] is "ConnectStandalone" or "ConnectDistributed" or "MirrorMaker";
 }
