@@ -95,6 +95,8 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
         await using var harness = await StartAsync(() => new FileStreamSourceConnector(), 409, "topic=t");
         await harness.WaitUntilAsync("the warning is logged", () => harness.Log.Contains("is skipping records"));
         Assert.Contains("AvroConverter (1 skipped so far)", harness.Log);
+        await harness.RestartAsync();
+        Assert.Contains("Records skipped in converters and transforms: 1", harness.Log);
     }
 
     private static async Task<bool> IssueTokenAsync(HttpContext context)

@@ -130,6 +130,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     /// <inheritdoc/>
     protected sealed override async Task CloseAsync(Exception? error)
     {
+        Conversion.ReportSkippedTotal();
         await ReleaseAsync(() => FinishAsync(error));
         await ReleaseAsync(() => Setup.Producer.CloseAsync(TimeSpan.Zero));
         await ReleaseAsync(() => ConnectorOffsets?.CloseAsync(ShutdownStepTimeout) ?? Task.CompletedTask);

@@ -73,6 +73,12 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
             TaskLogMessages.RecordSkipped(logger, id, stage, failure.PluginName, failure.Error.Message);
     }
 
+    public void ReportSkippedTotal()
+    {
+        if (_skipped > 0)
+            SourceTaskLogMessages.SkippedTotal(logger, id, _skipped);
+    }
+
     public string DescribeRecord() => RecordOrigin.Of(_progress.Polled).ToString();
 
     public async ValueTask<ProducerRecord<byte[]?, byte[]?>?> ResumeAsync(CancellationToken cancellationToken)

@@ -35,6 +35,9 @@ internal static partial class SourceTaskLogMessages
     )]
     public static partial void RecordsNotConverted(ILogger logger, ConnectorTaskId task, string plugin, long count);
 
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} is stopping. Records skipped in converters and transforms: {Count}")]
+    public static partial void SkippedTotal(ILogger logger, ConnectorTaskId task, long count);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to close the clients of the offsets topic {Topic}: {Reason}")]
     public static partial void OffsetsTopicCloseFailed(ILogger logger, string topic, string reason, Exception error);
 }
