@@ -42,7 +42,7 @@ internal sealed class ConsoleConsumerVerb(SchemaTool? tool = null) : Verb
         }
         finally
         {
-            context.Error.WriteLine($"Processed a total of {printer.Count} messages");
+            printer.PrintSummary();
             if (options.Has(_all.SystestEvents))
                 context.Out.WriteLine("shutdown_complete");
         }
@@ -76,7 +76,7 @@ internal sealed class ConsoleConsumerVerb(SchemaTool? tool = null) : Verb
                 }
             }
 
-            return 0;
+            return printer.ExitCode;
         }
         catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
         {

@@ -17,15 +17,20 @@ namespace Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
 internal sealed class RecordPrinter(VerbContext context, IMessageFormatter formatter, ILogger logger, int? maxRecords, bool skipsErrors)
 {
     private const int FlushBytes = 64 * 1024;
+    private const int BrokenPipe = 32;
 
     private readonly ArrayBufferWriter<byte> _buffer = new(2 * FlushBytes);
-    private bool _isClosed;
+    private IOException? _writeError;
+    private (TopicPartition Partition, long Offset)? _firstBuffered;
 
     /// <summary>The number of records processed.</summary>
     public int Count { get; private set; }
 
     /// <summary>True if the limit was reached or the output is closed.</summary>
-    public bool IsDone => _isClosed || (maxRecords >= 0 && Count >= maxRecords);
+    public bool IsDone => _writeError is not null || (maxRecords >= 0 && Count >= maxRecords);
+
+    /// <summary>1 if a write failed. A reader that exits early, such as <c>head</c>, is not a failure.</summary>
+    public int ExitCode => _writeError is null or { HResult: BrokenPipe } ? 0 : 1;
 
     /// <summary>The position of the first unprinted record, or null until printing stops.</summary>
     public (TopicPartition Partition, long Offset)? StoppedAt { get; private set; }
@@ -41,6 +46,7 @@ internal sealed class RecordPrinter(VerbContext context, IMessageFormatter forma
                 if (record.Offset < batches.FirstOffset)
                     continue;
                 Count++;
+                _firstBuffered ??= (batches.TopicPartition, record.Offset);
                 try
                 {
                     formatter.Write(new PrintableRecord(batches.TopicPartition, batch.TimestampType, record), _buffer);
@@ -66,7 +72,7 @@ internal sealed class RecordPrinter(VerbContext context, IMessageFormatter forma
                 }
 
                 if (_buffer.WrittenCount >= FlushBytes)
-                    Flush();
+                    TryFlush();
                 if (!IsDone)
                     continue;
                 StoppedAt = (batches.TopicPartition, record.Offset + 1);
@@ -75,7 +81,8 @@ internal sealed class RecordPrinter(VerbContext context, IMessageFormatter forma
         }
         finally
         {
-            Flush();
+            if (!TryFlush())
+                StoppedAt = _firstBuffered;
         }
     }
 
@@ -84,25 +91,34 @@ internal sealed class RecordPrinter(VerbContext context, IMessageFormatter forma
     {
         Count++;
         formatter.Write(record, _buffer);
-        if (_buffer.WrittenCount >= FlushBytes)
-            Flush();
     }
 
-    public void Flush()
+    /// <summary>Writes the buffered records. Returns false if this or an earlier write failed, in which case they must not be committed.</summary>
+    public bool TryFlush()
     {
-        if (_buffer.WrittenCount == 0 || _isClosed)
-            return;
+        if (_writeError is not null)
+            return false;
         try
         {
             context.OutputStream.Write(_buffer.WrittenSpan);
             context.OutputStream.Flush();
         }
-        catch (IOException)
+        catch (IOException error)
         {
-            context.Error.WriteLine("Unable to write to standard out, closing consumer.");
-            _isClosed = true;
+            _writeError = error;
+            return false;
         }
 
         _buffer.ResetWrittenCount();
+        _firstBuffered = null;
+        return true;
+    }
+
+    /// <summary>Prints the summary to standard error. Call it after the consumer is closed, because this write can fail too.</summary>
+    public void PrintSummary()
+    {
+        if (_writeError is not null)
+            context.Error.WriteLine($"Unable to write to standard out, closing consumer.{(ExitCode == 0 ? "" : $" {_writeError.Message}")}");
+        context.Error.WriteLine($"Processed a total of {Count} messages");
     }
 }

@@ -39,7 +39,7 @@ internal sealed class ConsoleShareConsumerVerb : Verb
         }
         finally
         {
-            context.Error.WriteLine($"Processed a total of {printer.Count} messages");
+            printer.PrintSummary();
             if (options.Has(_all.SystestEvents))
                 context.Out.WriteLine("shutdown_complete");
         }
@@ -64,15 +64,14 @@ internal sealed class ConsoleShareConsumerVerb : Verb
 
                 foreach (var record in records)
                 {
-                    consumer.Acknowledge(record, Print(printer, record, options.Has(_all.RejectOnError), logger) ? type : AcknowledgeType.Reject);
+                    var outcome = Print(printer, record, options.Has(_all.RejectOnError), logger) ? type : AcknowledgeType.Reject;
+                    consumer.Acknowledge(record, printer.TryFlush() ? outcome : AcknowledgeType.Release);
                     if (printer.IsDone)
                         break;
                 }
-
-                printer.Flush();
             }
 
-            return 0;
+            return printer.ExitCode;
         }
         catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
         {
@@ -85,7 +84,7 @@ internal sealed class ConsoleShareConsumerVerb : Verb
         }
         finally
         {
-            printer.Flush();
+            printer.TryFlush();
         }
     }
 

@@ -1,7 +1,7 @@
 namespace Barnabas.Interop.Tests;
 
-/// <summary>Runs a FileStreamSink in a worker whose standard output is a FIFO.</summary>
-public sealed class StandardOutputSinkTests
+/// <summary>Runs FileStreamSink and the console consumers with a standard output that is slow, closed or full.</summary>
+public sealed class StandardOutputTests
 {
     private const string Setup = """
         cd "$0"
@@ -54,6 +54,24 @@ public sealed class StandardOutputSinkTests
             """
         );
         Assert.Equal("1000\n", run.Output);
+    }
+
+    [Theory]
+    [InlineData("kafka-console-consumer.sh --from-beginning")]
+    [InlineData("kafka-console-share-consumer.sh")]
+    public async Task A_consumer_fails_on_a_full_disk_and_its_group_keeps_the_records(string tool)
+    {
+        var run = await RunAsync(
+            $"""
+            seq 3 | kafka-console-producer.sh --bootstrap-server "$2" --topic t
+            kafka-configs.sh --bootstrap-server "$2" --alter --entity-type groups --entity-name g --add-config share.auto.offset.reset=earliest >&2
+            consume="{tool} --bootstrap-server $2 --topic t --group g --max-messages 3 --timeout-ms 20000"
+            $consume > /dev/full || echo "exit $?"
+            $consume
+            """
+        );
+        Assert.Equal("exit 1\n1\n2\n3\n", run.Output);
+        Assert.Contains("No space left on device", run.Error, StringComparison.Ordinal);
     }
 
     private static async Task<CommandResult> RunAsync(string script)
