@@ -60,7 +60,7 @@ public sealed class PackageTests
     }
 
     [Fact]
-    public async Task The_README_table_to_table_walkthrough_works_as_written()
+    public async Task The_Connect_guide_table_to_table_walkthrough_works_as_written()
     {
         Assert.SkipUnless(Directory.Exists("/etc/postgresql"), "postgresql is not installed");
         var output = await IsolatedShell.RunAsync(
@@ -68,7 +68,7 @@ public sealed class PackageTests
                 + """
                 mount -t tmpfs none /run; install -d -o postgres /run/postgresql
                 pg_ctlcluster $(ls /etc/postgresql | tail -n 1) main start
-                sed -n '/^## Tables in/,/^## Demo/s/^    //p' README.md > walk
+                sed -n '/^## Copy a PostgreSQL table/,/^## /s/^    //p' docs/connect.md > walk
                 sed '/start --connect/q' walk > begin
                 sed '1,/start --connect/d; $d' walk > middle
                 . ./begin > said 2>&1
@@ -180,8 +180,8 @@ public sealed class PackageTests
             echo '{"deviceId": 7, "sensor1": 95.5, "isFail": false}' | barnabas console-producer --bootstrap-server localhost:$port --topic sensor-data
             barnabas console-consumer --bootstrap-server localhost:$port --topic verdicts --from-beginning --max-messages 1
             cd ../Shop
-            # README's program, with this node's port.
-            tar -xOzf $packages/barnabas-*-linux-x64.tar.gz --wildcards 'barnabas-*/README.md' | sed -n '/^```csharp/,/^```/p' | grep -v '^```' | sed "s/localhost:9092/localhost:$port/" > Program.cs
+            # The first program of the client guide, with this node's port.
+            tar -xOzf $packages/barnabas-*-linux-x64.tar.gz --wildcards 'barnabas-*/docs/client.md' | awk '/^```/ { fences++; next } fences == 1' | sed "s/localhost:9092/localhost:$port/" > Program.cs
             dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
             dotnet bin/Debug/net10.0/Shop.dll
             barnabas console-consumer --bootstrap-server localhost:$port --topic hello-kafka --from-beginning --max-messages 1
