@@ -7,18 +7,16 @@ pages_are_old() {
 }
 if pages_are_old; then
   mkdir -p "$pages" || exit 1
-  until mkdir "$pages/lock" 2>/dev/null; do
-    owner=$(cat "$pages/lock/pid" 2>/dev/null)
-    if [ -n "$owner" ] && ! kill -0 "$owner" 2>/dev/null; then rm -rf "$pages/lock"; else sleep 0.2; fi
-  done
-  echo $$ > "$pages/lock/pid"
+  . "$home/bin/.build-lock.sh"
+  lock "$pages/lock"
   trap 'rm -rf "$pages/lock"' EXIT
   trap 'exit 130' INT TERM
   if pages_are_old; then
     echo "Building the console's pages. This happens on first use and after changes, and can take several minutes." >&2
     : > "$pages/begin"
+    if [ -n "${BARNABAS_BUILD_IN_PLACE-}" ]; then artifacts=; else artifacts=$pages/obj; fi
     if ! DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 dotnet publish "$home/src/console/Barnabas.WebConsole.Pages" -c Release -p:RunAnalyzers=false -v q -nologo \
-        --artifacts-path "$pages/obj" -o "$pages/next" > "$pages/log" 2>&1; then
+        ${artifacts:+--artifacts-path "$artifacts"} -o "$pages/next" > "$pages/log" 2>&1; then
       grep -E 'error' "$pages/log" | sort -u | head -n 5 >&2
       echo "barnabas: the build failed; $pages/log has all of it" >&2
       exit 1

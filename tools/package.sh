@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Makes what people install, into artifacts/ (or $BARNABAS_PACKAGES). What it needs is named where it is missing.
-# usage: tools/package.sh [KIND...]
+# usage: tools/package.sh [--uncompressed] [KIND...]
+# --uncompressed skips compression, for packages that are only tested.
 # KIND is linux-x64, linux-arm64, osx-arm64, osx-x64, win-x64, deb, container or nuget; none means all that this host can build.
 # linux-x64, deb and container hold one native program, made once for all three (needs gcc); the others hold .NET's runtime with the assemblies.
 set -Eeuo pipefail
@@ -8,10 +9,12 @@ umask 022
 root=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 cd "$root"
 out=${BARNABAS_PACKAGES:-$root/artifacts}
-version=$(sed -n 's/.*<Version>\(.*\)<.*/\1/p' Directory.Build.props)
+uncompressed=''
+[ "${1-}" != --uncompressed ] || { uncompressed=true; shift; }
 kinds=(nuget linux-arm64 osx-arm64 osx-x64 win-x64)
 if [ $# -gt 0 ]; then kinds=("$@"); elif [ "$(uname -sm)" = "Linux x86_64" ]; then kinds=(linux-x64 deb container "${kinds[@]}"); fi
-export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 DOTNET_TieredPGO=0
+export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1
+. tools/compiler-settings.sh
 work=$(mktemp -d "${TMPDIR:-/tmp}/barnabas-package.XXXXXX")
 current_step='checking the prerequisites' failed_command=''
 trap 'failed_command=" at ${BASH_SOURCE[0]##*/}:$LINENO: $BASH_COMMAND"' ERR
@@ -20,26 +23,36 @@ trap 'exit 143' INT TERM
 mkdir -p "$out"
 step() { current_step="$kind: $1"; echo "[$SECONDS s] $current_step" >&2; }
 fail() { echo "tools/package.sh: $*" >&2; exit 1; }
-made() { echo "$out/$1 ($(du -h "$out/$1" | cut -f1))"; }
+made() { # made FILE: also removes the earlier builds of this release
+  local earlier
+  for earlier in "$out"/${1/"$version"/$release.*}; do [ "$earlier" = "$out/$1" ] || rm "$earlier"; done
+  echo "$out/$1 ($(du -h "$out/$1" | cut -f1))"
+}
+compress() { # filters standard input to the gzip format
+  if [ -z "$uncompressed" ]; then gzip -n
+  else python3 -c 'import gzip, shutil, sys; out = gzip.open(sys.stdout.buffer, "wb", 0); shutil.copyfileobj(sys.stdin.buffer, out); out.close()'; fi
+}
 
-# One folder for all of them, which is not the checkout's own: each library is compiled once.
+# Projects are built in place, so each library is compiled once, and not at all after ./test.sh --all.
 build() { # build VERB ARGUMENT...
   step "dotnet $*"
-  dotnet "$@" -p:Configuration=Release -v q -p:RunAnalyzers=false -p:EmbedAllSources=true --artifacts-path "$root/.build/package" > "$work/log" 2>&1 \
+  dotnet "$@" -p:Configuration=Release -v:q -p:RunAnalyzers=false > "$work/log" 2>&1 \
     || { grep -E 'error' "$work/log" | sort -u | sed -n 1,10p >&2 || tail -n 10 "$work/log" >&2; fail "dotnet $1 $2 failed"; }
 }
 
-# Prints the commit time in Unix epoch seconds, by which the installers order releases. git archive gives every file that time.
-build_stamp() {
-  if [ -n "${SOURCE_DATE_EPOCH-}" ]; then echo "$SOURCE_DATE_EPOCH"; return; fi
-  { [ -e .git ] && git log -1 --no-show-signature --format=%ct 2> /dev/null; } || date -r CHANGELOG.md +%s
+# Sets release (0.2.0), version (0.2.0.31440323) and build_time, the commit time in Unix epoch seconds by which the installers order releases.
+read_version() {
+  local properties
+  properties=$(dotnet msbuild src/server/Barnabas.Server -t:GetBuildVersion -getProperty:Version,BuildVersion,BuildTime \
+    | python3 -c 'import json, sys; print(*json.load(sys.stdin)["Properties"].values())')
+  read -r release version build_time <<< "$properties"
 }
 
 # A distribution without its programs: launchers, configuration, documents, samples.
 lay_out() { # lay_out FOLDER
   step "copying the launchers, configuration and documentation"
   mkdir -p "$1/libexec"
-  build_stamp > "$1/libexec/build-stamp"
+  echo "$build_time" > "$1/libexec/build-stamp"
   tar -cf - --exclude='.build*' bin config etc docs share/java/kafka/README.md bench/README.md bench/results tools/README.md \
     README.md README.ko.md ARCHITECTURE.md CONTRIBUTING.md SECURITY.md LICENSE CHANGELOG.md | tar -xf - -C "$1"
   tar -cf - --exclude=deploy/{debian,nuget} --exclude={__pycache__,.env} deploy | tar -xf - -C "$1"
@@ -57,7 +70,7 @@ add_licences() { # add_licences DIRECTORY RESTORE_ARGUMENT...
   local directory=$1; shift
   build restore src/cli/Barnabas.Cli "$@"
   step "collecting the third-party licenses"
-  python3 tools/licenses/collect.py "$directory" .build/{package/obj/Barnabas.Cli,console/obj/obj/Barnabas.WebConsole.Pages}/project.assets.json
+  python3 tools/licenses/collect.py "$directory" {src/cli/Barnabas.Cli/obj,src/console/Barnabas.WebConsole.Pages/obj}/project.assets.json
 }
 
 # The assemblies: what plug-ins are built against, and what a worker with plug-ins runs on.
@@ -78,7 +91,9 @@ add_pages() { # add_pages LIBEXEC
     step "building the web console"
     # The checkout shares this build. Without the stamp, MSBuild decides what is outdated.
     rm -f .build/console/stamp
-    home=$root sh bin/.build-pages.sh
+    # MSBuild does not notice a change of the compression level.
+    rm -rf src/console/Barnabas.WebConsole.Pages/obj/Release/*/compressed/publish
+    home=$root BARNABAS_BUILD_IN_PLACE=1 _BlazorBrotliCompressionLevel=${uncompressed:+Fastest} sh bin/.build-pages.sh
     mkdir "$work/pages"
     cp -R .build/console/wwwroot "$work/pages/"
     find "$work/pages" -type f -exec chmod 644 {} +
@@ -95,11 +110,11 @@ linux_x64() { # the folder that linux-x64, deb and container are made of
   command -v gcc > /dev/null || command -v clang > /dev/null || fail "the native program is linked by gcc or clang: apt-get install gcc zlib1g-dev"
   native=$work/barnabas-$version-linux-x64
   lay_out "$native"
+  # The packages contain no debug symbols, and writing them takes minutes. Stack traces do not need them.
+  build publish src/cli/Barnabas.Cli -r linux-x64 -p:Native=true -p:NativeDebugSymbols=false -o "$work/native"
   add_pages "$native/libexec"
   add_licences "$native" -r linux-x64 -p:Native=true -p:SelfContained=true
   add_assemblies "$native/libexec"
-  # The packages contain no debug symbols, and writing them takes minutes. Stack traces do not need them.
-  build publish src/cli/Barnabas.Cli -r linux-x64 -p:Native=true -p:NativeDebugSymbols=false -o "$work/native"
   cp "$work/native/barnabas" "$native/libexec/"
   step "assembling the package"
 }
@@ -108,7 +123,8 @@ archive() {
   local owner=(--owner=0 --group=0)
   [[ $(tar --version) == *GNU* ]] || owner=(--uid 0 --gid 0)
   step "compressing the archive"
-  COPYFILE_DISABLE=1 tar -C "$work" "${owner[@]}" -czf "$out/$1.tar.gz" "$1"
+  COPYFILE_DISABLE=1 tar -C "$work" "${owner[@]}" -cf - "$1" | compress > "$out/$1.partial"
+  mv "$out/$1.partial" "$out/$1.tar.gz"
   made "$1.tar.gz"
 }
 
@@ -125,27 +141,23 @@ self_contained() { # self_contained RID
 deb() {
   command -v dpkg-deb > /dev/null || fail "dpkg-deb makes the Debian package: apt-get install dpkg"
   linux_x64
-  deploy/debian/build.sh "$native" "$version" "$work/deb" "$out/barnabas_${version}_amd64.deb"
+  deploy/debian/build.sh "$native" "$version" "$work/deb" "$out/barnabas_${version}_amd64.deb" ${uncompressed:+none}
   made "barnabas_${version}_amd64.deb"
 }
 
 nuget() {
   rm -f "$out"/*.nupkg "$out"/*.snupkg
-  for project in Barnabas.Client Barnabas.Streams Barnabas.Streams.RocksDb Barnabas.Hosting Barnabas.SchemaRegistry Barnabas.Confluent \
-    Barnabas.Web Barnabas.Testing Barnabas.Connect Barnabas.Connect.Testing; do
-    build pack src/*/"$project" -p:Packed="$project" -o "$out"
-  done
   mkdir -p "$work/tool/libexec"
   cp LICENSE "$work/tool/"
   add_pages "$work/tool/libexec"
   add_licences "$work/tool"
-  build pack src/cli/Barnabas.Cli -p:Packed=Barnabas.Cli -p:ToolFiles="$work/tool" -o "$out"
-  build pack templates/Barnabas.Templates.csproj -o "$out"
+  build msbuild tools/Packages.proj -m -p:PackageVersion="$version" -p:PackageOutputPath="$(cd "$out" && pwd)" -p:ToolFiles="$work/tool"
   for package in "$out"/*.nupkg; do made "${package##*/}"; done
 }
 
 command -v dotnet > /dev/null || fail "the .NET 10 SDK is not installed"
 command -v python3 > /dev/null || fail "python3 is not installed; it collects the third-party licenses"
+read_version
 for kind in "${kinds[@]}"; do
   step "assembling the package"
   case $kind in

@@ -56,7 +56,7 @@ image_archive() {
   "${pack[@]}" --owner=1000 -rf "$work/data.tar" --no-recursion -T "$work/entries"
   for layer in rootfs data; do
     unpacked+=("\"sha256:$(sha256sum "$work/$layer.tar" | cut -d' ' -f1)\"")
-    gzip -n "$work/$layer.tar"
+    compress < "$work/$layer.tar" > "$work/$layer.tar.gz"
     layers+=("$(blob "$work/$layer.tar.gz")")
   done
   local IFS=, config manifest
@@ -75,10 +75,15 @@ J
     "$(described application/vnd.oci.image.layer.v1.tar+gzip "${layers[0]}")" "$(described application/vnd.oci.image.layer.v1.tar+gzip "${layers[1]}")" > "$work/manifest"
   manifest=$(blob "$work/manifest")
   printf '{"imageLayoutVersion":"1.0.0"}' > "$image/oci-layout"
-  printf '{"schemaVersion":2,"manifests":[{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"sha256:%s","size":%s,"annotations":{"io.containerd.image.name":"docker.io/library/barnabas:%s","org.opencontainers.image.ref.name":"%s"}}]}' \
-    "$manifest" "$(stat -c %s "$image/blobs/sha256/$manifest")" "$version" "$version" > "$image/index.json"
+  local tag tags=() manifests=()
+  for tag in "$release" "$version"; do
+    tags+=("\"barnabas:$tag\"")
+    manifests+=("$(printf '{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"sha256:%s","size":%s,"annotations":{"io.containerd.image.name":"docker.io/library/barnabas:%s","org.opencontainers.image.ref.name":"%s"}}' \
+      "$manifest" "$(stat -c %s "$image/blobs/sha256/$manifest")" "$tag" "$tag")")
+  done
+  printf '{"schemaVersion":2,"manifests":[%s]}' "${manifests[*]}" > "$image/index.json"
   # Docker before 25 reads this one.
-  printf '[{"Config":"blobs/sha256/%s","RepoTags":["barnabas:%s"],"Layers":["blobs/sha256/%s","blobs/sha256/%s"]}]' "$config" "$version" "${layers[0]}" "${layers[1]}" > "$image/manifest.json"
+  printf '[{"Config":"blobs/sha256/%s","RepoTags":[%s],"Layers":["blobs/sha256/%s","blobs/sha256/%s"]}]' "$config" "${tags[*]}" "${layers[0]}" "${layers[1]}" > "$image/manifest.json"
   tar -C "$image" -cf "$out/barnabas-$version-container.tar" oci-layout index.json manifest.json blobs
   made "barnabas-$version-container.tar"
 }

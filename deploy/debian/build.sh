@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the Debian package from the Linux x64 distribution. tools/package.sh runs it.
-# usage: build.sh DISTRIBUTION VERSION NEW_STAGING_DIRECTORY OUTPUT_FILE
+# usage: build.sh DISTRIBUTION VERSION NEW_STAGING_DIRECTORY OUTPUT_FILE [COMPRESSOR]
 set -euo pipefail
 umask 022
 trap 'echo "$0:$LINENO: failed: $BASH_COMMAND" >&2' ERR
@@ -36,4 +36,4 @@ find "$config" -type f -printf '/etc/barnabas/%P\n' | sort > "$tree/DEBIAN/conff
 (cd "$tree" && find usr -type f -print0 | sort -z | xargs -0 md5sum) > "$tree/DEBIAN/md5sums"
 { sed "s/@VERSION@/$version/" "$here/control"; echo "Installed-Size: $(du -sk "$tree" | cut -f1)"; } > "$tree/DEBIAN/control"
 # The default level takes several times as long.
-dpkg-deb --root-owner-group -Zxz -z1 --build "$tree" "$output" > /dev/null
+dpkg-deb --root-owner-group -Z"${5:-xz}" -z1 --build "$tree" "$output" > /dev/null

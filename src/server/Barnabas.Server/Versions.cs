@@ -8,7 +8,12 @@ internal static class Versions
     /// <summary>The Apache Kafka version whose protocol and tools Barnabas implements.</summary>
     public const string Kafka = "4.3.1";
 
-    public static string Text => $"{Kafka} (Barnabas {Barnabas})";
+    public static string Text => $"{Kafka} (Barnabas {Barnabas}, commit {VersionAndCommit[1]})";
 
-    public static string Barnabas => Assembly.GetExecutingAssembly().GetName().Version?.ToString(3) ?? "0";
+    /// <summary>The release number followed by the build number, such as <c>0.2.0.31406859</c>.</summary>
+    public static string Barnabas => VersionAndCommit[0];
+
+    // src/BuildVersion.targets sets the attribute to VERSION+COMMIT.
+    private static string[] VersionAndCommit =>
+        typeof(Versions).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+');
 }

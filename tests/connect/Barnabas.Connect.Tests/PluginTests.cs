@@ -1,3 +1,6 @@
+using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
+using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
 using Barnabas.Connect.Tests.Support;
 using Microsoft.CodeAnalysis;
@@ -82,14 +85,18 @@ public sealed class PluginTests
         }
     }
 
-    [Fact]
-    public async Task The_template_compiles_against_the_SDK_and_runs_in_a_worker()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("0.1.0.0")]
+    public async Task The_template_compiles_against_the_SDK_and_runs_in_a_worker(string? earlierSdkVersion)
     {
         var folder = Directory.CreateTempSubdirectory("barnabas-template-").FullName;
         try
         {
             var template = Path.Combine(DocumentationTests.Root(), "templates", "connector");
             Compile(Directory.GetFiles(template, "*.cs").Select(System.IO.File.ReadAllText), Path.Combine(folder, "Template.dll"));
+            if (earlierSdkVersion is not null)
+                SetSdkVersion(Path.Combine(folder, "Template.dll"), new Version(earlierSdkVersion));
             await using (var worker = await TestWorker.StartAsync(properties: new Dictionary<string, string> { ["plugin.path"] = folder }))
             {
                 await worker.CreateAsync(
@@ -116,6 +123,25 @@ public sealed class PluginTests
         {
             Directory.Delete(folder, recursive: true);
         }
+    }
+
+    // Makes a plugin reference the assemblies of an earlier release. An AssemblyRef row starts with the four parts of the version (ECMA-335, II.22.5).
+    private static void SetSdkVersion(string file, Version version)
+    {
+        var image = System.IO.File.ReadAllBytes(file);
+        using var assembly = new PEReader([.. image]);
+        var metadata = assembly.GetMetadataReader();
+        var table = assembly.PEHeaders.MetadataStartOffset + metadata.GetTableMetadataOffset(TableIndex.AssemblyRef);
+        var references = metadata
+            .AssemblyReferences.Where(handle =>
+                metadata.GetString(metadata.GetAssemblyReference(handle).Name).StartsWith("Barnabas.", StringComparison.Ordinal)
+            )
+            .ToList();
+        Assert.NotEmpty(references);
+        ushort[] parts = [(ushort)version.Major, (ushort)version.Minor, (ushort)version.Build, (ushort)version.Revision];
+        foreach (var handle in references)
+            Buffer.BlockCopy(parts, 0, image, table + ((MetadataTokens.GetRowNumber(handle) - 1) * metadata.GetTableRowSize(TableIndex.AssemblyRef)), 8);
+        System.IO.File.WriteAllBytes(file, image);
     }
 
     private static string Example() =>

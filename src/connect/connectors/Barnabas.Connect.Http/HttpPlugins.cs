@@ -7,7 +7,7 @@ namespace Barnabas.Connect.Http;
 /// <summary>The connectors of this assembly.</summary>
 public static class HttpPlugins
 {
-    internal const string Version = "0.1.0";
+    internal static string Version => BuiltInPlugins.Version;
 
     /// <summary>The HTTP source and sink, registered under the class names of the established connectors.</summary>
     public static IReadOnlyList<ConnectorPlugin> All { get; } =

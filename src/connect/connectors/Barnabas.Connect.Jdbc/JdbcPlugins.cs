@@ -7,7 +7,7 @@ namespace Barnabas.Connect.Jdbc;
 /// <summary>The connectors of this assembly.</summary>
 public static class JdbcPlugins
 {
-    internal const string Version = "0.1.0";
+    internal static string Version => BuiltInPlugins.Version;
 
     /// <summary>The JDBC source and sink, registered under the class names of Confluent's connectors.</summary>
     public static IReadOnlyList<ConnectorPlugin> All { get; } =

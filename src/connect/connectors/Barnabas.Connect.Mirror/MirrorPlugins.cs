@@ -8,8 +8,9 @@ namespace Barnabas.Connect.Mirror;
 /// <summary>The connectors of MirrorMaker 2, under Apache Kafka's class names.</summary>
 internal static class MirrorPlugins
 {
-    public const string Version = "0.1.0";
     public const string Package = "org.apache.kafka.connect.mirror.";
+
+    public static string Version => BuiltInPlugins.Version;
 
     public static IReadOnlyList<ConnectorPlugin> All { get; } =
     [

@@ -7,7 +7,7 @@ namespace Barnabas.Connect.MongoDb;
 /// <summary>The MongoDB connectors.</summary>
 public static class MongoDbPlugins
 {
-    internal const string Version = "0.1.0";
+    internal static string Version => BuiltInPlugins.Version;
     internal const string Package = "com.mongodb.kafka.connect.";
 
     /// <summary>The connectors, registered under the class names of MongoDB's Kafka connectors.</summary>

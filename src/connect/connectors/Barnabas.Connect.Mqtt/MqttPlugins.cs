@@ -7,7 +7,7 @@ namespace Barnabas.Connect.Mqtt;
 /// <summary>The connectors of this assembly.</summary>
 public static class MqttPlugins
 {
-    internal const string Version = "0.1.0";
+    internal static string Version => BuiltInPlugins.Version;
 
     /// <summary>The MQTT source and sink, registered under the class names of Confluent's connectors.</summary>
     public static IReadOnlyList<ConnectorPlugin> All { get; } =

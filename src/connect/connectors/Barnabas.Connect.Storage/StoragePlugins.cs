@@ -6,7 +6,7 @@ namespace Barnabas.Connect.Storage;
 /// <summary>The S3, HDFS and local directory sinks.</summary>
 public static class StoragePlugins
 {
-    internal const string Version = "0.1.0";
+    internal static string Version => BuiltInPlugins.Version;
 
     /// <summary>The connectors, registered under the class names of Confluent's connectors.</summary>
     public static IReadOnlyList<ConnectorPlugin> All { get; } =

@@ -30,7 +30,7 @@ public sealed class TransactionsVerbTests(BrokerFixture broker) : IClassFixture<
     {
         var run = await VerbRun.RunAsync("kafka-transactions", option);
         Assert.Equal(0, run.Status);
-        Assert.Matches("^4\\.3\\.1 \\(Barnabas [0-9.]+\\)\n$", run.Out);
+        Assert.Matches("^4\\.3\\.1 \\(Barnabas [0-9]+(\\.[0-9]+){3}, commit ([0-9a-f]{8}|unknown)\\)\n$", run.Out);
     }
 
     [Fact]
