@@ -1,10 +1,7 @@
-# Sourced by bin/barnabas: publishes src/cli/Barnabas.Cli with machine code into .build/cli, once for all who ask at the same time.
+# Sourced by bin/barnabas: compiles src/cli/Barnabas.Cli into .build/cli, once for all concurrent callers. .build-precompile.sh adds the machine code.
 mkdir -p "$build" || exit 1
-until mkdir "$build/lock" 2>/dev/null; do
-  owner=$(cat "$build/lock/pid" 2>/dev/null)
-  if [ -n "$owner" ] && ! kill -0 "$owner" 2>/dev/null; then rm -rf "$build/lock"; else sleep 0.2; fi
-done
-echo $$ > "$build/lock/pid"
+. "$home/bin/.build-lock.sh"
+lock "$build/lock"
 trap 'rm -rf "$build/lock"' EXIT
 trap 'exit 130' INT TERM
 if [ ! -x "$exe" ] || [ ! -e "$build/stamp" ] || [ -n "$(find "$home/src" "$home/samples/fms" "$home/global.json" "$home"/Directory.*.props \
@@ -12,7 +9,7 @@ if [ ! -x "$exe" ] || [ ! -e "$build/stamp" ] || [ -n "$(find "$home/src" "$home
   command -v dotnet > /dev/null || { echo "barnabas: the .NET 10 SDK is needed to build it (dotnet is not on the PATH)" >&2; exit 1; }
   case $(uname -s) in Darwin) os=osx ;; *) os=linux ;; esac
   case $(uname -m) in aarch64 | arm64) cpu=arm64 ;; *) cpu=x64 ;; esac
-  echo "Building barnabas. The first build takes about two minutes on two cores, plus package downloads." >&2
+  echo "Building barnabas. The first build takes about a minute on two cores, plus package downloads." >&2
   begin=$(date +%s)
   : > "$build/begin"
   next=$build/$begin-$$
@@ -23,24 +20,28 @@ if [ ! -x "$exe" ] || [ ! -e "$build/stamp" ] || [ -n "$(find "$home/src" "$home
     ticks=$((ticks + 1))
     if [ -t 2 ]; then format='\r%4s s  %s\033[K'; elif [ $((ticks % 15)) = 0 ]; then format='%4s s  %s\n'; else continue; fi
     printf "$format" $(($(date +%s) - begin)) "$(awk '$2 == "->" { count++; last = $1 } END {
-      if (!count) print "[1/3] Restoring packages"
-      else if (last == "Barnabas.Cli") print "[3/3] Generating native code"
-      else print "[2/3] Compiling: " count " done (" last ")" }' "$build/log")" >&2
+      if (!count) print "[1/2] Restoring packages"
+      else print "[2/2] Compiling: " count " done (" last ")" }' "$build/log")" >&2
   done > /dev/null &
   alive=$!
   trap 'kill $alive 2>/dev/null; rm -rf "$build/lock"' EXIT
   end_progress() { kill "$alive"; [ ! -t 2 ] || printf '\r\033[K' >&2; }
-  # The compilers do not run long enough to benefit from profile-guided optimization. Directory.Build.props defines LauncherBuild.
-  if ! DOTNET_TieredPGO=0 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 dotnet publish "$home/src/cli/Barnabas.Cli" -c Release \
-      -r "$os-$cpu" --self-contained false -p:PublishReadyToRun=true -p:DebugType=none -p:RunAnalyzers=false -v m -tl:off -nologo \
-      -p:LauncherBuild=true -p:UseSharedCompilation=true -p:GenerateDocumentationFile=false -p:Nullable=annotations \
-      --artifacts-path "$build/obj" -o "$next" > "$build/log" 2>&1; then
+  publish() (
+    . "$home/tools/compiler-settings.sh"
+    DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 dotnet publish "$home/src/cli/Barnabas.Cli" -c Release \
+      -r "$os-$cpu" --self-contained false -p:RunAnalyzers=false -p:UseSharedCompilation=true -v m -tl:off -nologo -o "$next" "$@" > "$build/log" 2>&1
+  )
+  # ./test.sh reuses the assemblies that it has compiled in place. Otherwise the build omits symbols, documentation and nullable analysis to save time.
+  if [ -n "$BARNABAS_BUILD_IN_PLACE" ]; then publish
+  else publish -p:DebugType=none -p:GenerateDocumentationFile=false -p:Nullable=annotations --artifacts-path "$build/obj"; fi || {
     end_progress
     grep -E 'error' "$build/log" | sort -u | head -n 5 >&2
     echo "barnabas: the build failed; $build/log has all of it" >&2
     exit 1
-  fi
+  }
   end_progress
+  : > "$next/precompile"
+  is_new_build=1
   ln -sfn "$(basename "$next")" "$build/current.new" && mv -Tf "$build/current.new" "$build/current" 2>/dev/null || { rm -f "$build/current"; mv -f "$build/current.new" "$build/current"; }
   mv -f "$build/begin" "$build/stamp"
   # A node that runs may still load files of the build before this one.
