@@ -1,4 +1,4 @@
-# Sourced by test.sh --all: installs what the tests need and finds the reference implementations. Uses $work.
+# Sourced by test.sh --all and --release: installs what the tests need and finds the reference implementations. Uses $work.
 . tests/peers.sh
 # A failed download would fail the whole run.
 retry() { "$@" || { sleep 5; "$@"; }; }
@@ -15,27 +15,35 @@ apt_install() {
 apt_install gcc libc6-dev zlib1g-dev
 apt_install ansible-core openssh-server openssh-client iproute2 systemd
 apt_install postgresql mariadb-server-core mariadb-client-core
-apt_install shellcheck procps lintian json-schema-test-suite
+apt_install procps lintian json-schema-test-suite
 apt_install mosquitto mosquitto-clients
 apt_install chromium fonts-nanum
 apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit
+# cached NAME COMMAND...: runs the command, which fills the directory $cached, unless an earlier run has done so with the same arguments.
+cached() {
+  cached=$cache/$1-$(echo "$*" | cksum | cut -d' ' -f1)
+  [ ! -e "$cached.complete" ] || return 0
+  rm -rf "$cache/$1"-*
+  "${@:2}" >"$work/$1.log" 2>&1 && touch "$cached.complete" || { tail -3 "$work/$1.log"; return 1; }
+}
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-tests
+mkdir -p "$cache"
+conda() { retry micromamba create -y -q --no-pyc -p "$cached" -c conda-forge "$@"; }
 # Installing the prometheus package would start a service, so it is only unpacked.
-if ! command -v promtool >/dev/null && command -v apt-get >/dev/null; then
-  if (cd "$work" && { apt-get download -qq prometheus || { apt-get update -qq; retry apt-get download -qq prometheus; }; } \
-    && dpkg-deb -x prometheus_*.deb prometheus) >"$work/promtool.log" 2>&1
-  then PATH=$PATH:$work/prometheus/usr/bin; else tail -3 "$work/promtool.log"; fi
-fi
-# What is not Debian's: deploy/container and deploy/kubernetes are tried with their own tools.
-if ! { command -v docker-compose && command -v kube-apiserver && command -v kubectl && command -v etcd; } >/dev/null && command -v micromamba >/dev/null; then
-  if retry micromamba create -y -q -p "$work/tools" -c conda-forge docker-compose kubernetes-client kubernetes-server etcd >"$work/tools.log" 2>&1; then PATH=$PATH:$work/tools/bin; else tail -3 "$work/tools.log"; fi
-fi
-# Servers and independent readers for the connector tests and samples/pipeline. HDFS runs on PySpark's jars.
-if [ -z "${BARNABAS_DATA_TOOLS:-}" ] && command -v micromamba >/dev/null; then
-  if retry micromamba create -y -q --no-pyc -p "$work/data-tools/servers" -c conda-forge mongodb minio-server >"$work/data-tools.log" 2>&1 \
-    && retry micromamba create -y -q --no-pyc -p "$work/data-tools/python" -c conda-forge python=3.13 pyspark=4.1.2 pyarrow pymongo fastavro ruff mypy \
+unpack_deb() { (cd "$work" && { apt-get download -qq "$1" || { apt-get update -qq; retry apt-get download -qq "$1"; }; } && dpkg-deb -x "$1"_*.deb "$cached"); }
+if ! command -v promtool >/dev/null && command -v apt-get >/dev/null && cached prometheus unpack_deb prometheus; then PATH=$PATH:$cached/usr/bin; fi
+if command -v micromamba >/dev/null; then
+  # What is not Debian's: deploy/container and deploy/kubernetes are tried with their own tools.
+  if ! { command -v docker-compose && command -v kube-apiserver && command -v kubectl && command -v etcd; } >/dev/null; then
+    if cached tools conda docker-compose kubernetes-client kubernetes-server etcd; then PATH=$PATH:$cached/bin; fi
+  fi
+  # Servers and independent readers for the connector tests and samples/pipeline, and the linters. HDFS runs on PySpark's jars.
+  if [ -z "${BARNABAS_DATA_TOOLS:-}" ] && mkdir "$work/data-tools" \
+    && cached servers conda mongodb minio-server && ln -s "$cached" "$work/data-tools/servers" \
+    && cached python conda python=3.13 pyspark=4.1.2 pyarrow pymongo fastavro ruff=0.16.9 mypy=1.20.0 shellcheck=0.9.0 \
       psycopg2 python-confluent-kafka requests pandas matplotlib-base nbconvert-core ipykernel \
-      httpx authlib cachetools attrs jsonschema orjson protobuf googleapis-common-protos >>"$work/data-tools.log" 2>&1
-  then export BARNABAS_DATA_TOOLS=$work/data-tools; else tail -3 "$work/data-tools.log"; fi
+      httpx authlib cachetools attrs jsonschema orjson protobuf googleapis-common-protos && ln -s "$cached" "$work/data-tools/python"
+  then export BARNABAS_DATA_TOOLS=$work/data-tools; fi
 fi
 if [ -n "${BARNABAS_PEERS:-}${KAFKA_HOME:-}" ]; then
   for package in openjdk-17-jdk-headless kcat python3-kafka python3-venv; do
@@ -47,9 +55,10 @@ fi
 if link_peers "$work/peers"; then
   if [ -d "$BARNABAS_PEERS/wheels" ]; then
     for python in python3.11 /usr/bin/python3 python3; do command -v $python >/dev/null && $python -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))' && break; python=; done
-    if [ -n "$python" ] && $python -m venv "$work/venv" >/dev/null 2>&1 && "$work/venv/bin/pip" install -q --no-index --find-links "$BARNABAS_PEERS/wheels" confluent-kafka kafka-python aiokafka >"$work/pip.log" 2>&1; then
-      export BARNABAS_TEST_PYTHON=$work/venv/bin/python
-    fi
+    wheels=$(readlink -f "$BARNABAS_PEERS/wheels")
+    # The wheels' names are an argument only so that new wheels replace the cached environment.
+    venv() { $python -m venv "$cached" && "$cached/bin/pip" install -q --no-index --find-links "$wheels" confluent-kafka kafka-python aiokafka; }
+    if [ -n "$python" ] && cached venv venv "$(ls "$wheels")"; then export BARNABAS_TEST_PYTHON=$cached/bin/python; fi
   fi
   if command -v npm >/dev/null; then (cd samples/sensors/clients && retry npm install --silent --no-audit --no-fund >"$work/npm.log" 2>&1) || tail -3 "$work/npm.log"; fi
   if [ -d "$BARNABAS_PEERS/nuget" ]; then

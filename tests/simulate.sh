@@ -8,5 +8,6 @@ case "${1:-}${2:-}" in *[!0-9]*) sed -n '3s/^# //p' "$0" >&2; exit 2 ;; esac
 dotnet build tests/testing/Barnabas.Testing.Tests -c Release -v q -nologo >&2
 # Rarer collections, for a quarter of a gigabyte.
 export DOTNET_GCgen0size=0x10000000
-export BARNABAS_SEEDS=${1:-10000} BARNABAS_SEED=${2:-1}
+export BARNABAS_SEEDS=${1:-10000} BARNABAS_FIRST_SEED=${2:-1}
+[ "$BARNABAS_SEEDS" != 1 ] || export BARNABAS_SEED=$BARNABAS_FIRST_SEED
 exec tests/testing/Barnabas.Testing.Tests/bin/Release/net10.0/Barnabas.Testing.Tests -noLogo -noColor -class Barnabas.Testing.Tests.Proof.TrialTests

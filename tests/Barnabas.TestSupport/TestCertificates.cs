@@ -9,6 +9,15 @@ public sealed class TestCertificates
 {
     public const string Password = "store-secret";
 
+    private static readonly Lazy<RSAParameters> s_sharedKey = new(() =>
+    {
+        using var key = RSA.Create(2048);
+        return key.ExportParameters(includePrivateParameters: true);
+    });
+
+    /// <summary>Returns a copy of an RSA key that is generated once per process, because generation takes longer than most tests.</summary>
+    public static RSA SharedKey() => RSA.Create(s_sharedKey.Value);
+
     public TestCertificates(string folder)
     {
         using var key = RSA.Create(2048);

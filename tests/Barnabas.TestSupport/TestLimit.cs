@@ -48,8 +48,10 @@ public sealed class TestLimitAttribute : BeforeAfterTestAttribute
     {
         try
         {
+            // The timeout of the test.
             await Task.Delay(s_untilCancelled, ended);
             context.CancelCurrentTest();
+            // The time that the test has to react to its cancellation.
             await Task.Delay(s_untilEnded - s_untilCancelled, ended);
         }
         catch (OperationCanceledException)

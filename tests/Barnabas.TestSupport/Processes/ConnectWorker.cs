@@ -58,6 +58,8 @@ public sealed class ConnectWorker : IAsyncDisposable
                 "offset.storage.partitions=1",
                 "status.storage.partitions=1",
                 "offset.flush.interval.ms=500",
+                // By default, Apache Kafka's worker scans every class on its class path.
+                .. distribution == Distribution.Barnabas ? [] : (string[])["plugin.discovery=service_load"],
                 "session.timeout.ms=6000",
                 "heartbeat.interval.ms=500",
                 "scheduled.rebalance.max.delay.ms=3000",

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using Barnabas.Protocol;
 
 namespace Barnabas.Tests.Support.Processes;
 
@@ -26,7 +27,7 @@ public sealed class ServerProcess : IAsyncDisposable
     {
         if (!folder.IsFormatted)
         {
-            var id = (await distribution.RunAsync("kafka-storage", "random-uuid")).EnsureSuccess().Output.Trim();
+            var id = Uuid.Random(Random.Shared).ToString();
             (await distribution.RunAsync("kafka-storage", "format", "--standalone", "-t", id, "-c", folder.Properties)).EnsureSuccess();
         }
         return await LaunchAsync(distribution, "kafka-server-start", folder, environment);

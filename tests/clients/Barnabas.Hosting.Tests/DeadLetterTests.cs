@@ -52,7 +52,7 @@ public sealed class DeadLetterTests
             }
         );
         var values = SchemaDeserializers.Avro<string>(registry);
-        var error = Assert.ThrowsAny<Exception>(() => values.Deserialize([0, 0, 0, 0, 7, 0], isNull: false, new("orders", IsKey: false)));
+        var error = Assert.Throws<JsonException>(() => values.Deserialize([0, 0, 0, 0, 7, 0], isNull: false, new("orders", IsKey: false)));
         Assert.False(IsFinal(Options, values, error));
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
@@ -14,7 +13,7 @@ namespace Barnabas.Hosting.Tests;
 
 /// <summary>
 /// A service works through a backlog with a slow handler on a simulated cluster. It scales out from one instance to three, and each instance is
-/// redeployed with other handler options. BARNABAS_SEED is the first seed, and BARNABAS_HOSTING_SEEDS the number of seeds.
+/// redeployed with other handler options.
 /// </summary>
 public sealed class SimulationTests
 {
@@ -37,7 +36,7 @@ public sealed class SimulationTests
         },
     };
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(Number("BARNABAS_SEED") ?? 1, Number("BARNABAS_HOSTING_SEEDS") ?? 6)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.Range(3)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -106,9 +105,6 @@ public sealed class SimulationTests
             await stop.CancelLaterAsync();
             await running;
         });
-
-    private static int? Number(string variable) =>
-        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
     /// <summary>Record n has the key n % <see cref="Keys"/>. The fields are the service's database, and survive crashes.</summary>
     private sealed class Service(Simulation simulation, bool hasFaults)

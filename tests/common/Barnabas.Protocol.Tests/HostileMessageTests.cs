@@ -31,10 +31,10 @@ public class HostileMessageTests
         }
     }
 
+    public static TheoryData<int> Seeds => [.. TestSeeds.Range(3)];
+
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [MemberData(nameof(Seeds))]
     public void Mutated_bytes_are_parsed_or_rejected_within_bounded_memory(int seed)
     {
         var random = new Random(seed);

@@ -4,11 +4,10 @@ namespace Barnabas.Protocol.Tests;
 
 public class MessageRoundTripTests
 {
+    public static TheoryData<int> Seeds => [.. TestSeeds.Range(4)];
+
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    [InlineData(4)]
+    [MemberData(nameof(Seeds))]
     public void Messages_with_random_values_round_trip(int seed)
     {
         var random = new Random(seed);

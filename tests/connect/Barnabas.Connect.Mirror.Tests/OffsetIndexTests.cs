@@ -1,4 +1,3 @@
-using System.Globalization;
 using Barnabas.Connect.Mirror.Formats;
 using Barnabas.Connect.Mirror.Source;
 using Barnabas.Connect.Mirror.Translation;
@@ -11,10 +10,7 @@ public sealed class OffsetIndexTests
 {
     private static readonly ReplicatedLog Log = new(new TopicPartition("t", 0), new Uuid(1, 2), new Uuid(3, 4));
 
-    public static TheoryData<int> Seeds =>
-        Environment.GetEnvironmentVariable("BARNABAS_SEED") is { Length: > 0 } seed
-            ? [int.Parse(seed, CultureInfo.InvariantCulture)]
-            : [.. Enumerable.Range(1, 20)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.Range(20)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -59,6 +59,7 @@ public sealed class AsyncConverterTests
 
             private async Task LookUpAsync(string value)
             {
+                // Makes the lookup complete asynchronously.
                 await Task.Delay(1).ConfigureAwait(false);
                 if (value == "timeout") throw new TaskCanceledException("registry timeout");
                 if (_hasFailed) return;

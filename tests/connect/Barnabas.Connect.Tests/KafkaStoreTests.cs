@@ -7,6 +7,7 @@ using Barnabas.Client.Serialization;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Stores;
 using Barnabas.Connect.Tasks;
+using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Barnabas.Testing;
 
@@ -195,7 +196,8 @@ public sealed class KafkaStoreTests
                 var writing = store.SetAsync([new([1], [2])], None);
                 await SleepAsync(simulation, 1);
                 await store.DiscardPendingAsync();
-                await Assert.ThrowsAnyAsync<Exception>(() => writing);
+                var error = await Assert.ThrowsAnyAsync<KafkaException>(() => writing);
+                Assert.Contains("Producer is closed forcefully.", error.Message, StringComparison.Ordinal);
             }
 
             await simulation.Cluster.RestartAsync(leader);

@@ -39,6 +39,7 @@ public sealed class SourcePauseCallbackTests
         public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellationToken)
         {
             Interlocked.Increment(ref _polls);
+            // The poll interval of the source.
             await Task.Delay(10, cancellationToken);
             return [];
         }

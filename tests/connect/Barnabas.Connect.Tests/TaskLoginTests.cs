@@ -77,6 +77,7 @@ public sealed class TaskLoginTests
             new PollingTask(
                 async (number, cancellationToken) =>
                 {
+                    // The poll interval of the source.
                     await Task.Delay(50, cancellationToken);
                     return (SourceRecord[]?)[Record("", "a", number)];
                 }

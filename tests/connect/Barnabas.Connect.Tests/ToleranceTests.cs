@@ -131,6 +131,7 @@ public sealed class ToleranceTests
         return async cancellationToken =>
         {
             if (isDone)
+                // The poll interval of the source.
                 await Task.Delay(TimeSpan.FromMilliseconds(50), cancellationToken);
             var records = isDone ? [] : once;
             isDone = true;

@@ -32,6 +32,7 @@ public sealed class WaitingTests
             {
                 if (!Volatile.Read(ref isUp))
                     throw new RetriableException("the database refuses the password.");
+                // The poll interval of the source.
                 await Task.Delay(TimeSpan.FromMilliseconds(100), cancellationToken);
                 return
                 [
@@ -76,6 +77,7 @@ public sealed class WaitingTests
             Poll = async cancellationToken =>
             {
                 if (isGiven)
+                    // The poll interval of the source.
                     await Task.Delay(TimeSpan.FromMilliseconds(100), cancellationToken);
                 IReadOnlyList<SourceRecord> records = isGiven
                     ? []

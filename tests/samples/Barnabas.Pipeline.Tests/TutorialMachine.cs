@@ -51,7 +51,8 @@ internal sealed class TutorialMachine : IAsyncDisposable
         _environment["WEBHDFS_PORT"] = NextPort(pairs: 1);
         _environment["PIPELINE_DIR"] = StateDirectory;
         _environment["SPARK_PEER"] = spark;
-        _environment["JAVA_TOOL_OPTIONS"] = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData";
+        _environment["JAVA_TOOL_OPTIONS"] =
+            "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
         _environment["IPYTHONDIR"] = _environment["JUPYTER_RUNTIME_DIR"] = _environment["MPLCONFIGDIR"] = Path.Combine(_home, "jupyter");
         // The live plot must have readings however slow the machine is.
         _environment["LIVE_MINUTES"] = "60";

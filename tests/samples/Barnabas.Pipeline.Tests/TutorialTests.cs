@@ -19,6 +19,7 @@ public sealed partial class TutorialTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Tutorial_stores_each_reading_exactly_once_when_a_broker_and_the_driver_are_killed()
     {
         var steps = new Queue<TutorialStep>(Tutorial.Read("README.md").Where(step => step.Name is not null));

@@ -255,6 +255,7 @@ public sealed class RunningTests
 
         streams.Pause();
         await cluster.WriteAsync("clicks", ("b", "5"));
+        // No event shows that a paused instance has left the record unprocessed.
         await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
         Assert.True(streams.Store<string, long>("all").TryGet("b", out count));
         Assert.Equal(1, count);

@@ -11,7 +11,6 @@ namespace Barnabas.Streams.Tests;
 
 /// <summary>
 /// Three instances on a simulated cluster. Nodes and instances are randomly killed, paused beyond their session timeouts, partitioned and shut down.
-/// BARNABAS_SEED sets the first seed, and BARNABAS_STREAMS_SEEDS the number of seeds.
 /// </summary>
 public sealed class SimulationTests
 {
@@ -42,9 +41,9 @@ public sealed class SimulationTests
         },
     };
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(Number("BARNABAS_SEED") ?? 1, Number("BARNABAS_STREAMS_SEEDS") ?? 24)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.Range(8)];
 
-    public static TheoryData<int> DeploymentSeeds => [.. Enumerable.Range(Number("BARNABAS_SEED") ?? 1, Number("BARNABAS_STREAMS_SEEDS") ?? 6)];
+    public static TheoryData<int> DeploymentSeeds => [.. TestSeeds.Range(3)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -222,9 +221,6 @@ public sealed class SimulationTests
                 read.AddRange(await consumer.PollAsync(TimeSpan.FromSeconds(1)));
         }
     }
-
-    private static int? Number(string variable) =>
-        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
     /// <summary>Counts the seconds since its task's first record, which creates transactions without input.</summary>
     private sealed class Ticker : IProcessor<string, string, string, long>

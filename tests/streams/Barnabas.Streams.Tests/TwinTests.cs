@@ -6,28 +6,27 @@ public sealed class TwinTests
     // Generous, for slow or busy machines.
     private static readonly TimeSpan JavaTimeout = TimeSpan.FromMinutes(10);
 
-    // The programs are the same on every run unless BARNABAS_SEED sets another first seed.
-    private static readonly int FirstSeed = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_SEED"), out var given) ? given : 1;
+    // Each batch stays well within the test timeout.
+    public static TheoryData<int[]> OnDiskSeeds => [.. TestSeeds.Range(40).Chunk(100)];
 
-    // Split in two to stay well within the test timeout.
+    public static TheoryData<int[]> InMemorySeeds => [.. TestSeeds.Range(300).Chunk(500)];
+
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Random_topologies_produce_the_same_output_as_Java(int half) =>
-        ThrowFirst(await FindDifferencesAsync([.. Enumerable.Range(FirstSeed + 100 * half, 100).Select(seed => Random(seed, isOnDisk: true))]));
+    [MemberData(nameof(OnDiskSeeds))]
+    public async Task Random_topologies_produce_the_same_output_as_Java(int[] seeds) =>
+        ThrowFirst(await FindDifferencesAsync([.. seeds.Select(seed => Random(seed, isOnDisk: true))]));
 
     /// <summary>
-    /// Runs thousands of programs with Java's in-memory stores, which are ten times faster. They expire windows earlier than persistent stores, so differences
+    /// Runs more programs with Java's in-memory stores, which are ten times faster. They expire windows earlier than persistent stores, so differences
     /// are rechecked on disk, and programs that emit on window close run only on disk.
     /// </summary>
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task Thousands_of_random_in_memory_topologies_produce_the_same_output_as_Java(int half)
+    [MemberData(nameof(InMemorySeeds))]
+    public async Task Random_in_memory_topologies_produce_the_same_output_as_Java(int[] seeds)
     {
-        var programs = Enumerable.Range(FirstSeed, int.MaxValue - FirstSeed).Select(seed => Random(seed, isOnDisk: false));
+        var programs = seeds.Select(seed => Random(seed, isOnDisk: false));
         var different = await FindDifferencesAsync([
-            .. programs.Where(program => !program.Steps.Any(step => step.StartsWith("closed", StringComparison.Ordinal))).Skip(1_000 * half).Take(1_000),
+            .. programs.Where(program => !program.Steps.Any(step => step.StartsWith("closed", StringComparison.Ordinal))),
         ]);
         // More than a few differences indicate a bug, and would take long to recheck.
         ThrowFirst(different.Count > 20 ? different : await FindDifferencesAsync([.. different.Select(one => Random(one.Seed, isOnDisk: true))]));

@@ -32,6 +32,21 @@ public sealed partial class SourceTests
     [Fact]
     public void Tests_wait_for_conditions_and_do_not_sleep() => Assert.Empty(Offending(Repository.SourceFiles("tests"), Sleep()));
 
+    // A delay that uses virtual time, or that is the interval of a polling loop, needs no explanation.
+    [Fact]
+    public void Every_other_delay_in_tests_follows_a_comment_with_its_reason() =>
+        Assert.Empty(
+            from file in Repository.SourceFiles("tests")
+            where !file.EndsWith(nameof(SourceTests) + ".cs", StringComparison.Ordinal)
+            let lines = File.ReadAllLines(file)
+            from index in Enumerable.Range(0, lines.Length)
+            where RealDelay().IsMatch(lines[index]) && !IsInLoop(lines, index) && !lines[index - 1].TrimStart().StartsWith("//", StringComparison.Ordinal)
+            select $"{Path.GetRelativePath(Repository.Root, file)}:{index + 1}"
+        );
+
+    [Fact]
+    public void Tests_name_the_exception_type_that_they_expect() => Assert.Empty(Offending(Repository.SourceFiles("tests"), AnyException()));
+
     [Fact]
     public void Log_event_ids_are_unique_within_each_assembly()
     {
@@ -49,6 +64,23 @@ public sealed partial class SourceTests
                 .Where(same => same.Count() > 1)
                 .Select(same => $"{same.Key.Assembly}: {same.Key.Id} in {string.Join(", ", same.Select(text => text.File))}")
         );
+    }
+
+    // The formatter guarantees that the statements that enclose a line are indented less.
+    private static bool IsInLoop(string[] lines, int index)
+    {
+        for (var enclosing = int.MaxValue; index >= 0; index--)
+        {
+            var text = lines[index].TrimStart();
+            var indentation = lines[index].Length - text.Length;
+            if (text is "" or ['{' or ')', ..] || indentation >= enclosing)
+                continue;
+            if (Loop().IsMatch(text))
+                return true;
+            enclosing = indentation;
+        }
+
+        return false;
     }
 
     private static string AssemblyOf(string file)
@@ -80,4 +112,13 @@ public sealed partial class SourceTests
 
     [GeneratedRegex(@"Thread\.Sleep\(")]
     private static partial Regex Sleep();
+
+    [GeneratedRegex(@"Task\.Delay\((?!.*\b(_?[tT]ime|[cC]lock|Infinite\w*)[,)])")]
+    private static partial Regex RealDelay();
+
+    [GeneratedRegex(@"^(for|while|do)\b")]
+    private static partial Regex Loop();
+
+    [GeneratedRegex(@"ThrowsAny(Async)?<(System\.)?Exception>")]
+    private static partial Regex AnyException();
 }

@@ -100,7 +100,7 @@ internal sealed class BrowserSession : IAsyncDisposable
         await Page.Locator(".mud-popover-open .mud-list-item").Filter(new() { HasTextRegex = new Regex($"^\\s*{Regex.Escape(value)}\\s*$") }).ClickAsync();
     }
 
-    /// <summary>Saves a screenshot, and returns accessibility and overflow problems.</summary>
+    /// <summary>Returns accessibility and overflow problems. With BARNABAS_SCREENSHOTS=1, also saves a screenshot for review.</summary>
     /// <param name="name">The name of the screenshot.</param>
     /// <param name="withAxe">Whether to also run axe, which takes seconds.</param>
     public async Task<IReadOnlyList<string>> AuditAsync(string name, bool withAxe = true)
@@ -110,7 +110,8 @@ internal sealed class BrowserSession : IAsyncDisposable
             "Promise.all(document.getAnimations().filter(one => one.playState == 'running' && one.effect.getComputedTiming().endTime < "
                 + "Infinity).map(one => one.finished.catch(() => {})))"
         );
-        await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, name + ".png"), FullPage = true });
+        if (Environment.GetEnvironmentVariable("BARNABAS_SCREENSHOTS") == "1")
+            await Page.ScreenshotAsync(new() { Path = Path.Combine(Pictures, name + ".png"), FullPage = true });
         var found = !withAxe
             ? []
             : (await Page.RunAxe(new AxeRunOptions { ResultTypes = [ResultType.Violations] }))
@@ -139,7 +140,11 @@ internal sealed class BrowserSession : IAsyncDisposable
         {
             // Chromium's sandbox does not start as root.
             return s_browser ??= await (await Playwright.CreateAsync()).Chromium.LaunchAsync(
-                new() { ExecutablePath = Chromium, Args = Environment.UserName == "root" ? ["--no-sandbox"] : [] }
+                new()
+                {
+                    ExecutablePath = Chromium,
+                    Args = ["--disable-gpu", "--disable-gpu-compositing", .. Environment.UserName == "root" ? (string[])["--no-sandbox"] : []],
+                }
             );
         }
         finally

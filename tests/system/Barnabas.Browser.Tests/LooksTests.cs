@@ -1,6 +1,6 @@
 namespace Barnabas.Browser.Tests;
 
-/// <summary>Checks every page for axe violations and overflow at three widths, in both languages and themes. Screenshots are for manual review.</summary>
+/// <summary>Checks every page for axe violations and overflow at three widths, in both languages and themes.</summary>
 public sealed class LooksTests
 {
     private static readonly (string Name, string Path)[] Pages =

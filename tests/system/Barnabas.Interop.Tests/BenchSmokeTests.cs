@@ -3,7 +3,6 @@ using System.Text.Json;
 namespace Barnabas.Interop.Tests;
 
 /// <summary>Runs the benchmarks end to end on both brokers with minimal load, to check that they still work. Performance is not asserted.</summary>
-[Collection(Alone.Name)]
 public sealed class BenchSmokeTests
 {
     private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(4);
@@ -22,6 +21,8 @@ public sealed class BenchSmokeTests
                     "--quick",
                     "--rounds",
                     "1",
+                    "--home",
+                    Distribution.Barnabas.Home,
                     "--work",
                     Path.GetTempPath(),
                     "--results",

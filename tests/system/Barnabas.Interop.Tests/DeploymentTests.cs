@@ -20,6 +20,7 @@ public sealed class DeploymentTests
     /// <summary>The step "ansible" of docs/ansible.md.</summary>
     /// <remarks>Four playbook runs on three hosts are CPU-bound. Next to other tests on two cores, they can exceed the default timeout.</remarks>
     [Fact(Timeout = 9 * 60 * 1000)]
+    [LongScenario]
     public async Task Ansible_installs_and_starts_three_hosts_and_applies_a_rolling_change()
     {
         Assert.SkipUnless(File.Exists("/usr/bin/ansible-playbook") && File.Exists("/usr/sbin/sshd"), "ansible-core and openssh-server are not installed");

@@ -6,7 +6,6 @@ namespace Barnabas.Interop.Tests;
 /// Runs a transactional consume-transform-produce loop while the worker and nodes are randomly killed (kill -9), or cluster nodes are paused or partitioned,
 /// and checks for lost or duplicate records. BARNABAS_EXACTLY_ONCE_KILLS extends the run, and BARNABAS_SEED sets the random seed.
 /// </summary>
-[Collection(Alone.Name)]
 public sealed class ExactlyOnceTests
 {
     private const int DefaultKills = 5;
@@ -29,7 +28,7 @@ public sealed class ExactlyOnceTests
     {
         Assert.SkipUnless(File.Exists(Kcat), $"kcat is not installed: {Kcat} not found");
         Assert.SkipWhen(client == "java" && Kills == DefaultKills, "slow test: set BARNABAS_EXACTLY_ONCE_KILLS above the default to run it");
-        var seed = FromEnvironment("BARNABAS_SEED", new Random().Next());
+        var seed = TestSeeds.First;
         TestContext.Current.TestOutputHelper!.WriteLine($"BARNABAS_SEED={seed} BARNABAS_EXACTLY_ONCE_KILLS={Kills}");
         var random = new Random(seed);
         // Small segments give recovery many files to load; few partitions keep restarts fast.

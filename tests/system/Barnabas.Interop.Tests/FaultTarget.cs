@@ -54,6 +54,7 @@ internal abstract class FaultTarget : IAsyncDisposable
             {
                 case 0:
                     await cluster.KillAsync(node);
+                    // The duration of the fault.
                     await Task.Delay(away, TestContext.Current.CancellationToken);
                     await cluster.RestartAsync(node);
                     return $"node {node + 1} killed for {away.TotalMilliseconds} ms";

@@ -20,8 +20,7 @@ public abstract class GroupsUnderFire
     /// <summary>The group descriptions before the first fault and after each recovery.</summary>
     internal List<List<GroupSnapshot>> Seen { get; } = [];
 
-    internal int Seed { get; } =
-        Environment.GetEnvironmentVariable("BARNABAS_SEED") is { Length: > 0 } seed ? int.Parse(seed, CultureInfo.InvariantCulture) : new Random().Next();
+    internal int Seed { get; } = TestSeeds.First;
 
     /// <summary>The number of records that each group must process.</summary>
     internal int Records { get; private set; }

@@ -37,6 +37,8 @@ internal static class IsolatedShell
             unset BARNABAS_HOME LOG_DIR DOTNET_ROOT
             # A running compiler server cannot see files in this namespace.
             export UseSharedCompilation=false MSBUILDDISABLENODEREUSE=1 DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1
+            # Tests that use an empty NuGet cache still find the third-party packages that the build has downloaded.
+            export RunAnalyzers=false NUGET_FALLBACK_PACKAGES=${NUGET_PACKAGES:-$HOME/.nuget/packages}
             mkdir /mnt/here; cd /mnt/here
             # Waits for a pattern to appear in a file.
             await() { for _ in $(seq 600); do ! grep -qs "$2" "$1" || return 0; sleep 0.1; done; echo "no '$2' in $1:"; cat "$1"; exit 1; }

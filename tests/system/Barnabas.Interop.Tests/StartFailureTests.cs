@@ -86,6 +86,7 @@ public sealed class StartFailureTests
             using var limit = new CancellationTokenSource(ExitTimeout);
             var output = process.StandardOutput.ReadToEndAsync(limit.Token);
             var error = process.StandardError.ReadToEndAsync(limit.Token);
+            // Each delay sends the signal in another phase of the startup.
             await Task.Delay(TimeSpan.FromMilliseconds(delay), limit.Token);
             using (var kill = Process.Start("kill", ["-TERM", "--", $"{process.Id}"]))
                 await kill.WaitForExitAsync(limit.Token);

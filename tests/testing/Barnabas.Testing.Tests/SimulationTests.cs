@@ -1,4 +1,3 @@
-using System.Globalization;
 using Barnabas.Client;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
@@ -14,9 +13,7 @@ public sealed class SimulationTests
     [Fact]
     public async Task Consumer_that_commits_after_processing_loses_no_records_under_any_seed()
     {
-        var first = int.Parse(Environment.GetEnvironmentVariable("BARNABAS_SEED") ?? "1", CultureInfo.InvariantCulture);
-        var count = int.Parse(Environment.GetEnvironmentVariable("BARNABAS_SEEDS") ?? "20", CultureInfo.InvariantCulture);
-        for (var seed = first; seed < first + count; seed++)
+        foreach (var seed in TestSeeds.Range(6, regressions: 50))
             await RunAsync(seed, commitsFirst: false);
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Barnabas.Operations.Planning;
 using Barnabas.Operations.Snapshots;
 using Barnabas.Protocol;
@@ -10,8 +9,7 @@ internal static class ModelClusters
 {
     public static void ForEachSeed(Action<Random> check)
     {
-        var isReplay = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_SEED"), CultureInfo.InvariantCulture, out var only);
-        foreach (var seed in isReplay ? [only] : Enumerable.Range(0, 150))
+        foreach (var seed in TestSeeds.Range(150))
         {
             if (Record.Exception(() => check(new Random(seed))) is { } failure)
                 Assert.Fail($"BARNABAS_SEED={seed}: {failure}");

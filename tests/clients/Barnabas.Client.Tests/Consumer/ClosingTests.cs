@@ -78,7 +78,8 @@ public sealed class ClosingTests
         for (var poll = 0; poll < 5; poll++)
             Assert.Empty(await consumer.PollAsync(TimeSpan.FromMilliseconds(50), deadline));
         await Task.WhenAll(consumer.DisposeAsync().AsTask(), producer.DisposeAsync().AsTask(), admin.DisposeAsync().AsTask()).WaitAsync(MaxCloseTime);
-        await Assert.ThrowsAnyAsync<Exception>(() => undelivered);
+        var error = await Assert.ThrowsAnyAsync<KafkaException>(() => undelivered);
+        Assert.Contains("Producer is closed forcefully.", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

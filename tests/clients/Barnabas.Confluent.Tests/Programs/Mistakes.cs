@@ -108,6 +108,7 @@ internal static class Mistakes
             .Build();
         consumer.Subscribe("words");
         notebook.Note("before", () => Notebook.Text(consumer.Consume(30_000)));
+        // Exceeds max.poll.interval.ms.
         Task.Delay(1500).Wait();
         notebook.Note("away too long", () => consumer.Consume(30_000));
         notebook.Note("back again", () => Notebook.Text(consumer.Consume(30_000)));

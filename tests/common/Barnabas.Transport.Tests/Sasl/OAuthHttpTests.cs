@@ -14,7 +14,7 @@ namespace Barnabas.Transport.Tests.Sasl;
 public sealed class OAuthHttpTests : IDisposable
 {
     private readonly ManualTimeProvider _time = new(DateTimeOffset.UtcNow);
-    private readonly RSA _key = RSA.Create(2048);
+    private readonly RSA _key = TestCertificates.SharedKey();
     private readonly HttpListener _listener = new();
     private readonly Uri _address;
     private readonly List<string> _asked = [];

@@ -11,7 +11,7 @@ namespace Barnabas.Transport.Tests.Sasl;
 public sealed class OAuthTests : IDisposable
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
-    private readonly RSA _key = RSA.Create(2048);
+    private readonly RSA _key = TestCertificates.SharedKey();
     private readonly ECDsa _curve = ECDsa.Create(ECCurve.NamedCurves.nistP256);
     private readonly string _file = Path.GetTempFileName();
 

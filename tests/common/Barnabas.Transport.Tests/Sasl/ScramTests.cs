@@ -114,13 +114,14 @@ public sealed class ScramTests
     [Fact]
     public void Random_bytes_never_complete_an_exchange()
     {
-        var seed = Environment.TickCount;
+        var seed = TestSeeds.First;
         var random = new Random(seed);
+        var credential = Credential(ScramMechanism.Sha256, "pencil");
         for (var i = 0; i < 2000; i++)
         {
             var bytes = new byte[random.Next(60)];
             random.NextBytes(bytes);
-            foreach (var server in (ISaslServer[])[Server(ScramMechanism.Sha256, "pencil"), new PlainServer(_ => "x")])
+            foreach (var server in (ISaslServer[])[Server(ScramMechanism.Sha256, credential), new PlainServer(_ => "x")])
             {
                 Assert.True(
                     Record.Exception(() => server.EvaluateAsync(bytes, default).AsTask().GetAwaiter().GetResult()) is SaslException,
@@ -131,12 +132,16 @@ public sealed class ScramTests
         }
     }
 
-    private static ScramServer Server(ScramMechanism mechanism, string password)
+    private static ScramServer Server(ScramMechanism mechanism, string password) => Server(mechanism, Credential(mechanism, password));
+
+    private static ScramServer Server(ScramMechanism mechanism, ScramCredential credential) =>
+        new(mechanism, (user, isToken) => user == "us=er," && !isToken ? credential : null);
+
+    private static ScramCredential Credential(ScramMechanism mechanism, string password)
     {
         var salt = RandomNumberGenerator.GetBytes(16);
         var salted = mechanism.SaltedPassword(password, salt, 4096);
-        var credential = new ScramCredential(salt, mechanism.StoredKey(mechanism.ClientKey(salted)), mechanism.ServerKey(salted), 4096);
-        return new ScramServer(mechanism, (user, isToken) => user == "us=er," && !isToken ? credential : null);
+        return new ScramCredential(salt, mechanism.StoredKey(mechanism.ClientKey(salted)), mechanism.ServerKey(salted), 4096);
     }
 
     private static async Task RunAsync(ScramClient client, ScramServer server)

@@ -45,6 +45,7 @@ internal sealed class RecordedSource(CallRecorder recorder) : SourceConnector
 
         public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellationToken)
         {
+            // The poll interval of the source.
             await _instance.CallAsync("PollAsync", null, cancellationToken, () => Task.Delay(10, CancellationToken.None));
             var items = recorder.Items.Skip((int)_next).ToList();
             _next += items.Count;

@@ -75,6 +75,7 @@ internal sealed class MemorySource(ConcurrentQueue<string> items, Fault fault, T
         public override async ValueTask<IReadOnlyList<SourceRecord>> PollAsync(CancellationToken cancellationToken)
         {
             _hasPolled = true;
+            // The poll interval of the source.
             await Task.Delay(10, CancellationToken.None);
             if (fault == Fault.PollIgnoresCancellation && cancellationToken.IsCancellationRequested)
                 await released;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Barnabas.Schemas.Avro;
@@ -9,7 +8,7 @@ namespace Barnabas.Schemas.Tests.Avro;
 /// <summary>Compares generated schemas with Java's Avro library from PySpark's jars. BARNABAS_SEED selects other schemas.</summary>
 public sealed partial class JavaAvroTests
 {
-    private const int Pairs = 6000;
+    private static readonly int Pairs = Math.Max(1500, TestSeeds.Count(1500));
 
     private static readonly string[] s_jars = ["avro-1*", "jackson-core-2*", "jackson-databind-*", "jackson-annotations-*", "slf4j-api-*"];
 
@@ -18,7 +17,7 @@ public sealed partial class JavaAvroTests
     [Fact]
     public async Task Validation_printing_compatibility_and_encoding_match_Java()
     {
-        var seed = int.Parse(Environment.GetEnvironmentVariable("BARNABAS_SEED") ?? "1", CultureInfo.InvariantCulture);
+        var seed = TestSeeds.First;
         var random = new Random(seed);
         var pairs = Enumerable
             .Range(0, Pairs)

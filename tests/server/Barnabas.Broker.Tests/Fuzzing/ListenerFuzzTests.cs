@@ -105,8 +105,10 @@ public sealed class ListenerFuzzTests(ITestOutputHelper output)
     [InlineData(CompressionType.Zstd)]
     public async Task A_decompression_bomb_is_rejected_within_the_memory_limit(CompressionType codec)
     {
+        // Snappy and LZ4 compress too little for the default limit, which would reject their batches before decompression.
+        const int MaxBatchBytes = 32 * 1024 * 1024;
         await using var broker = await Brokers.StartAsync();
-        await using var client = await TopicClient.CreateAsync(broker, "bombs");
+        await using var client = await TopicClient.CreateAsync(broker, "bombs", configs: ("max.message.bytes", $"{MaxBatchBytes}"));
         const int Bomb = 256 * 1024 * 1024;
         using var compressed = new PooledBuffer(BufferPool.Shared, 1 << 20, 1 << 29);
         CompressionCodecs.Get(codec).Compress(new byte[Bomb], compressed);
@@ -118,12 +120,10 @@ public sealed class ListenerFuzzTests(ITestOutputHelper output)
             BaseTimestamp = Records.Now,
             MaxTimestamp = Records.Now,
         }.Write(batch);
-        if (batch.Length > 1_000_000)
-            return; // This codec compresses too little: max.message.bytes rejects the batch before decompression.
+        Assert.InRange(batch.Length, 0, MaxBatchBytes);
         var taken = BytesTakenToOpen(batch);
         var answer = await client.ProduceAsync(batch);
-        Assert.NotEqual(ErrorCode.None, answer.ErrorCode);
-        Assert.NotEqual(ErrorCode.UnknownServerError, answer.ErrorCode);
+        Assert.Equal(ErrorCode.MessageTooLarge, answer.ErrorCode);
         // Allow for the limit plus the smaller buffers allocated while growing.
         Assert.True(taken < 2.2 * BufferPool.DefaultMaxDecompressedBytes, $"{taken} bytes were allocated");
     }

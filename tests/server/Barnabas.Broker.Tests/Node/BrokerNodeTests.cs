@@ -1,6 +1,7 @@
 using Barnabas.Broker.Tests.Support;
 using Barnabas.Configuration;
 using Barnabas.Protocol.Messages;
+using Barnabas.Storage;
 using Barnabas.Storage.Disks;
 using Barnabas.Testing;
 
@@ -64,7 +65,7 @@ public sealed class BrokerNodeTests
         var folder = Directory.CreateTempSubdirectory("barnabas-inuse-").FullName;
         var options = TestBrokerOptions.Default with { InMemory = true, LogDirectory = folder };
         await using (var first = await TestBroker.StartAsync(options))
-            await Assert.ThrowsAnyAsync<Exception>(() => TestBroker.StartAsync(options));
+            await Assert.ThrowsAsync<LogDirectoryInUseException>(() => TestBroker.StartAsync(options));
         Directory.Delete(folder, recursive: true);
     }
 

@@ -26,8 +26,8 @@ public sealed class ClientTelemetryTests
 
         foreach (var codec in new[] { CompressionType.Zstd, CompressionType.None })
         {
-            // The second push comes after the interval.
             if (codec == CompressionType.None)
+                // The second push comes after the interval.
                 await Task.Delay(TimeSpan.FromMilliseconds(120), TestContext.Current.CancellationToken);
             var push = await raw.CallAsync(Push(subscription, Metrics("org.apache.kafka.producer.records", 5, isDelta: true), codec), 0);
             Assert.Equal(ErrorCode.None, push.ErrorCode);

@@ -11,11 +11,13 @@ namespace Barnabas.Coordination.Tests.Replay;
 
 public sealed class GroupReplayTests
 {
+    private const int SeedCount = 80;
+
     [Fact]
     public void Every_compacted_form_of_the_log_gives_the_same_groups_offsets_and_responses()
     {
         var recordTypes = new HashSet<(string Type, bool IsTombstone)>();
-        ForEachSeed(80, seed =>
+        ForEachSeed(SeedCount, seed =>
         {
             var random = new Random(seed);
             var (config, topics) = (Config(random), new TestTopics());
@@ -47,7 +49,7 @@ public sealed class GroupReplayTests
         });
 
         // Offsets, classic groups, and six record types for each of the other three protocols.
-        if (Environment.GetEnvironmentVariable("BARNABAS_SEED") is null)
+        if (TestSeeds.Count(SeedCount) >= SeedCount)
             Assert.Equal(20, recordTypes.Count(type => !type.IsTombstone && recordTypes.Contains((type.Type, true))));
     }
 

@@ -1,16 +1,14 @@
-using System.Globalization;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 
 namespace Barnabas.Coordination.Tests.Replay;
 
-/// <summary>Helpers of the replay property tests. <c>BARNABAS_SEED</c> selects one seed, and <c>BARNABAS_REPLAY_SEEDS</c> the number of seeds.</summary>
+/// <summary>Helpers of the replay property tests.</summary>
 internal static class ReplayCheck
 {
     public static void ForEachSeed(int count, Action<int> check)
     {
-        var seeds = Setting("BARNABAS_SEED") is { } only ? [only] : Enumerable.Range(0, Setting("BARNABAS_REPLAY_SEEDS") ?? count);
-        foreach (var seed in seeds)
+        foreach (var seed in TestSeeds.Range(count))
         {
             try
             {
@@ -55,6 +53,4 @@ internal static class ReplayCheck
     public static string Format(CoordinatorRecord record) => Format(record.Value!, record.ValueVersion);
 
     public static T Pick<T>(this Random random, params IReadOnlyList<T> choices) => choices[random.Next(choices.Count)];
-
-    private static int? Setting(string name) => Environment.GetEnvironmentVariable(name) is { } value ? int.Parse(value, CultureInfo.InvariantCulture) : null;
 }

@@ -126,7 +126,7 @@ public sealed class StandardAuthorizerTests
     [Fact]
     public void Authorization_of_random_ACLs_matches_a_linear_scan()
     {
-        var seed = Environment.TickCount;
+        var seed = TestSeeds.First;
         var random = new Random(seed);
         string[] names = ["a", "ab", "abc", "b", "*"];
         for (var round = 0; round < 300; round++)

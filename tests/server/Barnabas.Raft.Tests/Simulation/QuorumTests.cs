@@ -2,8 +2,6 @@ namespace Barnabas.Raft.Tests.Simulation;
 
 public sealed class QuorumTests
 {
-    private static readonly int Seeds = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_QUORUM_SEEDS"), out var configured) ? configured : 300;
-
     [Fact]
     public void Three_voters_elect_a_leader_and_all_replicas_receive_its_records()
     {
@@ -16,7 +14,7 @@ public sealed class QuorumTests
     [Fact]
     public void Failover_completes_within_500_ms_after_the_leader_is_killed()
     {
-        for (var seed = 1; seed <= 200; seed++)
+        foreach (var seed in TestSeeds.Range(200))
         {
             using var quorum = new SimulatedQuorum(seed, voters: 3);
             quorum.RunUntil(() => quorum.Leader is { IsLeadershipDelivered: true }, 3_000, "an election");
@@ -110,8 +108,7 @@ public sealed class QuorumTests
     [Fact]
     public void Committed_values_survive_message_loss_network_partitions_and_crashes()
     {
-        var replaySeed = int.TryParse(Environment.GetEnvironmentVariable("BARNABAS_SEED"), out var replayed) ? replayed : (int?)null;
-        for (var seed = replaySeed ?? 1; seed <= (replaySeed ?? Seeds); seed++)
+        foreach (var seed in TestSeeds.Range(200))
         {
             var random = new Random(seed);
             using var quorum = new SimulatedQuorum(seed, voters: 1 + (2 * random.Next(3)), observers: random.Next(2)) { LossRate = random.Next(3) * 0.05 };

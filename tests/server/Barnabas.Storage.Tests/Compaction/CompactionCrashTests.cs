@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage.Simulation;
 using Barnabas.Storage.Tests.Support;
@@ -9,23 +7,13 @@ namespace Barnabas.Storage.Tests.Compaction;
 /// <summary>Runs random appends, transactions and compactions with simulated power loss at random points, including during recovery.</summary>
 public sealed class CompactionCrashTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Budget = TimeSpan.FromSeconds(20);
-
     [Fact]
     public void Each_key_keeps_its_latest_value_after_a_crash_at_any_point()
     {
-        if (Environment.GetEnvironmentVariable("BARNABAS_SEED") is { Length: > 0 } text)
-        {
-            Run(int.Parse(text, CultureInfo.InvariantCulture));
-            return;
-        }
-        var clock = Stopwatch.StartNew();
-        var seeds = 0;
-        var crashes = 0;
-        for (; seeds < 1000 && clock.Elapsed < Budget; seeds++)
-            crashes += Run(seeds);
-        output.WriteLine($"{crashes} crash points over {seeds} seeds in {clock.Elapsed.TotalSeconds:F1} s");
-        Assert.True(crashes >= 100, $"only {crashes} crash points in {clock.Elapsed}");
+        var seeds = TestSeeds.Range(300);
+        var crashes = seeds.Sum(Run);
+        output.WriteLine($"{crashes} crash points over {seeds.Length} seeds");
+        Assert.True(TestSeeds.IsReplay || crashes >= seeds.Length, $"only {crashes} crash points over {seeds.Length} seeds");
     }
 
     private static int Run(int seed)

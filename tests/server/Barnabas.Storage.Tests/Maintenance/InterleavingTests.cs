@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
@@ -43,7 +42,7 @@ public sealed class InterleavingTests
     [MemberData(nameof(Pairs))]
     public void The_log_matches_the_model_for_every_interleaving_point_of_two_operations(Operation first, Operation second)
     {
-        var seed = Environment.GetEnvironmentVariable("BARNABAS_SEED") is { Length: > 0 } text ? int.Parse(text, CultureInfo.InvariantCulture) : (int)second;
+        var seed = TestSeeds.IsReplay ? TestSeeds.First : TestSeeds.First - 1 + (int)second;
         var point = 0;
         try
         {

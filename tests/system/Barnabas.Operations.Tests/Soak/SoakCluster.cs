@@ -58,7 +58,7 @@ public sealed class SoakCluster : IAsyncLifetime
         _operator = new SoakOperator(_cluster, _events, [_events.Topic, _window.Topic, _table.Topic, _sessions.Topic], new Random(Seed));
     }
 
-    public static int Seed { get; } = SoakTests.Number("BARNABAS_SEED", 1);
+    public static int Seed { get; } = TestSeeds.First;
 
     public async ValueTask InitializeAsync()
     {

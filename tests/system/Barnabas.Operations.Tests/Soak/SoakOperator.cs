@@ -51,6 +51,7 @@ internal sealed class SoakOperator(Cluster cluster, EventStream events, string[]
     private static async Task RestartAsync(ClusterNode node, Func<Task> stop, TimeSpan downtime)
     {
         await stop();
+        // The duration of the fault.
         await Task.Delay(downtime, TestContext.Current.CancellationToken);
         await node.StartAsync();
     }
@@ -58,6 +59,7 @@ internal sealed class SoakOperator(Cluster cluster, EventStream events, string[]
     private static async Task PauseAsync(ClusterNode node, TimeSpan downtime)
     {
         await node.SignalAsync("STOP");
+        // The duration of the fault.
         await Task.Delay(downtime, TestContext.Current.CancellationToken);
         await node.SignalAsync("CONT");
     }

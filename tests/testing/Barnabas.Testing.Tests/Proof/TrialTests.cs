@@ -6,8 +6,7 @@ using Barnabas.Testing.Tests.Proof.Operations;
 namespace Barnabas.Testing.Tests.Proof;
 
 /// <summary>
-/// Runs seeds on all processors, one thread each. BARNABAS_SEED is the first of them and BARNABAS_SEEDS how many there are; a single seed is run by
-/// naming it with BARNABAS_SEEDS=1. A failed seed prints its last events. Odd seeds run a <see cref="FaultTrial"/> and even seeds an
+/// Runs the <see cref="TestSeeds"/> on all processors. A failed seed prints its last events. Odd seeds run a <see cref="FaultTrial"/> and even seeds an
 /// <see cref="OperationsTrial"/>, unless BARNABAS_TRIAL is <c>faults</c>, <c>operations</c> or <c>connect</c> (<see cref="ConnectTrial"/>).
 /// BARNABAS_MAX_FAILURES limits the failures of each test, and BARNABAS_FAILURES_DIR names a directory for the events of every failed seed.
 /// </summary>
@@ -15,30 +14,24 @@ public sealed class TrialTests
 {
     private const int DefaultMaxFailures = 5;
     private const int MaxSeedsPerTest = 50;
-    private const int SeedsOfEachBuild = 1600;
+
+    // Seeds that failed once, or that were the first to detect a known fault when its fix was reverted. Add every seed that fails.
+    private static readonly int[] s_regressions = [52, 58, 59, 82, 137, 143, 159, 255, 415, 517, 523, 683, 713, 12626, 17849, 62194, 63773, 64103];
 
     /// <summary>The seeds, in batches small enough for each test to finish well within its timeout.</summary>
-    public static TheoryData<int, int> Seeds()
-    {
-        var (first, count) = (Number("BARNABAS_SEED", 1), Number("BARNABAS_SEEDS", SeedsOfEachBuild));
-        var parts = new TheoryData<int, int>();
-        for (var done = 0; done < count; done += MaxSeedsPerTest)
-            parts.Add(first + done, Math.Min(MaxSeedsPerTest, count - done));
-        return parts;
-    }
+    public static TheoryData<int[]> Seeds() => [.. TestSeeds.Range(200, s_regressions).Chunk(MaxSeedsPerTest)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Cluster_keeps_acknowledged_records_and_recovers_under_random_faults(int first, int count) =>
-        RunSeeds(first, count, seed => NewTrial(seed).Run());
+    public void Cluster_keeps_acknowledged_records_and_recovers_under_random_faults(int[] seeds) => RunSeeds(seeds, seed => NewTrial(seed).Run());
 
     /// <summary>Runs seeds on all processors, and fails with the last events of the lowest seed that failed.</summary>
-    internal static void RunSeeds(int first, int count, Action<int> runSeed)
+    internal static void RunSeeds(int[] seeds, Action<int> runSeed)
     {
         var failed = new ConcurrentDictionary<int, string>();
-        var next = first - 1;
+        var pending = new ConcurrentQueue<int>(seeds);
         var maxFailures = Number("BARNABAS_MAX_FAILURES", DefaultMaxFailures);
-        var threads = Enumerable.Range(0, Math.Min(count, Environment.ProcessorCount)).Select(_ => new Thread(Run)).ToList();
+        var threads = Enumerable.Range(0, Math.Min(seeds.Length, Environment.ProcessorCount)).Select(_ => new Thread(Run)).ToList();
         threads.ForEach(thread => thread.Start());
         threads.ForEach(thread => thread.Join());
         if (failed.IsEmpty)
@@ -50,7 +43,7 @@ public sealed class TrialTests
 
         void Run()
         {
-            while (Interlocked.Increment(ref next) is var seed && seed < first + count && failed.Count < maxFailures)
+            while (failed.Count < maxFailures && pending.TryDequeue(out var seed))
             {
                 try
                 {

@@ -1,0 +1,8 @@
+#!/usr/bin/env bash
+# Builds the compressed packages that users install, and runs every test on them.
+set -euo pipefail
+BARNABAS_PACKAGES=$(mktemp -d)
+export BARNABAS_PACKAGES
+trap 'rm -rf "$BARNABAS_PACKAGES"' EXIT
+tools/package.sh linux-x64 deb container nuget
+./test.sh --all

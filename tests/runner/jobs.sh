@@ -1,0 +1,62 @@
+# shellcheck shell=bash
+# Sourced by test.sh: runs the selected test projects and the linters, a few at a time.
+# shellcheck disable=SC2154
+
+system_projects='@(Browser|Interop|Operations|Pipeline)'
+# In these projects, only the *ProcessTests classes run bin/barnabas.
+process_projects='@(Connect.Jdbc|Connect.MongoDb|Connect.Storage|Fms)'
+# Long jobs start first, so that all slots finish at about the same time. A job that waits for packages lets later ones pass.
+longest_first=(Interop Pipeline Browser Operations Connect.Storage Connect.MongoDb Connect.Jdbc Fms Testing Streams Connect Broker Cli Storage Client)
+# macOS has no timeout command.
+if command -v timeout > /dev/null; then with_timeout=(timeout -k 10); else with_timeout=(perl -e 'alarm shift; exec @ARGV or exit 127'); fi
+
+is_selected() { local name; for name in "${projects[@]}"; do [[ $name != @($1) ]] || return 0; done; return 1; }
+directory() { echo tests/*/"Barnabas.$1.Tests"; }
+is_linter() { [[ $1 == [[:lower:]]* ]]; }
+
+is_ready() { # NAME
+  case $1 in
+    Interop) [ -z "$packaging" ] ;;
+    @($system_projects|$process_projects)) [ -z "$packaging" ] || [ -n "${BARNABAS_DISTRIBUTION:-}" ] ;;
+  esac
+}
+
+# Runs in the background, and is replaced by the job's process.
+exec_job() { # NAME
+  local command=(tests/runner/lint.sh "$1") niceness=0
+  if ! is_linter "$1"; then
+    command=("$(directory "$1")/bin/Release/net10.0/Barnabas.$1.Tests" -noLogo -noColor -xml "TestResults/$1.xml")
+    [ ${#patterns[@]} -gt 0 ] || command+=(-trait- Duration=long)
+    [[ -z $quick || $1 != @($process_projects) ]] || command+=(-class- '*ProcessTests')
+  fi
+  # The system tests wait for the native binary, whose compiler mostly uses one thread.
+  [ -z "$packaging" ] || [ -n "${BARNABAS_DISTRIBUTION:-}" ] || niceness=5
+  exec nice -n "$niceness" "${with_timeout[@]}" "${BARNABAS_TEST_TIMEOUT:-2400}" "${command[@]}" > "$work/$1.log" 2>&1 < /dev/null
+}
+
+run_jobs() { # [LINTER...]
+  local name index pid code pending=() running=() started=() # The last two are indexed by process ID.
+  for name in "${longest_first[@]}" "${projects[@]}"; do
+    if is_selected "$name" && [[ " ${pending[*]:-} " != *" $name "* ]]; then pending+=("$name"); fi
+  done
+  pending+=("$@")
+  while [ $((${#pending[@]} + ${#running[@]})) -gt 0 ]; do
+    poll_packaging
+    for index in "${!pending[@]}"; do
+      [ ${#running[@]} -lt "$job_limit" ] || break
+      is_ready "${pending[index]}" || continue
+      exec_job "${pending[index]}" &
+      running[$!]=${pending[index]} started[$!]=$SECONDS
+      unset "pending[$index]"
+    done
+    sleep 0.5
+    for pid in "${!running[@]}"; do
+      ! kill -0 "$pid" 2> /dev/null || continue
+      wait "$pid"
+      code=$? name=${running[pid]}
+      step "$name" "${started[pid]} to $SECONDS"
+      if is_linter "$name"; then report_check "$name" "$code" "$work/$name.log"; else report_tests "Barnabas.$name.Tests" "$code" "$work/$name.log"; fi
+      unset "running[$pid]"
+    done
+  done
+}

@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Runs one linter. tests/setup.sh and .config/dotnet-tools.json pin their versions. Exits with code 127 if the linter is not installed.
+# usage: tests/runner/lint.sh csharpier|ruff|mypy|shellcheck
+cd "$(dirname "$0")/../.." || exit 1
+linters=${BARNABAS_DATA_TOOLS:-}/python/bin
+case $1 in
+  csharpier) dotnet tool restore && dotnet csharpier check . ;;
+  ruff) "$linters/ruff" check --no-cache --quiet . ;;
+  mypy) "$linters/mypy" --cache-dir "${XDG_CACHE_HOME:-$HOME/.cache}/barnabas-tests/mypy" --no-error-summary ;;
+  # Scripts that predate the check are not listed.
+  shellcheck) "$linters/shellcheck" -x samples/*/*.sh test.sh tests/{peers.sh,runner/*.sh,release/*.sh} tools/{fetch-peers,compiler-settings}.sh \
+    bin/.build-{lock,precompile}.sh deploy/debian/{build.sh,preinst} deploy/container/layout.sh deploy/container/scripts/* \
+    deploy/ansible/host/* deploy/ansible/install_*.sh ;;
+  *) exit 2 ;;
+esac
