@@ -6,7 +6,7 @@ import pyarrow.compute as pc
 import pyarrow.dataset as ds
 
 directory, expected = sys.argv[1], int(sys.argv[2])
-table = ds.dataset(directory, format="parquet").to_table(columns=["sensor_id", "temperature", "timestamp"]).drop_null()
-distinct = pc.count_distinct(table["timestamp"]).as_py()
+table = ds.dataset(directory, format="parquet").to_table(columns=["sensor_id", "temperature", "timestamp"]).drop_null()  # type: ignore[no-untyped-call]
+distinct = pc.count_distinct(table["timestamp"]).as_py()  # type: ignore[attr-defined]
 if table.num_rows != expected or distinct != expected:
     sys.exit(f"found {table.num_rows} complete rows and {distinct} distinct readings instead of {expected}")

@@ -1,2 +1,2 @@
-// These tests mostly wait for processes, so several classes run in parallel.
-[assembly: CollectionBehavior(MaxParallelThreads = 3)]
+// These tests mostly wait for processes, so two classes run in parallel. Crash and measurement tests run serially.
+[assembly: CollectionBehavior(MaxParallelThreads = 2)]

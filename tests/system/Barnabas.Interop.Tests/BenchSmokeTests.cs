@@ -3,6 +3,7 @@ using System.Text.Json;
 namespace Barnabas.Interop.Tests;
 
 /// <summary>Runs the benchmarks end to end on both brokers with minimal load, to check that they still work. Performance is not asserted.</summary>
+[Collection(Alone.Name)]
 public sealed class BenchSmokeTests
 {
     private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(4);

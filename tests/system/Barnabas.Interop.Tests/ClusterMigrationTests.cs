@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 namespace Barnabas.Interop.Tests;
 
 /// <summary>Migrates a three-node Apache Kafka cluster to a three-node Barnabas cluster with <c>barnabas mirror</c>.</summary>
+[Collection(Alone.Name)]
 public sealed class ClusterMigrationTests
 {
     private const string Topic = "orders";

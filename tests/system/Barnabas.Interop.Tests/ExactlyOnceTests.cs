@@ -6,6 +6,7 @@ namespace Barnabas.Interop.Tests;
 /// Runs a transactional consume-transform-produce loop while the worker and nodes are randomly killed (kill -9), or cluster nodes are paused or partitioned,
 /// and checks for lost or duplicate records. BARNABAS_EXACTLY_ONCE_KILLS extends the run, and BARNABAS_SEED sets the random seed.
 /// </summary>
+[Collection(Alone.Name)]
 public sealed class ExactlyOnceTests
 {
     private const int DefaultKills = 5;

@@ -3,9 +3,11 @@ using System.Globalization;
 namespace Barnabas.Interop.Tests;
 
 /// <summary>Runs the group fault tests on a single node that is killed (kill -9).</summary>
+[Collection(Alone.Name)]
 public sealed class GroupsUnderKillsTests(GroupsUnderKills groups) : GroupsUnderFireTests(groups), IClassFixture<GroupsUnderKills>;
 
 /// <summary>Runs the group fault tests on a cluster whose nodes are killed, paused and partitioned.</summary>
+[Collection(Alone.Name)]
 public sealed class GroupsOfAClusterTests(GroupsOfACluster groups) : GroupsUnderFireTests(groups), IClassFixture<GroupsOfACluster>;
 
 /// <summary>Checks the guarantees of share, consumer and streams groups when nodes fail under load.</summary>

@@ -3,7 +3,10 @@ namespace Barnabas.Interop.Tests;
 /// <summary>Tests that the installers reject a harmful change before they replace a node's configuration or stop it.</summary>
 public sealed class InstallerCheckTests
 {
-    [Fact]
+    // Several playbook runs are CPU-bound. Next to other tests on two slow cores, they come close to the default timeout.
+    private const int PlaybookTimeoutMs = 9 * 60 * 1000;
+
+    [Fact(Timeout = PlaybookTimeoutMs)]
     public async Task The_playbook_applies_inventory_variables_and_does_not_format_a_cluster_again()
     {
         Assert.SkipUnless(Command.IsInstalled("ansible-playbook"), "ansible-core is not installed");
@@ -51,7 +54,7 @@ public sealed class InstallerCheckTests
         );
     }
 
-    [Fact]
+    [Fact(Timeout = PlaybookTimeoutMs)]
     public async Task The_playbook_adopts_the_data_of_the_package_only_with_its_retention()
     {
         Assert.SkipUnless(Command.IsInstalled("ansible-playbook"), "ansible-core is not installed");

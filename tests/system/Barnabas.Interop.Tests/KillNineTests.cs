@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace Barnabas.Interop.Tests;
 
 /// <summary>kill -9 of the node while an idempotent librdkafka producer writes and every record is flushed before it is acknowledged.</summary>
+[Collection(Alone.Name)]
 public sealed class KillNineTests
 {
     private const int Rounds = 4;

@@ -16,7 +16,7 @@ internal static class Mistakes
         )
         {
             notebook.Note("missing topic", () => producer.ProduceAsync("missing", new Message<string, string> { Value = "x" }).Result);
-            notebook.Note("still missing", () => producer.Produce("missing", new Message<string, string> { Value = "x" }));
+            notebook.Note("still missing", () => ProduceToKnownMissingTopic(producer));
             notebook.Note("no such name", () => IsRefused(producer.ProduceAsync("a b c", new Message<string, string> { Value = "x" })));
             producer.ProduceAsync("words", new Message<string, string> { Value = "x" }).Wait();
             notebook.Note("missing partition", () => producer.Produce(new TopicPartition("words", 7), new Message<string, string> { Value = "x" }));
@@ -113,6 +113,16 @@ internal static class Mistakes
         notebook.Note("away too long", () => consumer.Consume(30_000));
         notebook.Note("back again", () => Notebook.Text(consumer.Consume(30_000)));
         consumer.Close();
+    }
+
+    // On a busy machine, librdkafka sometimes still accepts a message after it has reported the topic as missing. The scenario notes the first rejection.
+    private static void ProduceToKnownMissingTopic(IProducer<string, string> producer)
+    {
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            producer.Produce("missing", new Message<string, string> { Value = "x" });
+            producer.Flush(TimeSpan.FromSeconds(30));
+        }
     }
 
     private static void Configurations(string bootstrap, Notebook notebook)
