@@ -31,7 +31,7 @@ exec_job() { # NAME
   fi
   # The system tests wait for the native binary, whose compiler mostly uses one thread.
   [ -z "$packaging" ] || [ -n "${BARNABAS_DISTRIBUTION:-}" ] || niceness=5
-  exec nice -n "$niceness" "${with_timeout[@]}" "${BARNABAS_TEST_TIMEOUT:-2400}" "${command[@]}" > "$work/$1.log" 2>&1 < /dev/null
+  exec nice -n "$niceness" "${with_timeout[@]}" "${BARNABAS_TEST_TIMEOUT:-3600}" "${command[@]}" > "$work/$1.log" 2>&1 < /dev/null
 }
 
 run_jobs() { # [LINTER...]

@@ -164,6 +164,8 @@ public sealed class DebianPackageTests
     public async Task Lintian_reports_no_errors()
     {
         Assert.SkipUnless(Command.IsInstalled("lintian"), "lintian is not installed");
-        await IsolatedShell.RunAsync("lintian --allow-root --fail-on error $packages/barnabas_*_amd64.deb");
+        // test.sh builds uncompressed packages.
+        const string Suppressed = "uses-no-compression-for-control-tarball,uses-no-compression-for-data-tarball";
+        await IsolatedShell.RunAsync($"lintian --allow-root --fail-on error --suppress-tags {Suppressed} $packages/barnabas_*_amd64.deb");
     }
 }
