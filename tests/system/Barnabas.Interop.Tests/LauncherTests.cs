@@ -13,7 +13,14 @@ public sealed class LauncherTests : IDisposable
         foreach (
             var file in scripts
                 .Select(name => $"bin/{name}")
-                .Concat(["global.json", "release.globalconfig", "Directory.Build.props", "tools/compiler-settings.sh", "tools/precompile/Precompile.csproj"])
+                .Concat([
+                    "global.json",
+                    "release.globalconfig",
+                    "Directory.Build.props",
+                    "src/Directory.Build.props",
+                    "tools/compiler-settings.sh",
+                    "tools/precompile/Precompile.csproj",
+                ])
         )
             File.Copy(Path.Combine(Distribution.Checkout, file), NewFile(file));
         File.WriteAllText(
