@@ -265,21 +265,26 @@ public sealed class ProducerTests
     public async Task AllBrokersDown_is_raised_only_when_every_known_broker_is_down()
     {
         await using var cluster = await TestCluster.StartAsync(new TestClusterOptions { Topics = new Dictionary<string, int> { ["words"] = 6 } });
-        var codes = Channel.CreateUnbounded<ErrorCode>();
+        var errors = Channel.CreateUnbounded<Error>();
         using var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = cluster.BootstrapServers.Split(',')[0] })
-            .SetErrorHandler((_, error) => codes.Writer.TryWrite(error.Code))
+            .SetErrorHandler((_, error) => errors.Writer.TryWrite(error))
             .SetLogHandler((_, _) => { })
             .Build();
         Task WriteAsync() => Task.WhenAll(Enumerable.Range(0, 6).Select(index => producer.ProduceAsync(new TopicPartition("words", index), new())));
         await WriteAsync();
         cluster.Kill(3);
         await WriteAsync();
-        while (codes.Reader.TryRead(out var code))
-            Assert.Equal(ErrorCode.Local_Transport, code);
+        while (errors.Reader.TryRead(out var error))
+            Assert.Equal(ErrorCode.Local_Transport, error.Code);
         cluster.Kill(1);
         cluster.Kill(2);
         producer.Produce("words", new());
-        Assert.True(await codes.Reader.ReadAllAsync(TestContext.Current.CancellationToken).ContainsAsync(ErrorCode.Local_AllBrokersDown));
+        // The client rebootstraps, possibly before a connection to each broker has failed. From then on, only its one bootstrap server counts.
+        Assert.True(
+            await errors
+                .Reader.ReadAllAsync(TestContext.Current.CancellationToken)
+                .AnyAsync(error => error is { Code: ErrorCode.Local_AllBrokersDown, Reason: "1/1 brokers are down" })
+        );
     }
 
     [Theory]

@@ -80,6 +80,13 @@ internal sealed class BrokerStates
         }
     }
 
+    /// <summary>Discards the learned brokers. The client now connects only to the bootstrap servers, so it would never record a failure of the others.</summary>
+    public void OnRebootstrap()
+    {
+        lock (_gate)
+            _learned = [];
+    }
+
     /// <summary>Marks the connection failure that follows as an authentication failure.</summary>
     public void OnLoginRejected(BarnabasNode node)
     {

@@ -200,6 +200,9 @@ internal sealed class ClientEvents : ILoggerFactory, ILogger
             case "Connected" when ValueOf(state, "Node") is BarnabasNode node:
                 Brokers.OnConnected(node);
                 break;
+            case "Rebootstrapping":
+                Brokers.OnRebootstrap();
+                break;
             case "Joining":
                 IsJoining = true;
                 break;
