@@ -115,10 +115,11 @@ internal static class Mistakes
         consumer.Close();
     }
 
-    // On a busy machine, librdkafka sometimes still accepts a message after it has reported the topic as missing. The scenario notes the first rejection.
+    // On a busy machine, librdkafka sometimes still accepts a message after it has reported the topic as missing. Barnabas.Confluent must reject the first.
     private static void ProduceToKnownMissingTopic(IProducer<string, string> producer)
     {
-        for (var attempt = 0; attempt < 5; attempt++)
+        var attempts = typeof(ProducerConfig).Assembly.GetName().Name == "Confluent.Kafka" ? 5 : 1;
+        for (var attempt = 0; attempt < attempts; attempt++)
         {
             producer.Produce("missing", new Message<string, string> { Value = "x" });
             producer.Flush(TimeSpan.FromSeconds(30));

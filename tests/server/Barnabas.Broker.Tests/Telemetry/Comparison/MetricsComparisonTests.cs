@@ -28,6 +28,8 @@ public sealed class MetricsComparisonTests
     private static readonly Regex NotCompared = AnyOf(
         // Requests between nodes, and those with which the workload waits.
         "request=(?!(Produce|FetchConsumer|DeleteRecords|OffsetCommit|JoinGroup|SyncGroup|ConsumerGroupHeartbeat)[,}]|Fetch})",
+        // Followers and Raft observers retry a Fetch with an outdated or premature epoch as often as timing requires.
+        "error=(FENCED_LEADER_EPOCH|UNKNOWN_LEADER_EPOCH|NOT_LEADER_OR_FOLLOWER|UNKNOWN_TOPIC_ID|INCONSISTENT_TOPIC_ID), request=Fetch}",
         // Measurements of the machine, and momentary values.
         "totaltimems|commit_latency|avgidle|linux_disk|connection_count|purgatorysize",
         // The compressed size depends on the zlib implementation.
