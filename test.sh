@@ -30,8 +30,6 @@ job_limit=${BARNABAS_TEST_JOBS:-2}
 [[ $job_limit == [1-9]*([0-9]) ]] || { echo "BARNABAS_TEST_JOBS must be a positive integer." >&2; exit 2; }
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 UseSharedCompilation=true MSBUILDDISABLENODEREUSE=1
-# Compilers and tests do not run long enough to benefit from profile-guided optimization, and the product disables it.
-export DOTNET_TieredPGO=0
 work=$(mktemp -d "${TMPDIR:-/tmp}/barnabas-test.XXXXXX") || exit 1
 trap 'kill $(jobs -rp) 2>/dev/null; wait; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
@@ -52,6 +50,9 @@ if [ -n "$release" ]; then
   . tests/setup.sh
   run_release "${patterns[@]}"
 fi
+
+# Tests and the tools that they start are short-lived, so the JIT compiler optimizes only methods with 4,096 (hexadecimal 1000) calls, and without profiling.
+export DOTNET_TC_CallCountThreshold=1000 DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 
 # Projects are identified by their short names: Storage is Barnabas.Storage.Tests.
 known=$(printf '%s\n' tests/*/*/Barnabas.*.Tests.csproj | LC_ALL=C sort -t/ -k3 | sed -E 's|.*/Barnabas\.(.*)\.Tests\.csproj|\1|')
@@ -91,7 +92,7 @@ if [ -n "$all" ]; then . tests/setup.sh; else link_peers "$work/peers"; fi
 if [ -n "${BARNABAS_PEERS:-}" ]; then
   wrap_java "$work/java"
   archive_kafka_classes "$work/java" > "$work/java.log" 2>&1 || { echo "Failed to archive Apache Kafka's classes. JVMs will start more slowly."; tail -5 "$work/java.log"; }
-  if is_selected Interop; then build_kbench; build_suite_runner; fi
+  if is_selected Interop; then build_kbench; [ ${#patterns[@]} = 0 ] || build_suite_runner; fi
 elif [ -n "$strict" ] && [ ${#patterns[@]} = 0 ]; then
   fail "--all needs Apache Kafka. See tools/README.md, or add --allow-missing."; finish
 fi

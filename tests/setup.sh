@@ -17,7 +17,7 @@ apt_install ansible-core openssh-server openssh-client iproute2 systemd
 apt_install postgresql mariadb-server-core mariadb-client-core
 apt_install procps lintian json-schema-test-suite
 apt_install mosquitto mosquitto-clients
-apt_install chromium fonts-nanum
+apt_install chromium-headless-shell fonts-nanum
 apt_install krb5-kdc krb5-admin-server krb5-user libsasl2-modules-gssapi-mit
 # cached NAME COMMAND...: runs the command, which fills the directory $cached, unless an earlier run has done so with the same arguments.
 cached() {

@@ -6,7 +6,8 @@ system_projects='@(Browser|Interop|Operations|Pipeline)'
 # In these projects, only the *ProcessTests classes run bin/barnabas.
 process_projects='@(Connect.Jdbc|Connect.MongoDb|Connect.Storage|Fms)'
 # Long jobs start first, so that all slots finish at about the same time. A job that waits for packages lets later ones pass.
-longest_first=(Interop Pipeline Browser Operations Connect.Storage Connect.MongoDb Connect.Jdbc Fms Testing Streams Connect Broker Cli Storage Client)
+longest_first=(Interop Pipeline Browser Operations Connect.Storage Connect.MongoDb Connect.Jdbc Fms Testing Streams Connect Broker Cli Storage Client
+  Connect.Mirror Registry WebConsole Connect.Schemas Confluent)
 # macOS has no timeout command.
 if command -v timeout > /dev/null; then with_timeout=(timeout -k 10); else with_timeout=(perl -e 'alarm shift; exec @ARGV or exit 127'); fi
 
@@ -19,6 +20,19 @@ is_ready() { # NAME
     Interop) [ -z "$packaging" ] ;;
     @($system_projects|$process_projects)) [ -z "$packaging" ] || [ -n "${BARNABAS_DISTRIBUTION:-}" ] ;;
   esac
+}
+
+# Sets slots to the job limit, plus one if the processors were idle for a quarter of the last three seconds, because many tests mostly wait.
+sampled_at=0 idle_ticks=0 total_ticks=0
+update_slots() {
+  local user nice system idle iowait total
+  slots=$job_limit
+  [ -z "${BARNABAS_TEST_JOBS:-}" ] && [ -r /proc/stat ] && [ $((SECONDS - sampled_at)) -ge 3 ] || return 0
+  read -r _ user nice system idle iowait _ < /proc/stat
+  idle=$((idle + iowait))
+  total=$((user + nice + system + idle))
+  [ "$total_ticks" = 0 ] || [ $((4 * (idle - idle_ticks))) -lt $((total - total_ticks)) ] || slots=$((job_limit + 1))
+  sampled_at=$SECONDS idle_ticks=$idle total_ticks=$total
 }
 
 # Runs in the background, and is replaced by the job's process.
@@ -42,8 +56,9 @@ run_jobs() { # [LINTER...]
   pending+=("$@")
   while [ $((${#pending[@]} + ${#running[@]})) -gt 0 ]; do
     poll_packaging
+    update_slots
     for index in "${!pending[@]}"; do
-      [ ${#running[@]} -lt "$job_limit" ] || break
+      [ ${#running[@]} -lt "$slots" ] || break
       is_ready "${pending[index]}" || continue
       exec_job "${pending[index]}" &
       running[$!]=${pending[index]} started[$!]=$SECONDS

@@ -16,7 +16,9 @@ provide_program() {
     unpack_distribution "$packages"
   elif [ -n "$all" ] && is_selected Interop; then
     if [ "$(uname -sm)" = "Linux x86_64" ]; then
-      BARNABAS_PACKAGES=$work/new-packages "${with_timeout[@]}" 3600 tools/package.sh --uncompressed linux-x64 deb container nuget > "$work/packages.log" 2>&1 &
+      # The threads of the server GC would spin while tests use the processors.
+      DOTNET_gcServer=0 BARNABAS_PACKAGES=$work/new-packages "${with_timeout[@]}" 3600 \
+        tools/package.sh --uncompressed linux-x64 deb container nuget > "$work/packages.log" 2>&1 &
       packaging=$!
     else
       skip tools/package.sh "the packages under test require Linux x86-64"

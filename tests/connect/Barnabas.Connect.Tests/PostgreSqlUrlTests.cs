@@ -140,7 +140,7 @@ public sealed class PostgreSqlUrlTests
         var folder = Directory.CreateTempSubdirectory("barnabas-tls-").FullName;
         try
         {
-            using var key = RSA.Create(2048);
+            using var key = TestCertificates.SharedKey();
             using var certificate = new CertificateRequest("CN=ann", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1).CreateSelfSigned(
                 DateTimeOffset.UnixEpoch,
                 DateTimeOffset.UnixEpoch.AddYears(100)

@@ -54,7 +54,7 @@ public sealed class DiskStoreTests : IDisposable
                     disk.Remove(key);
                 else
                 {
-                    Assert.Equal(Text(model.Find(key)), Text(disk.Find(key)));
+                    Assert.Equal(Fields(model.Find(key)), Fields(disk.Find(key)));
                     disk.Put(key, value, change);
                 }
                 model.Load(key, value, change);
@@ -65,14 +65,16 @@ public sealed class DiskStoreTests : IDisposable
                 disk.RemoveRange(from, end);
                 model.RemoveRange(from, end);
             }
-            Assert.Equal(model.Range(null, null).Select(Text), disk.Snapshot(null, null).Select(Text));
-            Assert.Equal(model.Range(null, null).Select(Text), disk.Scan(null, null).Select(Text));
+            Assert.Equal(model.Range(null, null).Select(Fields), disk.Snapshot(null, null).Select(Fields));
+            Assert.Equal(model.Range(null, null).Select(Fields), disk.Scan(null, null).Select(Fields));
             disk.SaveCheckpoint(new(restored));
         }
 
         byte[] NewKey() => Encoding.ASCII.GetBytes(prefix + random.GetString("a\0", random.Next(20)));
 
-        static string Text(Entry? entry) => entry is null ? "none" : $"{Convert.ToHexString(entry.Key)} {Convert.ToHexString(entry.Value)} {entry.Timestamp}";
+        // xUnit compares strings one character at a time, and tuples with Equals.
+        static (string, string, long)? Fields(Entry? entry) =>
+            entry is null ? null : (Convert.ToHexString(entry.Key), Convert.ToHexString(entry.Value), entry.Timestamp);
     }
 
     [Theory]

@@ -41,7 +41,8 @@ public sealed class SimulationTests
         },
     };
 
-    public static TheoryData<int> Seeds => [.. TestSeeds.Range(8)];
+    // Six consecutive seeds cover each combination of group protocol and processing guarantee.
+    public static TheoryData<int> Seeds => [.. TestSeeds.Range(6)];
 
     public static TheoryData<int> DeploymentSeeds => [.. TestSeeds.Range(3)];
 

@@ -9,7 +9,8 @@ namespace Barnabas.Browser.Tests;
 /// <summary>An isolated browser session on the console. Page errors fail the test when it is disposed.</summary>
 internal sealed class BrowserSession : IAsyncDisposable
 {
-    private const string Chromium = "/usr/bin/chromium";
+    // The headless shell has no user interface, which the full browser loads again for every session.
+    private static readonly string? Chromium = Array.Find(["/usr/bin/chromium-headless-shell", "/usr/bin/chromium"], File.Exists);
 
     private static readonly SemaphoreSlim One = new(1);
     private static IBrowser? s_browser;
@@ -31,7 +32,7 @@ internal sealed class BrowserSession : IAsyncDisposable
     /// <param name="isDark">Whether the preferred colour scheme is dark.</param>
     public static async Task<BrowserSession> StartAsync(string address, int width = 1400, string language = "en-US", bool isDark = false)
     {
-        Assert.SkipUnless(File.Exists(Chromium), "chromium is not installed");
+        Assert.SkipWhen(Chromium is null, "chromium is not installed");
         var window = await (await BrowserAsync()).NewContextAsync(
             new()
             {

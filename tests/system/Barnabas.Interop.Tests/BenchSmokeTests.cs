@@ -65,6 +65,7 @@ public sealed class BenchSmokeTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task A_Connect_benchmark_reports_both_systems_and_is_skipped_if_its_tools_are_missing()
     {
         Distribution.ApacheKafka();

@@ -161,6 +161,7 @@ public sealed class DebianPackageTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Lintian_reports_no_errors()
     {
         Assert.SkipUnless(Command.IsInstalled("lintian"), "lintian is not installed");

@@ -11,6 +11,7 @@ public sealed class KafkaSuiteTests
     private const string Methods = "^(?!testAlter|testDescribe)";
 
     [Fact]
+    [LongScenario]
     public async Task Kafka_single_node_integration_tests_pass_against_Barnabas()
     {
         var suites = Path.Combine(Peers.Folder(), "kafka-suites", "run.sh");
