@@ -36,8 +36,7 @@ public sealed class HungDirectoryTests
 
         await node.Disk.TimeOutAsync();
         // Only the request that is inside the write has to wait for the disk.
-        while (waiting.Count(response => !response.IsCompleted) > 1)
-            await Task.WhenAny(waiting.Where(response => !response.IsCompleted));
+        await WaitForResponsesAsync(waiting, Clients - 1);
         await node.AssertHealthyAsync();
         node.Disk.Resume();
         ErrorCode[] retriable = [ErrorCode.KafkaStorageError, ErrorCode.NotLeaderOrFollower];
@@ -86,8 +85,7 @@ public sealed class HungDirectoryTests
         var clients = await node.ConnectAsync(Clients + IoGate.ThreadsPerLog);
         node.Disk.Hang((_, path) => path == Segment);
         var waiting = clients.Select((client, producerId) => client.ProduceAsync(Records.Idempotent(producerId, 0, 0, value))).ToList();
-        while (waiting.Count(response => response.IsCompleted) < Clients / 2)
-            await Task.WhenAny(waiting.Where(response => !response.IsCompleted));
+        await WaitForResponsesAsync(waiting, Clients / 2);
 
         // A retry would reorder the records of a producer that is not idempotent.
         var notIdempotent = node.Hung.ProduceAsync(Records.Batch(value));
@@ -315,6 +313,8 @@ public sealed class HungDirectoryTests
         async Task<int[]> IsrAsync(string topic) =>
             [.. (await admin.DescribeTopicsAsync([topic], cancellationToken: Token))[topic].Value.Partitions[0].InSyncReplicas.Select(node => node.Id)];
     }
+
+    private static async Task WaitForResponsesAsync(IEnumerable<Task> requests, int count) => await Task.WhenEach(requests).ElementAtAsync(count - 1, Token);
 
     private sealed record SingleNode(HangingDisk Disk, TestBroker Broker, TopicClient Healthy, TopicClient Hung) : IAsyncDisposable
     {
