@@ -1,2 +1,2 @@
-// These tests mostly wait for processes, so two classes run in parallel. Crash and measurement tests run serially.
-[assembly: CollectionBehavior(MaxParallelThreads = 2)]
+// This project finishes last and its tests often wait for processes, so three classes run in parallel. Crash and measurement tests run serially.
+[assembly: CollectionBehavior(MaxParallelThreads = 3)]

@@ -80,7 +80,7 @@ internal sealed class BrokerStates
         }
     }
 
-    /// <summary>Discards the learned brokers. The client now connects only to the bootstrap servers, so it would never record a failure of the others.</summary>
+    /// <summary>Discards the learned brokers, because the client now connects only to the bootstrap servers.</summary>
     public void OnRebootstrap()
     {
         lock (_gate)
