@@ -9,7 +9,7 @@ if [ ! -x "$exe" ] || [ ! -e "$build/stamp" ] || [ -n "$(find "$home/src" "$home
   command -v dotnet > /dev/null || { echo "barnabas: the .NET 10 SDK is needed to build it (dotnet is not on the PATH)" >&2; exit 1; }
   case $(uname -s) in Darwin) os=osx ;; *) os=linux ;; esac
   case $(uname -m) in aarch64 | arm64) cpu=arm64 ;; *) cpu=x64 ;; esac
-  echo "Building barnabas. The first build takes about a minute on two cores, plus package downloads." >&2
+  echo "Building barnabas. The first build takes one or two minutes on two cores, plus package downloads." >&2
   begin=$(date +%s)
   : > "$build/begin"
   next=$build/$begin-$$
