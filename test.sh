@@ -52,6 +52,7 @@ if [ -n "$release" ]; then
 fi
 
 # Tests and the tools that they start are short-lived, so the JIT compiler optimizes only methods with 4,096 (hexadecimal 1000) calls, and without profiling.
+# Without W^X, it also needs no second mapping of the code that it writes.
 export DOTNET_TC_CallCountThreshold=1000 DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 
 # Projects are identified by their short names: Storage is Barnabas.Storage.Tests.
