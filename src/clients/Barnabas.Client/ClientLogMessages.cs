@@ -26,8 +26,8 @@ internal static partial class ClientLogMessages
     [LoggerMessage(6, LogLevel.Warning, "Metadata could not be refreshed from {Node}: {Reason}. Trying the next node.")]
     public static partial void MetadataFailed(ILogger logger, Node node, string reason);
 
-    [LoggerMessage(7, LogLevel.Information, "No known node is reachable. Rebootstrapping from the bootstrap servers.")]
-    public static partial void Rebootstrapping(ILogger logger);
+    [LoggerMessage(7, LogLevel.Information, "Rebootstrapping from the bootstrap servers, because {Reason}.")]
+    public static partial void Rebootstrapping(ILogger logger, string reason);
 
     [LoggerMessage(8, LogLevel.Information, "Topic {Topic} was re-created: its id changed from {OldId} to {NewId}. Discarding its cached metadata.")]
     public static partial void TopicRecreated(ILogger logger, string topic, Barnabas.Protocol.Uuid oldId, Barnabas.Protocol.Uuid newId);

@@ -6,6 +6,7 @@ using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Client.Tests.Support;
 using Barnabas.Configuration;
+using Barnabas.Protocol;
 using Barnabas.Testing;
 using Barnabas.Tests.Support;
 using Microsoft.Extensions.Configuration;
@@ -107,6 +108,8 @@ public sealed class FirstStepsTests
         await using var producer = new Producer<string, string>(
             new ProducerOptions { BootstrapServers = [$"localhost:{port}"], MaxBlock = TimeSpan.FromMilliseconds(500) }
         );
+        // The first connection attempt can take longer than the timeout.
+        await Assert.ThrowsAnyAsync<KafkaException>(() => producer.Cluster.Metadata.RefreshAsync(TestTimeout.Token));
         var error = await Assert.ThrowsAsync<KafkaTimeoutException>(() => producer.ProduceAsync(new("orders", "a", "b"), TestTimeout.Token));
         Assert.Matches(
             $@"^Topic orders not present in metadata after 500 ms. No node has responded since 20[0-9: -]+Z\. .*localhost:{port}: Connection refused\.$",
@@ -114,6 +117,7 @@ public sealed class FirstStepsTests
         );
 
         await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [$"localhost:{port}"] });
+        await Assert.ThrowsAnyAsync<KafkaException>(() => admin.Cluster.Metadata.RefreshAsync(TestTimeout.Token));
         error = await Assert.ThrowsAsync<KafkaTimeoutException>(() => admin.ListTopicsAsync(timeout: TimeSpan.FromMilliseconds(500)));
         Assert.Matches(
             $@"^Timed out waiting for a node assignment. Call: listTopics. No node has responded since .*localhost:{port}: Connection refused\.$",

@@ -140,12 +140,8 @@ public sealed partial class ClusterMetadata
 
         if (_current.Nodes.Count == 0 && unresolved.Count == candidates.Count)
             throw new UnresolvedBootstrapException(BootstrapAddresses.ConfigName(_metadataOptions.UseControllers), [.. unresolved.Distinct()], last);
-        if (_options.MetadataRecovery == MetadataRecoveryStrategy.Rebootstrap && !_rebootstrap && _current.Nodes.Count > 0)
-        {
-            ClientLogMessages.Rebootstrapping(_logger);
-            _rebootstrap = true;
-        }
-
+        if (_options.MetadataRecovery == MetadataRecoveryStrategy.Rebootstrap && _current.Nodes.Count > 0)
+            Rebootstrap("no known node is reachable");
         _outage = new Outage(_outage?.Since ?? _time.GetUtcNow(), last?.Message.TrimEnd('.') ?? "No nodes are known");
         throw new NoNodeAvailableException(last);
 
@@ -171,6 +167,12 @@ public sealed partial class ClusterMetadata
             if (error is not DisconnectedException || (host is not null && candidates.Count > 1))
                 ClientLogMessages.MetadataFailed(_logger, node, error.Message);
         }
+    }
+
+    private void Rebootstrap(string reason)
+    {
+        if (!Interlocked.Exchange(ref _rebootstrap, true))
+            ClientLogMessages.Rebootstrapping(_logger, reason);
     }
 
     // Returns the action that applies the response, because only the first of several concurrent responses may be applied.
@@ -221,7 +223,7 @@ public sealed partial class ClusterMetadata
         var response = await connection.SendAsync(request, version, CancellationToken.None);
         if (response.ErrorCode == ErrorCode.RebootstrapRequired)
         {
-            _rebootstrap = true;
+            Rebootstrap("a broker requested it");
             throw new NoNodeAvailableException(response.ErrorCode.ToException());
         }
 

@@ -4,6 +4,7 @@ using Barnabas.Client.Networking;
 using Barnabas.Client.Tests.Support;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Client.Tests.Networking;
 
@@ -98,6 +99,8 @@ public sealed class ClusterClientTests
         await using var mock = await MockBroker.StartAsync();
         mock.Transport.Faults.RefusesConnections = true;
         await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [mock.BootstrapServer] }, mock.Environment);
+        // The first connection attempt can take longer than the timeout.
+        await Assert.ThrowsAnyAsync<KafkaException>(() => admin.Cluster.Metadata.RefreshAsync(TestTimeout.Token));
         var error = await Assert.ThrowsAsync<KafkaTimeoutException>(() => admin.ListTopicsAsync(timeout: TimeSpan.FromMilliseconds(300)));
         Assert.StartsWith("Timed out waiting for a node assignment. Call: listTopics. No node has responded since ", error.Message, StringComparison.Ordinal);
     }
@@ -121,8 +124,21 @@ public sealed class ClusterClientTests
                 LoggerFactory = warnings,
             }
         );
-        await Assert.ThrowsAsync<KafkaTimeoutException>(() => admin.ListTopicsAsync(timeout: TimeSpan.FromMilliseconds(300)));
-        Assert.Contains("(does it expect TLS?). Node may not be available", warnings.Messages[0], StringComparison.Ordinal);
+        await Assert.ThrowsAnyAsync<KafkaException>(() => admin.Cluster.Metadata.RefreshAsync(TestTimeout.Token));
+        Assert.Contains("(does it expect TLS?). Node may not be available", await warnings.FirstAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Rebootstrap_that_a_broker_requests_is_logged()
+    {
+        await using var mock = await MockBroker.StartAsync();
+        using var log = new Warnings(LogLevel.Information);
+        await using var cluster = new ClusterClient(Options(mock), NoCreation, mock.Environment with { LoggerFactory = log });
+        await cluster.Metadata.RefreshAsync(TestTimeout.Token);
+        mock.On<MetadataRequest>((_, _) => new MetadataResponse { ErrorCode = ErrorCode.RebootstrapRequired });
+        await Assert.ThrowsAnyAsync<KafkaException>(() => cluster.Metadata.RefreshAsync(TestTimeout.Token));
+        lock (log.Messages)
+            Assert.Single(log.Messages, message => message.StartsWith("Rebootstrapping", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -358,6 +358,8 @@ public sealed class ProducerTests
     {
         await using var broker = await ModelBroker.StartAsync();
         await using var producer = Create(broker, Options(broker) with { MaxBlock = TimeSpan.FromMilliseconds(200) });
+        // The first connection can take longer than the blocking time.
+        await producer.Cluster.Metadata.GetTopicAsync("topic", Token);
         var missing = await Assert.ThrowsAsync<KafkaTimeoutException>(() => producer.ProduceAsync(new("nowhere", null, "value"), Token));
         Assert.Equal("Topic nowhere not present in metadata after 200 ms.", missing.Message);
         var partition = await Assert.ThrowsAsync<KafkaTimeoutException>(() => producer.ProduceAsync(new("topic", null, "value") { Partition = 7 }, Token));
