@@ -46,6 +46,7 @@ internal sealed class BrowserSession : IAsyncDisposable
             }
         );
         window.SetDefaultTimeout(60_000);
+        Assertions.SetDefaultExpectTimeout(60_000);
         var visit = new BrowserSession(window, await window.NewPageAsync());
         visit.Page.PageError += (_, error) => visit._complaints.Enqueue(error);
         visit.Page.Console += (_, message) =>
@@ -65,11 +66,14 @@ internal sealed class BrowserSession : IAsyncDisposable
         await (heading is null ? Page.Locator("h1") : Page.GetByRole(AriaRole.Heading, new() { Name = heading, Exact = true })).First.WaitForAsync();
     }
 
+    /// <summary>Waits until the URL matches a pattern. Playwright's WaitForURLAsync misses a navigation that happens while it subscribes.</summary>
+    public Task WaitForUrlAsync(string pattern) => Assertions.Expect(Page).ToHaveURLAsync(new Regex(pattern));
+
     /// <summary>Navigates within the application, without a full reload.</summary>
     public async Task MoveAsync(string path)
     {
         await Page.EvaluateAsync("path => Blazor.navigateTo(path)", path);
-        await Page.WaitForURLAsync("**" + path);
+        await WaitForUrlAsync(Regex.Escape(path) + "$");
         await Page.Locator("#app h1").WaitForAsync();
     }
 

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 
 namespace Barnabas.Browser.Tests;
@@ -26,7 +25,7 @@ public sealed class FirstViewTests
         var found = (await visit.AuditAsync("first-820-en")).ToList();
         await page.GetByRole(AriaRole.Searchbox).FillAsync("ord");
         await page.Keyboard.PressAsync("Enter");
-        await page.WaitForURLAsync("**/topics?text=ord", new() { WaitUntil = WaitUntilState.Commit });
+        await visit.WaitForUrlAsync(@"/topics\?text=ord$");
         await visit.Row("orders").WaitForAsync();
         Assert.Equal(1, await page.Locator("tbody tr").CountAsync());
         await visit.Button("Toggle dark mode").ClickAsync();
@@ -53,6 +52,6 @@ public sealed class FirstViewTests
         await page.Locator("#first").WaitForAsync(new() { State = WaitForSelectorState.Detached });
         await visit.Row("clicks").WaitForAsync();
         await Assertions.Expect(visit.Field("검색")).ToHaveValueAsync("clic");
-        await Assertions.Expect(page).ToHaveURLAsync(new Regex(@"/topics\?text=clic$"));
+        await visit.WaitForUrlAsync(@"/topics\?text=clic$");
     }
 }

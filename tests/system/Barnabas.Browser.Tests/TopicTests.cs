@@ -48,7 +48,7 @@ public sealed class TopicTests
         await visit.Field("Partitions").FillAsync("3");
         await visit.Field("Configuration, one per line: retention.ms=86400000").FillAsync("retention.ms=1000000000");
         await visit.Button("Create").ClickAsync();
-        await page.WaitForURLAsync(new Regex("/topics/orders"));
+        await visit.WaitForUrlAsync("/topics/orders");
         await visit.WaitForTextAsync("No records yet.");
 
         await visit.Button("Produce record").ClickAsync();
@@ -139,7 +139,7 @@ public sealed class TopicTests
         await visit.Button("Manage topic").ClickAsync();
         await page.GetByText("Delete topic").ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete topic" }).ClickAsync();
-        await page.WaitForURLAsync(new Regex("/topics$"));
+        await visit.WaitForUrlAsync("/topics$");
         await visit.WaitForTextAsync("Nothing found.");
     }
 }
