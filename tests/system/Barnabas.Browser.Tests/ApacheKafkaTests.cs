@@ -7,6 +7,7 @@ namespace Barnabas.Browser.Tests;
 public sealed class ApacheKafkaTests
 {
     [Fact]
+    [LongScenario]
     public async Task The_pages_for_streams_groups_and_security_and_sensors_and_Connect_work_with_Apache_Kafka()
     {
         var connect = $"http://localhost:{FreePorts.Next()}";

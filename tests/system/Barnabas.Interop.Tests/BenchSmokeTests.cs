@@ -9,6 +9,7 @@ public sealed class BenchSmokeTests
     private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(4);
 
     [Fact]
+    [LongScenario]
     public async Task A_quick_benchmark_reports_all_results_and_delivers_all_records()
     {
         Distribution.ApacheKafka();

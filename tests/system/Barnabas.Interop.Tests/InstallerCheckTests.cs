@@ -7,6 +7,7 @@ public sealed class InstallerCheckTests
     private const int PlaybookTimeoutMs = 9 * 60 * 1000;
 
     [Fact(Timeout = PlaybookTimeoutMs)]
+    [LongScenario]
     public async Task The_playbook_applies_inventory_variables_and_does_not_format_a_cluster_again()
     {
         Assert.SkipUnless(Command.IsInstalled("ansible-playbook"), "ansible-core is not installed");
@@ -55,6 +56,7 @@ public sealed class InstallerCheckTests
     }
 
     [Fact(Timeout = PlaybookTimeoutMs)]
+    [LongScenario]
     public async Task The_playbook_adopts_the_data_of_the_package_only_with_its_retention()
     {
         Assert.SkipUnless(Command.IsInstalled("ansible-playbook"), "ansible-core is not installed");
@@ -160,6 +162,7 @@ public sealed class InstallerCheckTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Upgrades_and_reinstallations_keep_the_release_the_named_files_and_the_settings()
     {
         var output = await IsolatedShell.RunAsync(

@@ -21,6 +21,7 @@ public sealed class TrogdorTests
     [Theory]
     [InlineData("$ours", "$kafka")]
     [InlineData("$kafka", "$ours")]
+    [LongScenario]
     public async Task Agents_coordinators_and_clients_of_both_implementations_work_together(string agentAndClient, string coordinator)
     {
         ApacheKafka.Require();

@@ -14,6 +14,7 @@ public sealed class SoakTests(SoakCluster soak) : IClassFixture<SoakCluster>
 
     [Theory]
     [MemberData(nameof(Rounds))]
+    [LongScenario]
     public async Task Every_replica_matches_the_model_after_a_round_of_operations(int round)
     {
         var log = TestContext.Current.TestOutputHelper!;
