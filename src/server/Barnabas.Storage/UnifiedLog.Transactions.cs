@@ -14,7 +14,7 @@ public sealed partial class UnifiedLog
     /// <param name="sequence">The batch's base sequence number, or -1 if it has none.</param>
     /// <param name="producerEpoch">The producer epoch.</param>
     /// <param name="supportsEpochBump">Whether the epoch is bumped for each transaction (transaction version 2).</param>
-    /// <returns>The guard to pass to the append after the coordinator confirms the transaction, or null if no verification is needed.</returns>
+    /// <returns>The guard to pass to the append after the coordinator confirms the transaction, or null if the transaction is already ongoing.</returns>
     public VerificationGuard? MaybeStartTransactionVerification(long producerId, int sequence, short producerEpoch, bool supportsEpochBump)
     {
         using (_local.EnterLock())

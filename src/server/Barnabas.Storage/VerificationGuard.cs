@@ -4,7 +4,11 @@ namespace Barnabas.Storage;
 /// A token for one verification of a producer's transaction with its coordinator (KIP-890). The log issues it before the verification and checks it on append.
 /// A marker written in between invalidates it. Compared by reference.
 /// </summary>
-public sealed class VerificationGuard;
+public sealed class VerificationGuard
+{
+    /// <summary>The guard of a write that needs no verification. It stays valid if verification is enabled before the append.</summary>
+    internal static VerificationGuard Skipped { get; } = new();
+}
 
 /// <summary>The transaction context of an append.</summary>
 /// <param name="Guard">

@@ -49,7 +49,7 @@ internal sealed class InitProducerIdApi(ProducerIdManager producerIds, Transacti
         var result = await transactions.WriteAsync(transactionalId, (shard, fresh) => shard.InitProducerId(parameters, fresh));
         return new InitProducerIdResponse
         {
-            ErrorCode = result.Error,
+            ErrorCode = TransactionApis.KnownError(result.Error, context.ApiVersion >= FirstVersionWithProducerFenced),
             ProducerId = result.ProducerId,
             ProducerEpoch = result.ProducerEpoch,
         };
@@ -58,7 +58,7 @@ internal sealed class InitProducerIdApi(ProducerIdManager producerIds, Transacti
     protected override InitProducerIdResponse ErrorResponse(RequestContext context, InitProducerIdRequest request, KafkaException error) =>
         new()
         {
-            ErrorCode = TransactionApis.KnownError(error, context.ApiVersion >= FirstVersionWithProducerFenced),
+            ErrorCode = error.ErrorCode,
             ProducerId = NoProducerId,
             ProducerEpoch = NoProducerEpoch,
         };

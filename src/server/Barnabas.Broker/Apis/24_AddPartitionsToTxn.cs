@@ -94,18 +94,19 @@ internal sealed class AddPartitionsToTxnApi(MetadataCache metadata, TransactionC
             if (isVerifyOnly)
             {
                 var ordered = partitions.ToArray();
-                var errors = await transactions.ReadAsync(transactionalId, shard => shard.VerifyPartitions(transactionalId, producer, ordered));
+                var errors = await transactions.WriteAsync(transactionalId, shard => shard.VerifyPartitions(transactionalId, producer, ordered));
                 return Results(topics, p => errors[Array.IndexOf(ordered, p)]);
             }
 
             var version = context.ApiVersion >= FirstVersionWithEpochBump ? TransactionVersions.EpochBump : TransactionVersions.None;
-            var result = await transactions.WriteAsync(transactionalId, shard => shard.AddPartitions(transactionalId, producer, partitions, version));
-            return result == ErrorCode.None ? Results(topics, _ => ErrorCode.None) : throw new KafkaException(result);
+            // A broker's connection also carries the requests and markers of other transactions, so it must not wait.
+            var maxWait = isOfClient ? TransactionCoordinatorService.MaxClientWait : TimeSpan.Zero;
+            var result = await transactions.AddPartitionsAsync(transactionalId, producer, partitions, version, maxWait, context.Cancellation);
+            return Results(topics, _ => TransactionApis.KnownError(result, context.ApiVersion >= FirstVersionWithProducerFenced));
         }
         catch (KafkaException e)
         {
-            var error = TransactionApis.KnownError(e, context.ApiVersion >= FirstVersionWithProducerFenced);
-            return Results(topics, _ => error);
+            return Results(topics, _ => e.ErrorCode);
         }
     }
 

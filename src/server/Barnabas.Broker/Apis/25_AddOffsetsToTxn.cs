@@ -23,12 +23,17 @@ internal sealed class AddOffsetsToTxnApi(GroupCoordinatorService groups, Transac
             throw new KafkaException(ErrorCode.GroupAuthorizationFailed);
         var partition = new TopicPartition(TopicNames.ConsumerOffsets, groups.PartitionFor(request.GroupId));
         var producer = new ProducerIdAndEpoch(request.ProducerId, request.ProducerEpoch);
-        var result = await transactions.WriteAsync(request.TransactionalId, shard =>
-            shard.AddPartitions(request.TransactionalId, producer, [partition], TransactionVersions.None)
+        var result = await transactions.AddPartitionsAsync(
+            request.TransactionalId,
+            producer,
+            [partition],
+            TransactionVersions.None,
+            TransactionCoordinatorService.MaxClientWait,
+            context.Cancellation
         );
-        return result == ErrorCode.None ? new AddOffsetsToTxnResponse() : throw new KafkaException(result);
+        return new AddOffsetsToTxnResponse { ErrorCode = TransactionApis.KnownError(result, context.ApiVersion >= FirstVersionWithProducerFenced) };
     }
 
     protected override AddOffsetsToTxnResponse ErrorResponse(RequestContext context, AddOffsetsToTxnRequest request, KafkaException error) =>
-        new() { ErrorCode = TransactionApis.KnownError(error, context.ApiVersion >= FirstVersionWithProducerFenced) };
+        new() { ErrorCode = error.ErrorCode };
 }

@@ -22,12 +22,12 @@ internal sealed class EndTxnApi(TransactionCoordinatorService transactions) : Ap
         var result = await transactions.WriteAsync(request.TransactionalId, (shard, fresh) => shard.End(parameters, fresh));
         return new EndTxnResponse
         {
-            ErrorCode = result.Error,
+            ErrorCode = TransactionApis.KnownError(result.Error, context.ApiVersion >= FirstVersionWithProducerFenced),
             ProducerId = result.ProducerId,
             ProducerEpoch = result.ProducerEpoch,
         };
     }
 
     protected override EndTxnResponse ErrorResponse(RequestContext context, EndTxnRequest request, KafkaException error) =>
-        new() { ErrorCode = TransactionApis.KnownError(error, context.ApiVersion >= FirstVersionWithProducerFenced) };
+        new() { ErrorCode = error.ErrorCode };
 }

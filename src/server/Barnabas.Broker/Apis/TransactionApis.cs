@@ -30,6 +30,6 @@ internal static class TransactionApis
         ];
 
     /// <summary>Maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for older clients.</summary>
-    internal static ErrorCode KnownError(KafkaException error, bool supportsProducerFenced) =>
-        error.ErrorCode == ErrorCode.ProducerFenced && !supportsProducerFenced ? ErrorCode.InvalidProducerEpoch : error.ErrorCode;
+    internal static ErrorCode KnownError(ErrorCode error, bool supportsProducerFenced) =>
+        error == ErrorCode.ProducerFenced && !supportsProducerFenced ? ErrorCode.InvalidProducerEpoch : error;
 }

@@ -46,7 +46,7 @@ internal sealed class TransactionCoordinators(int localId, TransactionCoordinato
             if (coordinator != localId)
                 return await SendToRemoteAsync(coordinator, transactionalId, producer, partitions, isVerifyOnly, cancellation);
             if (isVerifyOnly)
-                return await local.ReadAsync(transactionalId, shard => shard.VerifyPartitions(transactionalId, producer, partitions));
+                return await local.WriteAsync(transactionalId, shard => shard.VerifyPartitions(transactionalId, producer, partitions));
             error = await local.WriteAsync(transactionalId, shard => shard.AddPartitions(transactionalId, producer, partitions, TransactionVersions.EpochBump));
         }
         catch (KafkaException e)

@@ -104,7 +104,7 @@ internal sealed class TransactionVerifier(
                     guard = log.MaybeStartTransactionVerification(producer.Id, baseSequence, producer.Epoch, support == TransactionSupport.AddPartition);
             }
             results[topicPartition] = new VerificationResult(error, guard);
-            if (guard is not null)
+            if (guard is not null && guard != VerificationGuard.Skipped)
                 unverified.Add(topicPartition);
         }
 

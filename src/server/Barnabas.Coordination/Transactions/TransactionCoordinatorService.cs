@@ -1,5 +1,6 @@
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Coordination.Transactions;
@@ -10,6 +11,10 @@ internal sealed class TransactionCoordinatorService : CoordinatorService<Transac
     /// <summary>The topic that holds the transactional ids.</summary>
     public const string TopicName = "__transaction_state";
 
+    /// <summary>The longest wait of a client's request for pending markers. It is below the default request timeout of clients.</summary>
+    public static readonly TimeSpan MaxClientWait = TimeSpan.FromSeconds(25);
+
+    private readonly TimeProvider _time;
     private readonly Func<CancellationToken, ValueTask<long>> _nextProducerId;
     private readonly Func<short> _transactionVersion;
     private readonly TransactionEffects _effects;
@@ -40,6 +45,7 @@ internal sealed class TransactionCoordinatorService : CoordinatorService<Transac
         : base(TopicName, options, logs, new TransactionRecordSerde(), time, random, scheduler, logger)
     {
         Config = config;
+        _time = time;
         _nextProducerId = nextProducerId;
         _transactionVersion = transactionVersion;
         _effects = new TransactionEffects(Runtime, markers, nextProducerId, time, logger, _stopping.Token);
@@ -59,6 +65,45 @@ internal sealed class TransactionCoordinatorService : CoordinatorService<Transac
         var fresh = await ForClientsAsync(_nextProducerId(_stopping.Token).AsTask());
         return await WriteAsync(transactionalId, shard => operation(shard, fresh))
             ?? throw new InvalidOperationException("The operation requested a new producer id although it was given one.");
+    }
+
+    /// <summary>
+    /// Adds partitions to a transaction, after waiting up to <paramref name="maxWait"/> for the markers of the previous one. If this failed instead, librdkafka
+    /// could abort a transaction that the coordinator has never seen, which is a fatal error. Other requests do not wait, because a late EndTxn or
+    /// InitProducerId would affect the producer's next transaction.
+    /// </summary>
+    /// <returns>The result of <see cref="TransactionCoordinatorShard.AddPartitions"/>.</returns>
+    /// <exception cref="KafkaException">Any error of <see cref="CoordinatorService{TShard}.WriteAsync"/>.</exception>
+    public async Task<ErrorCode> AddPartitionsAsync(
+        string transactionalId,
+        ProducerIdAndEpoch producer,
+        IReadOnlyCollection<TopicPartition> partitions,
+        short clientTransactionVersion,
+        TimeSpan maxWait,
+        CancellationToken cancellationToken
+    )
+    {
+        var startedAt = _time.GetTimestamp();
+        while (true)
+        {
+            Task? markers = null;
+            var error = await WriteAsync(transactionalId, shard =>
+            {
+                markers = shard.WhenMarkersWritten(transactionalId);
+                return shard.AddPartitions(transactionalId, producer, partitions, clientTransactionVersion);
+            });
+            var remaining = maxWait - _time.GetElapsedTime(startedAt);
+            if (markers is null || remaining <= TimeSpan.Zero)
+                return error;
+            try
+            {
+                await markers.Joined().WaitAsync(remaining, _time, cancellationToken);
+            }
+            catch (TimeoutException)
+            {
+                return error;
+            }
+        }
     }
 
     /// <inheritdoc/>

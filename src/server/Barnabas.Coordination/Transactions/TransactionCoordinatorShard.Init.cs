@@ -9,56 +9,41 @@ internal sealed partial class TransactionCoordinatorShard
     /// <param name="request">The request parameters.</param>
     /// <param name="freshProducerId">An unused producer id, or null if none has been allocated yet.</param>
     /// <returns>The response, or null if the caller must retry with a new producer id.</returns>
-    /// <exception cref="KafkaException">CONCURRENT_TRANSACTIONS or PRODUCER_FENCED.</exception>
     public CoordinatorResult<ProducerAnswer?> InitProducerId(InitProducerId request, long? freshProducerId)
     {
         var timeoutMs = request.EnableTwoPhaseCommit ? TransactionMetadata.TwoPhaseCommitTimeoutMs : request.TimeoutMs;
         var metadata = Find(request.TransactionalId);
-        if (metadata is null)
+        switch (DecideInit(metadata, request.Expected))
         {
-            if (freshProducerId is not { } created)
-                return NeedsProducerId();
-            metadata = TransactionMetadata.New(request.TransactionalId, created, timeoutMs, _context.NowMs);
+            case TransactionDecision.AbortFirst:
+                return Fence(metadata!, freshProducerId);
+            case TransactionDecision.Repeat:
+                var unchanged = metadata!.WithEpoch(metadata.ProducerEpoch, metadata.LastProducerEpoch, timeoutMs, _context.NowMs);
+                return Initialized(unchanged with { PreviousProducerId = metadata.PreviousProducerId });
+            case TransactionDecision.Accept when metadata is { IsEpochExhausted: false }:
+                var lastEpoch = request.Expected is null ? TransactionMetadata.NoProducerEpoch : metadata.ProducerEpoch;
+                return Initialized(metadata.WithEpoch(Next(metadata.ProducerEpoch), lastEpoch, timeoutMs, _context.NowMs));
+            case TransactionDecision.Accept:
+                if (freshProducerId is not { } producerId)
+                    return NeedsProducerId();
+                metadata ??= TransactionMetadata.New(request.TransactionalId, producerId, timeoutMs, _context.NowMs);
+                return Initialized(metadata.WithProducerId(producerId, recordsLastEpoch: request.Expected is not null, timeoutMs, _context.NowMs));
+            case var decision:
+                return Reject(request.TransactionalId, decision, Failed);
         }
-
-        if (request.Expected is { } expected && !IsValidProducerId(metadata, expected))
-            throw new KafkaException(ErrorCode.ProducerFenced);
-        if (metadata.State.IsPrepared())
-            throw new KafkaException(ErrorCode.ConcurrentTransactions);
-        if (metadata.State == TransactionState.Ongoing)
-            return Fence(metadata, freshProducerId);
-
-        if (metadata.IsEpochExhausted && (request.Expected is null || request.Expected.Value.Epoch == metadata.ProducerEpoch))
-        {
-            if (freshProducerId is not { } next)
-                return NeedsProducerId();
-            return Initialized(metadata.WithProducerId(next, recordsLastEpoch: request.Expected is not null, timeoutMs, _context.NowMs));
-        }
-
-        var (epoch, lastEpoch) = NextEpoch(metadata, request.Expected?.Epoch);
-        return Initialized(metadata.WithEpoch(epoch, lastEpoch, timeoutMs, _context.NowMs));
     }
 
-    /// <summary>
-    /// Whether the producer id sent by a recovering producer is valid. The current id is always valid. The previous id is valid if its epoch is exhausted,
-    /// because the producer may have missed the response that assigned the new id.
-    /// </summary>
-    private static bool IsValidProducerId(TransactionMetadata metadata, ProducerIdAndEpoch expected) =>
-        metadata.ProducerEpoch == TransactionMetadata.NoProducerEpoch
-        || expected.Id == metadata.ProducerId
-        || (expected.Id == metadata.PreviousProducerId && TransactionMetadata.IsExhausted(expected.Epoch));
-
-    private static (short Epoch, short LastEpoch) NextEpoch(TransactionMetadata metadata, short? expectedEpoch)
+    private static TransactionDecision DecideInit(TransactionMetadata? metadata, ProducerIdAndEpoch? expected)
     {
-        if (expectedEpoch is null)
-            return (Next(metadata.ProducerEpoch), TransactionMetadata.NoProducerEpoch);
-        if (metadata.ProducerEpoch == TransactionMetadata.NoProducerEpoch || expectedEpoch == metadata.ProducerEpoch)
-            return (Next(metadata.ProducerEpoch), metadata.ProducerEpoch);
-        // A retry after a lost response. If another producer had initialized in between, the last epoch would have been reset.
-        if (expectedEpoch == metadata.LastProducerEpoch)
-            return (metadata.ProducerEpoch, metadata.LastProducerEpoch);
-        throw new KafkaException(ErrorCode.ProducerFenced);
+        if (expected is not { } producer)
+            return Decide(metadata, TransactionRequest.Initialize, default);
+        // A new producer resets the last epoch. The owner of the previous epoch has then been replaced, and has not merely missed a response.
+        return metadata?.Identify(producer) == ProducerIdentity.Previous && producer.Epoch != metadata.LastProducerEpoch
+            ? TransactionTable.Decide(metadata.State, TransactionRequest.Reinitialize, ProducerIdentity.Fenced)
+            : Decide(metadata, TransactionRequest.Reinitialize, producer);
     }
+
+    private static ProducerAnswer? Failed(ErrorCode error) => ProducerAnswer.Failed(error);
 
     private static short Next(short epoch) => checked((short)(epoch + 1));
 
@@ -82,7 +67,7 @@ internal sealed partial class TransactionCoordinatorShard
         if (!TryFence(metadata, freshProducerId, out var fenced))
             return NeedsProducerId();
         _context.Logger.Fenced(metadata.TransactionalId, metadata.ProducerEpoch);
-        return Prepare<ProducerAnswer?>(fenced, ProducerAnswer.Failed(ErrorCode.ConcurrentTransactions));
+        return Prepare(fenced, Failed(ErrorCode.ConcurrentTransactions));
     }
 
     /// <summary>Prepares a coordinator-initiated abort of an open transaction.</summary>
@@ -98,7 +83,6 @@ internal sealed partial class TransactionCoordinatorShard
                 isCommit: false,
                 0,
                 TransactionMetadata.NoProducerId,
-                isWithoutPartitions: false,
                 _context.NowMs
             );
             return true;
@@ -108,7 +92,7 @@ internal sealed partial class TransactionCoordinatorShard
         if (metadata.IsEpochExhausted && freshProducerId is null)
             return false;
         var next = metadata.IsEpochExhausted ? freshProducerId!.Value : TransactionMetadata.NoProducerId;
-        fenced = metadata.Prepared(isCommit: false, version, next, isWithoutPartitions: false, _context.NowMs);
+        fenced = metadata.Prepared(isCommit: false, version, next, _context.NowMs);
         return true;
     }
 }

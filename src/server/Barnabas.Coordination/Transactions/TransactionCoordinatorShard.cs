@@ -7,7 +7,7 @@ namespace Barnabas.Coordination.Transactions;
 
 /// <summary>
 /// The transaction coordinator's state machine for one partition of <c>__transaction_state</c>. Performs no I/O. The runtime calls it from one thread at a
-/// time. Throws <see cref="KafkaException"/> to reject a request.
+/// time. <see cref="TransactionTable"/> decides the requests.
 /// </summary>
 internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
 {
@@ -21,6 +21,9 @@ internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
 
     // The full metadata of records that are about to be replayed, including fields that are not persisted.
     private readonly ConditionalWeakTable<TransactionLogValue, TransactionMetadata> _decided = [];
+
+    // The requests that wait for the markers of a transactional id share one reply.
+    private readonly Dictionary<string, ParkedReply<bool>> _markerWaiters = new(StringComparer.Ordinal);
 
     /// <summary>Creates an empty shard.</summary>
     /// <param name="context">The runtime services available to the shard.</param>
@@ -79,15 +82,46 @@ internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
     }
 
     /// <inheritdoc/>
-    public void OnUnloaded() => _effects.CancelMarkers(_context.TopicPartition);
+    public void OnUnloaded()
+    {
+        _effects.CancelMarkers(_context.TopicPartition);
+        foreach (var waiters in _markerWaiters.Values)
+            waiters.TryComplete(false);
+    }
+
+    /// <summary>Returns a task that completes when the id's pending markers are written or the shard is unloaded; null if none are pending.</summary>
+    public Task? WhenMarkersWritten(string transactionalId)
+    {
+        if (Find(transactionalId)?.State.IsPrepared() != true)
+            return null;
+        if (!_markerWaiters.TryGetValue(transactionalId, out var waiters))
+            _markerWaiters.Add(transactionalId, waiters = new());
+        return waiters.Task;
+    }
 
     /// <exception cref="KafkaException">INVALID_REQUEST: the transactional id is empty.</exception>
     private TransactionMetadata? Find(string transactionalId) =>
         transactionalId.Length == 0 ? throw new KafkaException(ErrorCode.InvalidRequest) : _transactions.GetValueOrDefault(transactionalId);
 
-    /// <exception cref="KafkaException">INVALID_PRODUCER_ID_MAPPING: the id is unknown or belongs to another producer.</exception>
-    private TransactionMetadata GetOf(string transactionalId, long producerId) =>
-        Find(transactionalId) is { } metadata && metadata.ProducerId == producerId ? metadata : throw new KafkaException(ErrorCode.InvalidProducerIdMapping);
+    private static TransactionDecision Decide(TransactionMetadata? metadata, TransactionRequest request, ProducerIdAndEpoch producer) =>
+        TransactionTable.Decide(metadata?.State ?? TransactionState.Dead, request, metadata?.Identify(producer) ?? ProducerIdentity.Unknown);
+
+    private CoordinatorResult<T> Reject<T>(string transactionalId, TransactionDecision decision, Func<ErrorCode, T> response) =>
+        decision switch
+        {
+            TransactionDecision.ConcurrentTransactions => new([], response(ErrorCode.ConcurrentTransactions)),
+            TransactionDecision.ProducerFenced => ConfirmLeadership(transactionalId, response(ErrorCode.ProducerFenced)),
+            TransactionDecision.InvalidProducerIdMapping => ConfirmLeadership(transactionalId, response(ErrorCode.InvalidProducerIdMapping)),
+            TransactionDecision.InvalidTxnState => ConfirmLeadership(transactionalId, response(ErrorCode.InvalidTxnState)),
+            _ => throw new ArgumentOutOfRangeException(nameof(decision), decision, "The decision is not a rejection."),
+        };
+
+    /// <summary>
+    /// Delays a fatal error until a write of the unchanged state is committed. A coordinator that has been replaced without knowing it has stale state, and its
+    /// write fails with a retriable error.
+    /// </summary>
+    private CoordinatorResult<T> ConfirmLeadership<T>(string transactionalId, T response) =>
+        new([Find(transactionalId) is { } metadata ? CreateTransitionRecord(metadata) : TransactionRecords.Tombstone(transactionalId)], response);
 
     /// <summary>
     /// Creates the record for a state transition. Also keeps the full metadata in memory, so that the replay that follows preserves the fields that the record

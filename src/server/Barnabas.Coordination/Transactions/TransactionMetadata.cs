@@ -47,6 +47,18 @@ internal sealed record TransactionMetadata(
 
     public static bool IsExhausted(short epoch) => epoch >= short.MaxValue - 1;
 
+    /// <summary>Classifies the producer id and epoch of a request.</summary>
+    public ProducerIdentity Identify(ProducerIdAndEpoch producer)
+    {
+        if (producer.Id != ProducerId)
+            return producer.Id == PreviousProducerId && ProducerEpoch == 0 && IsExhausted(producer.Epoch)
+                ? ProducerIdentity.Previous
+                : ProducerIdentity.Unknown;
+        return producer.Epoch == ProducerEpoch ? ProducerIdentity.Current
+            : producer.Epoch + 1 == ProducerEpoch ? ProducerIdentity.Previous
+            : ProducerIdentity.Fenced;
+    }
+
     /// <summary>Creates the metadata of a new transactional id, without a producer epoch.</summary>
     public static TransactionMetadata New(string transactionalId, long producerId, int timeoutMs, long nowMs) =>
         new(transactionalId, producerId, NoProducerId, NoProducerId, NoProducerEpoch, NoProducerEpoch, timeoutMs, TransactionState.Empty, [], -1, nowMs, 0);
@@ -84,7 +96,7 @@ internal sealed record TransactionMetadata(
         };
 
     /// <summary>Returns a copy in the PrepareCommit or PrepareAbort state.</summary>
-    public TransactionMetadata Prepared(bool isCommit, short clientVersion, long nextProducerId, bool isWithoutPartitions, long nowMs)
+    public TransactionMetadata Prepared(bool isCommit, short clientVersion, long nextProducerId, long nowMs)
     {
         var bumps = clientVersion >= EpochBumpVersion;
         return this with
@@ -95,7 +107,7 @@ internal sealed record TransactionMetadata(
             ProducerEpoch = bumps && ProducerEpoch < short.MaxValue ? (short)(ProducerEpoch + 1) : ProducerEpoch,
             LastProducerEpoch = bumps ? ProducerEpoch : LastProducerEpoch,
             State = isCommit ? TransactionState.PrepareCommit : TransactionState.PrepareAbort,
-            StartMs = isWithoutPartitions ? nowMs : StartMs,
+            StartMs = State == TransactionState.Ongoing ? StartMs : nowMs,
             LastUpdateMs = nowMs,
             ClientTransactionVersion = clientVersion,
         };

@@ -10,11 +10,14 @@ internal sealed partial class ProducerStateManager
     public bool HasOngoingTransaction(long producerId, short producerEpoch) =>
         Find(producerId) is { CurrentTransactionFirstOffset: >= 0 } entry && entry.ProducerEpoch == producerEpoch;
 
-    /// <summary>Returns the verification guard for the producer's next batch, or null if no verification is needed.</summary>
+    /// <summary>Returns the verification guard for the producer's next batch, or null if its transaction is already open in this partition.</summary>
     public VerificationGuard? MaybeStartVerification(long producerId, int sequence, short epoch, bool supportsEpochBump)
     {
-        if (!_options().VerifiesTransactions || HasOngoingTransaction(producerId, epoch))
+        if (HasOngoingTransaction(producerId, epoch))
             return null;
+        // With transaction version 2, this step also adds the partition to the transaction, so it cannot be disabled.
+        if (!supportsEpochBump && !_options().VerifiesTransactions)
+            return VerificationGuard.Skipped;
         _verifications ??= [];
         if (!_verifications.TryGetValue(producerId, out var state))
             _verifications.Add(producerId, state = new VerificationState(_time.GetUtcNow().ToUnixTimeMilliseconds(), sequence, epoch, supportsEpochBump));
@@ -36,7 +39,11 @@ internal sealed partial class ProducerStateManager
     /// <exception cref="KafkaException">INVALID_TXN_STATE: the batch would start a transaction that has not been verified with the coordinator.</exception>
     private void CheckVerified(BatchHeader batch, VerificationGuard? guard)
     {
-        if (!_options().VerifiesTransactions || HasOngoingTransaction(batch.ProducerId, batch.ProducerEpoch))
+        if (
+            guard == VerificationGuard.Skipped
+            || (guard is null && !_options().VerifiesTransactions)
+            || HasOngoingTransaction(batch.ProducerId, batch.ProducerEpoch)
+        )
             return;
         if (guard is null || VerificationOf(batch.ProducerId)?.Guard != guard)
             throw new KafkaException(ErrorCode.InvalidTxnState, "Record was not part of an ongoing transaction");

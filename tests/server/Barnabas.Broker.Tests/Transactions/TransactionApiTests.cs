@@ -201,7 +201,10 @@ public sealed class TransactionApiTests : IAsyncLifetime
         Assert.Equal(ErrorCode.None, await producer.InitAsync(timeoutMs: 200));
         Assert.Equal(ErrorCode.None, await producer.ProduceAsync("a"));
         Assert.Single((await producer.FetchCommittedAsync(2)).AbortedTransactions!);
-        Assert.Equal(ErrorCode.InvalidTxnState, await producer.EndAsync(commit: true));
+        var error = ErrorCode.ConcurrentTransactions;
+        while (error == ErrorCode.ConcurrentTransactions)
+            error = await producer.EndAsync(commit: true);
+        Assert.Equal(ErrorCode.ProducerFenced, error);
     }
 
     [Fact]

@@ -74,6 +74,9 @@ internal sealed class TransactionHarness : ITransactionEffects
     public ErrorCode Add(ProducerAnswer producer, params TopicPartition[] partitions) =>
         Run(shard => shard.AddPartitions("x", Of(producer), partitions.Length == 0 ? [Tp] : partitions, Version), e => e);
 
+    public List<ErrorCode> Verify(ProducerIdAndEpoch producer, string id = "x", params TopicPartition[] partitions) =>
+        Run(shard => shard.VerifyPartitions(id, producer, partitions.Length == 0 ? [Tp] : partitions), e => [e]);
+
     public ProducerAnswer End(ProducerAnswer producer, bool isCommit = true, short? clientVersion = null) =>
         RunWithProducerId((shard, fresh) => shard.End(new EndTransaction("x", Of(producer), isCommit, clientVersion ?? Version), fresh));
 

@@ -44,12 +44,13 @@ public sealed class MarkerRetryTests : IDisposable
         _markers.FailuresLeft = 3;
         var clock = Stopwatch.StartNew();
         var producer = await CommitAsync();
+        var adding = AddAsync(producer);
         for (var call = 0; call < 4; call++)
             Assert.Equal(1, (await _markers.NextAsync()).CoordinatorEpoch);
         Assert.InRange(clock.ElapsedMilliseconds, 100 + 200 + 400 - 10, long.MaxValue);
 
-        // A new transaction can start only after the previous one is complete.
-        Assert.Equal(ErrorCode.None, await AddAsync(producer));
+        // The request waits until the previous transaction is complete.
+        Assert.Equal(ErrorCode.None, await adding);
     }
 
     [Fact]
@@ -77,9 +78,7 @@ public sealed class MarkerRetryTests : IDisposable
     }
 
     private Task<ErrorCode> AddAsync(ProducerAnswer producer) =>
-        RetryAsync(ErrorCode.ConcurrentTransactions, () =>
-            _coordinator.WriteAsync("x", shard => shard.AddPartitions("x", TransactionHarness.Of(producer), [TransactionHarness.Tp], 0))
-        );
+        _coordinator.AddPartitionsAsync("x", TransactionHarness.Of(producer), [TransactionHarness.Tp], 0, TransactionCoordinatorService.MaxClientWait, Token);
 
     private static async Task<T> RetryAsync<T>(ErrorCode retriable, Func<Task<T>> ask)
     {

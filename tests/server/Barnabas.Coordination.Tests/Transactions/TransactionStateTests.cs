@@ -86,7 +86,7 @@ public sealed class TransactionStateTests
         Assert.Equal(ErrorCode.ConcurrentTransactions, harness.Add(next));
         Assert.Equal(ErrorCode.ConcurrentTransactions, harness.Init().Error);
         Assert.Equal(ErrorCode.ConcurrentTransactions, harness.End(producer).Error);
-        Assert.Equal(ErrorCode.InvalidTxnState, harness.End(producer, isCommit: false).Error);
+        Assert.Equal(ErrorCode.ConcurrentTransactions, harness.End(producer, isCommit: false).Error);
     }
 
     [Theory]
@@ -106,7 +106,7 @@ public sealed class TransactionStateTests
         harness.Add(producer);
         harness.End(producer);
         Assert.Equal(ErrorCode.ConcurrentTransactions, harness.End(producer).Error);
-        Assert.Equal(ErrorCode.InvalidTxnState, harness.End(producer, isCommit: false).Error);
+        Assert.Equal(ErrorCode.ConcurrentTransactions, harness.End(producer, isCommit: false).Error);
         harness.CompleteMarkers();
         Assert.Equal(ErrorCode.None, harness.End(producer).Error);
         Assert.Equal(ErrorCode.InvalidTxnState, harness.End(producer, isCommit: false).Error);
@@ -117,7 +117,7 @@ public sealed class TransactionStateTests
     [InlineData(true, true, false, ErrorCode.InvalidTxnState)]
     [InlineData(true, false, true, ErrorCode.InvalidTxnState)]
     [InlineData(true, false, false, ErrorCode.None)]
-    [InlineData(false, true, true, ErrorCode.InvalidTxnState)]
+    [InlineData(false, true, true, ErrorCode.ProducerFenced)]
     [InlineData(false, true, false, ErrorCode.None)]
     [InlineData(false, false, true, ErrorCode.InvalidTxnState)]
     [InlineData(false, false, false, ErrorCode.None)]
@@ -157,15 +157,12 @@ public sealed class TransactionStateTests
         var harness = new TransactionHarness(0);
         var producer = harness.Init();
         harness.Add(producer);
-        Assert.Equal(
-            [ErrorCode.None, ErrorCode.TransactionAbortable],
-            harness.Shard.VerifyPartitions("x", TransactionHarness.Of(producer), [TransactionHarness.Tp, Tp1])
-        );
-        Assert.Equal(ErrorCode.ProducerFenced, Refused(() => harness.Shard.VerifyPartitions("x", new(producer.ProducerId, 9), [Tp1])));
-        Assert.Equal(ErrorCode.InvalidProducerIdMapping, Refused(() => harness.Shard.VerifyPartitions("x", new(5, 0), [Tp1])));
-        Assert.Equal(ErrorCode.InvalidProducerIdMapping, Refused(() => harness.Shard.VerifyPartitions("nobody", TransactionHarness.Of(producer), [Tp1])));
+        Assert.Equal([ErrorCode.None, ErrorCode.TransactionAbortable], harness.Verify(TransactionHarness.Of(producer), "x", TransactionHarness.Tp, Tp1));
+        Assert.Equal([ErrorCode.ProducerFenced], harness.Verify(new(producer.ProducerId, 9)));
+        Assert.Equal([ErrorCode.InvalidProducerIdMapping], harness.Verify(new(5, 0)));
+        Assert.Equal([ErrorCode.InvalidProducerIdMapping], harness.Verify(TransactionHarness.Of(producer), "nobody"));
         harness.End(producer);
-        Assert.Equal(ErrorCode.ConcurrentTransactions, Refused(() => harness.Shard.VerifyPartitions("x", TransactionHarness.Of(producer), [Tp1])));
+        Assert.Equal([ErrorCode.ConcurrentTransactions], harness.Verify(TransactionHarness.Of(producer)));
     }
 
     [Fact]
@@ -206,6 +203,4 @@ public sealed class TransactionStateTests
         harness.CompleteMarkers();
         Assert.True(harness["x"].State is TransactionState.CompleteCommit or TransactionState.CompleteAbort);
     }
-
-    private static ErrorCode Refused(Action action) => Assert.Throws<KafkaException>(action).ErrorCode;
 }
