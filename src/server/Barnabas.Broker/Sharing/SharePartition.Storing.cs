@@ -28,8 +28,12 @@ internal sealed partial class SharePartition
                 startOffset,
                 result.StateBatches.ConvertAll(batch => new ShareStateBatch(batch.FirstOffset, batch.LastOffset, batch.DeliveryState, batch.DeliveryCount))
             );
+            _stateEpoch = result.StateEpoch;
+            // Otherwise the next load would apply share.auto.offset.reset again, and skip the records written in between.
+            if (result.StartOffset == -1 && await StoreAsync(new ShareStateChange(0, startOffset, 0, [])) is { } failure)
+                throw failure;
             lock (_lock)
-                (_state, _stateEpoch) = (state, result.StateEpoch);
+                _state = state;
             SharingLogMessages.PartitionInitialized(_logger, Key.ToString(), state.StartOffset, state.NextOffset, result.StateEpoch);
         }
         catch (KafkaException e)

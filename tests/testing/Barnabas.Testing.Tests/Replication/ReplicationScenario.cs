@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Replication;
+using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
@@ -23,8 +24,11 @@ internal sealed class ReplicationScenario
     /// <param name="nodes">The number of nodes.</param>
     /// <param name="properties">Broker settings as KEY=VALUE.</param>
     internal ReplicationScenario(int nodes, params string[] properties)
+        : this(nodes, features: [], properties) { }
+
+    internal ReplicationScenario(int nodes, IReadOnlyList<string> features, string[] properties)
     {
-        Cluster = new SimulatedCluster(World, nodes, Parse(properties).ToDictionary(pair => pair.Key, pair => pair.Value!));
+        Cluster = new SimulatedCluster(World, nodes, Parse(properties).ToDictionary(pair => pair.Key, pair => pair.Value!), features: features);
         (_app, _machine) = (World.NewProcess("app"), Cluster.Network.Add("app"));
         Cluster.Begin(new Dictionary<string, int>(), _app, _machine);
     }
@@ -73,6 +77,9 @@ internal sealed class ReplicationScenario
     /// <summary>Stops a node from inside the simulation. Called from the test's thread, the stop would finish on the thread pool, in real time.</summary>
     internal void Stop(SimulatedNode node) => Await(_app.RunAsync(node.StopAsync));
 
+    /// <summary>Runs client code to its end.</summary>
+    internal void Run(Func<ClientEnvironment, Task> work) => Await(_app.RunAsync(() => work(Cluster.Environment(_app, _machine))));
+
     internal Task StartAdmin(Func<AdminClient, Task> work) =>
         _app.RunAsync(async () =>
         {
@@ -113,6 +120,8 @@ internal sealed class ReplicationScenario
         );
 
     internal void ConfigureTopic(string topic, params string[] configs) => Configure(new ConfigResource(ConfigResourceType.Topic, topic), configs);
+
+    internal void ConfigureGroup(string group, params string[] configs) => Configure(new ConfigResource(ConfigResourceType.Group, group), configs);
 
     internal void ConfigureBroker(int id, params string[] configs) =>
         Configure(new ConfigResource(ConfigResourceType.Broker, id.ToString(CultureInfo.InvariantCulture)), configs);

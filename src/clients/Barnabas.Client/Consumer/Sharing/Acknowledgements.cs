@@ -13,6 +13,9 @@ internal sealed class Acknowledgements
     /// <summary>Whether any acknowledgement is a renewal, which the request must flag.</summary>
     public bool HasRenewals { get; private set; }
 
+    /// <summary>Whether these are renewals of records that the application has not received yet. Their result is not reported to it.</summary>
+    public bool IsAutomatic { get; set; }
+
     public IEnumerable<SharedPartition> Partitions => _partitions.Keys;
 
     public void Add(SharedPartition partition, long offset, sbyte type)

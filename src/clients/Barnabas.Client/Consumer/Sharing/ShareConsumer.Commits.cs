@@ -15,19 +15,29 @@ public sealed partial class ShareConsumer<TKey, TValue>
     {
         using var entry = Enter();
         AcceptIfImplicit();
+        StartCommits();
+    }
+
+    private void StartCommits()
+    {
         TakeAcknowledgements();
         foreach (var session in _sessions.Values)
         {
             Receive(session);
             FailOrphanedAcknowledgements(session, []);
-            if (session.Pending.IsEmpty)
-                continue;
-            var before = session.LastRequest;
-            var (taken, request) = session.Commit(_options, MemberId);
-            var response = AcknowledgeAfterAsync(before, session.Node, request);
-            session.Commits.Enqueue(new ShareCommit(taken, response));
-            _ = WakeAsync(response);
+            StartCommit(session);
         }
+    }
+
+    private void StartCommit(ShareSession session)
+    {
+        if (session.Pending.IsEmpty)
+            return;
+        var before = session.LastRequest;
+        var (taken, request) = session.Commit(_options, MemberId);
+        var response = AcknowledgeAfterAsync(before, session.Node, request);
+        session.Commits.Enqueue(new ShareCommit(taken, response));
+        _ = WakeAsync(response);
     }
 
     private async Task<ShareAcknowledgeResponse> AcknowledgeAfterAsync(Task before, Node node, ShareAcknowledgeRequest request)

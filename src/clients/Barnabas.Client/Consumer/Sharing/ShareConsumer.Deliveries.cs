@@ -5,7 +5,31 @@ namespace Barnabas.Client.Consumer.Sharing;
 // Delivers records to the caller and collects acknowledgements.
 public sealed partial class ShareConsumer<TKey, TValue>
 {
-    private async ValueTask<IReadOnlyList<ShareConsumeResult<TKey, TValue>>> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    /// <summary>Acknowledges the delivered records, and waits until there are received or renewed records or the timeout expires.</summary>
+    private async ValueTask FillAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        AcceptIfImplicit();
+        if (_options.ShareAcknowledgementMode == ShareAcknowledgementMode.Explicit && _delivered.Values.Any(static delivery => delivery.Type is null))
+            throw new InvalidOperationException("All records must be acknowledged in explicit acknowledgement mode.");
+        if (!_isSubscribed)
+            throw new InvalidOperationException("Consumer is not subscribed to any topics.");
+        _membership.Polls.Enter();
+        try
+        {
+            TakeAcknowledgements();
+            if (_renewing.Count > 0)
+                await SendAcknowledgementsAsync([], cancellationToken);
+            if (_renewed.Count == 0)
+                await WaitAsync(timeout, cancellationToken);
+        }
+        finally
+        {
+            _membership.Polls.Leave();
+            _membership.Polled();
+        }
+    }
+
+    private async ValueTask WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
         var start = _cluster.Time.GetTimestamp();
         while (true)
@@ -21,11 +45,11 @@ public sealed partial class ShareConsumer<TKey, TValue>
             foreach (var session in _sessions.Values)
                 Receive(session);
             if (_received.Count > 0)
-                return DeliverRecords();
+                return;
             SendFetches();
             var left = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.FromSeconds(1) : timeout - _cluster.Time.GetElapsedTime(start);
             if (left <= TimeSpan.Zero)
-                return [];
+                return;
             // A response or a new assignment wakes the poll; a metadata update or an expired backoff does not.
             await _signal.WaitAsync(left < _options.RetryBackoff ? left : _options.RetryBackoff, cancellationToken);
         }
@@ -56,13 +80,17 @@ public sealed partial class ShareConsumer<TKey, TValue>
         return results;
     }
 
-    // Records that failed to deserialize are not accepted.
     private void AcceptIfImplicit()
     {
-        if (_options.ShareAcknowledgementMode != ShareAcknowledgementMode.Implicit)
-            return;
         foreach (var delivery in _delivered.Values)
-            delivery.Type = delivery.Result.Record.Error is null ? AcknowledgeType.Accept : AcknowledgeType.Release;
+            AcceptIfImplicit(delivery);
+    }
+
+    // Records that failed to deserialize are not accepted.
+    private void AcceptIfImplicit(ShareDelivery<TKey, TValue> delivery)
+    {
+        if (_options.ShareAcknowledgementMode == ShareAcknowledgementMode.Implicit)
+            delivery.Type ??= delivery.Result.Record.Error is null ? AcknowledgeType.Accept : AcknowledgeType.Release;
     }
 
     // After this call, the caller can no longer change its acknowledgements.
@@ -87,7 +115,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
 
     private void ReportAcknowledgements(Acknowledgements acknowledgements, SharedPartition partition, KafkaException? error)
     {
-        if (acknowledgements.Offsets(partition) is not { Count: > 0 } offsets)
+        if (acknowledgements.IsAutomatic || acknowledgements.Offsets(partition) is not { Count: > 0 } offsets)
             return;
         foreach (var offset in offsets)
         {

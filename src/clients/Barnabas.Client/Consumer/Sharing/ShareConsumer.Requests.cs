@@ -8,6 +8,8 @@ namespace Barnabas.Client.Consumer.Sharing;
 // Keeps one fetch in flight per leader. The next poll processes the response.
 public sealed partial class ShareConsumer<TKey, TValue>
 {
+    private const short FirstVersionWithRenewal = 2;
+
     private void SendFetches()
     {
         var targets = Targets();
@@ -20,7 +22,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
             FailOrphanedAcknowledgements(session, []);
             if (partitions.Count == 0 && session.Pending.IsEmpty && !session.HasPartitions)
                 continue;
-            session.InFlight = FetchAsync(session.Node, session.Fetch(_options, MemberId, partitions));
+            session.InFlight = FetchAsync(session, session.Fetch(_options, MemberId, partitions));
             _ = WakeAsync(session.InFlight);
         }
     }
@@ -48,10 +50,13 @@ public sealed partial class ShareConsumer<TKey, TValue>
         return targets;
     }
 
-    private async Task<ShareFetchResponse> FetchAsync(Node node, ShareFetchRequest request)
+    private async Task<ShareFetchResponse> FetchAsync(ShareSession session, ShareFetchRequest request)
     {
-        var connection = await _cluster.ConnectAsync(node, ConnectionRole.Fetch, _stopping.Token);
-        return await connection.SendAsync(request, _stopping.Token, _options.RequestTimeout + _options.FetchMaxWait);
+        var connection = await _cluster.ConnectAsync(session.Node, ConnectionRole.Fetch, _stopping.Token);
+        session.SupportsRenewal = connection.Versions.Choose(ApiKey.ShareAcknowledge) >= FirstVersionWithRenewal;
+        var response = await connection.SendAsync(request, _stopping.Token, _options.RequestTimeout + _options.FetchMaxWait);
+        session.FetchedTimestamp = _cluster.Time.GetTimestamp();
+        return response;
     }
 
     private async Task WakeAsync(Task fetch)

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Barnabas.Client.Metadata;
 using Barnabas.Client.Networking;
 using Barnabas.Client.Serialization;
@@ -96,35 +95,8 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
     {
         OneThread.LeaveCallersContext();
         using var entry = Enter();
-        AcceptIfImplicit();
-        if (_options.ShareAcknowledgementMode == ShareAcknowledgementMode.Explicit && _delivered.Values.Any(static delivery => delivery.Type is null))
-            throw new InvalidOperationException("All records must be acknowledged in explicit acknowledgement mode.");
-        if (!_isSubscribed)
-            throw new InvalidOperationException("Consumer is not subscribed to any topics.");
-        _membership.Polls.Enter();
-        try
-        {
-            TakeAcknowledgements();
-            if (_renewing.Count > 0)
-                await SendAcknowledgementsAsync([], cancellationToken);
-            return _renewed.Count > 0 ? HandOutRenewed() : await WaitAsync(timeout, cancellationToken);
-        }
-        finally
-        {
-            _membership.Polls.Leave();
-            _membership.Polled();
-        }
-    }
-
-    /// <summary>Returns records until cancelled. In implicit mode, the records of a poll are accepted when the loop moves past the last of them.</summary>
-    public async IAsyncEnumerable<ShareConsumeResult<TKey, TValue>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        while (true)
-        {
-            OneThread.LeaveCallersContext();
-            foreach (var result in await PollAsync(Timeout.InfiniteTimeSpan, cancellationToken))
-                yield return result;
-        }
+        await FillAsync(timeout, cancellationToken);
+        return _renewed.Count > 0 ? HandOutRenewed() : DeliverRecords();
     }
 
     /// <summary>Acknowledges a record from the last poll in explicit mode. The acknowledgement can be changed until the next poll or commit sends it.</summary>

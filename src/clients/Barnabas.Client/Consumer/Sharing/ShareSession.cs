@@ -30,6 +30,11 @@ internal sealed class ShareSession(Node node)
 
     public int Failures { get; set; }
 
+    /// <summary>When the last fetch response arrived.</summary>
+    public long FetchedTimestamp { get; set; }
+
+    public bool SupportsRenewal { get; set; }
+
     public int Epoch { get; private set; }
 
     public bool HasPartitions => _partitions.Count > 0;

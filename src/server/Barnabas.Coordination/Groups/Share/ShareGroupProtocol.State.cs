@@ -39,10 +39,13 @@ internal sealed partial class ShareGroupProtocol
             return null;
 
         records.Add(ShareGroupRecords.StatePartitions(group.GroupId, state.MarkInitializing(toInitialize.ToImmutable())));
+        // share.auto.offset.reset applies to a new subscription. All records of a partition that is added later are new to the group (KAFKA-20742).
         return InitializeRequest(
             group.GroupId,
             groupEpoch,
-            toInitialize.Select(topic => (topic.Key, topic.Value.Partitions.Select(partition => (partition, -1L))))
+            toInitialize.Select(topic =>
+                (topic.Key, topic.Value.Partitions.Select(partition => (partition, state.Initialized.ContainsKey(topic.Key) ? 0L : -1)))
+            )
         );
     }
 
