@@ -29,7 +29,27 @@ internal static class HealthChecks
     private static List<Finding> Sort(IEnumerable<Finding?> findings) => [.. findings.OfType<Finding>().OrderByDescending(finding => finding.Severity)];
 
     private static IEnumerable<Finding?> CheckState(ClusterState cluster) =>
-        [.. CheckSnapshot(cluster), .. CheckNodes(cluster), .. CheckDisks(cluster), .. CheckReplication(cluster), .. CheckPlacement(cluster)];
+        [
+            .. CheckSnapshot(cluster),
+            .. CheckNodes(cluster),
+            .. CheckDisks(cluster),
+            .. CheckReplication(cluster),
+            .. CheckPlacement(cluster),
+            .. cluster.HangingTransactions.Select(Describe),
+        ];
+
+    private static Finding Describe(HangingTransaction transaction) =>
+        new(
+            Severity.Critical,
+            "hanging-transaction",
+            $"A hanging transaction of producer {transaction.ProducerId}{(transaction.TransactionalId is { } id ? $" (transactional ID {id})" : "")} blocks "
+                + $"read_committed consumers of {transaction.Partition} at offset {transaction.StartOffset}.",
+            $"Run: barnabas transactions abort --topic {transaction.Partition.Topic} --partition {transaction.Partition.Partition} "
+                + $"--start-offset {transaction.StartOffset}"
+        )
+        {
+            Partitions = [transaction.Partition],
+        };
 
     private static IEnumerable<Finding?> CheckNodes(ClusterState cluster)
     {

@@ -13,6 +13,9 @@ internal sealed record ClusterState(IReadOnlyDictionary<int, BrokerState> Broker
     /// <summary>One sentence for each part of the state that could not be read. A snapshot with gaps cannot prove that an action is safe.</summary>
     public IReadOnlyList<string> Gaps { get; init; } = [];
 
+    /// <summary>The hanging transactions. Only the health command reads them.</summary>
+    public IReadOnlyList<HangingTransaction> HangingTransactions { get; init; } = [];
+
     /// <summary>The throttled replica lists of the topics that have any.</summary>
     public IReadOnlyDictionary<string, TopicThrottle> Throttles { get; init; } = ReadOnlyDictionary<string, TopicThrottle>.Empty;
 

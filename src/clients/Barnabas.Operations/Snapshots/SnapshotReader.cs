@@ -25,6 +25,19 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
         }
     }
 
+    /// <summary>Returns the snapshot with its hanging transactions, or with a gap if the transaction coordinators do not respond.</summary>
+    public async Task<ClusterState> AddHangingTransactionsAsync(ClusterState cluster, CancellationToken stop)
+    {
+        try
+        {
+            return cluster with { HangingTransactions = await new HangingTransactionReader(admin, time, timeout).ReadAsync(cluster, stop) };
+        }
+        catch (KafkaException error)
+        {
+            return cluster with { Gaps = [.. cluster.Gaps, $"Failed to list the transactions: {error.Message}"] };
+        }
+    }
+
     /// <summary>
     /// Starts over if a broker joins, is fenced or is unregistered meanwhile. The first list may also come from a broker that has not yet applied such a
     /// change. Requests to a broker that has left would only end with their timeout.

@@ -50,7 +50,10 @@ internal sealed class HealthVerb : MaintenanceVerb
         try
         {
             var cluster = await snapshots.ReadAsync(stop);
-            return (cluster, nodeId is { } id ? NodeSafety.CheckStop(cluster, id) : HealthChecks.Run(cluster));
+            return (
+                cluster,
+                nodeId is { } id ? NodeSafety.CheckStop(cluster, id) : HealthChecks.Run(await snapshots.AddHangingTransactionsAsync(cluster, stop))
+            );
         }
         catch (KafkaException error)
         {
