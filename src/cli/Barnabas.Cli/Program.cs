@@ -3,7 +3,9 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
+using Barnabas.Server.Memory;
 
+HeapLimit.Apply(Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit"));
 JvmOptions.Parse(args.Length > 0 ? args[0] : "", Environment.GetEnvironmentVariable, File.ReadAllText).ApplyToProcess();
 
 // A signal requests a graceful stop, and a second Ctrl+C terminates the process. As in Kafka, repeated SIGTERMs are harmless: a node can receive one from both

@@ -82,9 +82,6 @@ internal static partial class BrokerLogMessages
     [LoggerMessage(2151, LogLevel.Warning, "Failed to send replica log directory assignments to the controller. Retrying")]
     public static partial void AssignmentsRefused(ILogger logger, Exception exception);
 
-    [LoggerMessage(2152, LogLevel.Warning, "The controller rejected the assignment of {Partition} to log directory {Directory}: {Error}")]
-    public static partial void AssignmentRefused(ILogger logger, TopicIdPartition partition, Uuid directory, ErrorCode error);
-
     [LoggerMessage(2153, LogLevel.Warning, "Failed to move {Partition} to log directory {Path}")]
     public static partial void MoveRefused(ILogger logger, TopicPartition partition, string path, Exception exception);
 

@@ -124,6 +124,7 @@ internal static class NodeRunner
         var random = new Random(Random.Shared.Next());
         ProcessThreading.DisableInlineCompletions();
         ProcessThreading.ReservePoolThreads();
+        using var outOfMemory = new OutOfMemoryReporter(context.Time, logger);
         var transport = new SocketTransport(NodeSockets.Of(config));
         if (config is { IsController: true, IsBroker: false })
         {

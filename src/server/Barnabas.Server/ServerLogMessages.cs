@@ -32,6 +32,13 @@ internal static partial class ServerLogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} exits without a clean shutdown, because a log directory does not respond.")]
     public static partial void ShutdownAbandoned(ILogger logger, int nodeId);
 
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "The process ran out of memory with a heap limit of {LimitMiB} MiB, so a request or a background job failed. "
+            + "Raise the memory limit, or lower the memory budgets (docs/operate.md#memory)."
+    )]
+    public static partial void OutOfMemory(ILogger logger, long limitMiB);
+
     [LoggerMessage(Level = LogLevel.Critical, Message = "Node {NodeId} failed: {Reason}")]
     public static partial void Failed(ILogger logger, int nodeId, string reason);
 

@@ -34,6 +34,10 @@ public interface IDisk
     /// <exception cref="FileNotFoundException">The file is absent.</exception>
     void SetLastModified(string path, long lastModifiedMs) { }
 
+    /// <summary>Creates or replaces a file that occupies disk space, without writing its content. The default is for disks that cannot do that.</summary>
+    /// <returns>False if this is not supported.</returns>
+    bool TryAllocate(string path, long bytes) => false;
+
     /// <summary>Deletes a file. Returns false if it did not exist.</summary>
     bool DeleteFile(string path);
 

@@ -17,6 +17,7 @@ public sealed class LogDirectoryState
     private readonly Lock _lock = new();
     private volatile KafkaStorageException? _failure;
     private volatile bool _isFull;
+    private volatile bool _isExhausted;
     private long _bytesAppended;
 
     /// <summary>Creates the state of an online directory.</summary>
@@ -42,6 +43,15 @@ public sealed class LogDirectoryState
 
     /// <summary>Whether the directory rejects appends because the disk is full.</summary>
     public bool IsFull => _isFull;
+
+    /// <summary>Whether the directory is full and also rejects the coordinators' appends. Any remaining space is kept for the metadata.</summary>
+    internal bool IsExhausted
+    {
+        get => _isExhausted;
+        set => _isExhausted = value;
+    }
+
+    internal DelayedDeletions Deletions { get; } = new();
 
     /// <summary>Whether an operation has exceeded the I/O timeout. Its thread may hold locks indefinitely.</summary>
     internal bool HasTimedOut => _timedOut.IsCancellationRequested;
@@ -158,10 +168,11 @@ public sealed class LogDirectoryState
             throw new KafkaStorageException($"The log dir {Path} is full");
     }
 
-    internal void MarkFull(string reason, bool isOutOfFileDescriptors = false)
+    internal void MarkFull(string reason, bool isOutOfFileDescriptors = false, bool hasWriteFailed = true)
     {
         lock (_lock)
         {
+            _isExhausted |= hasWriteFailed;
             if (_isFull)
                 return;
             _isFull = true;
@@ -177,7 +188,8 @@ public sealed class LogDirectoryState
 
     internal void ClearFull()
     {
-        _isFull = false;
+        lock (_lock)
+            (_isFull, _isExhausted) = (false, false);
         StorageLogMessages.DirectoryHasRoom(_logger, Path);
     }
 }

@@ -121,19 +121,17 @@ public sealed partial class LogManager
     }
 
     private void ScheduleDirectoryDeletion(LogDirectory directory, string path, TimeSpan delay) =>
-        _services
-            .Workers.For(directory.State)
-            .Schedule(delay, () =>
+        directory.State.Deletions.Schedule(_services.Workers.For(directory.State), delay, () =>
+        {
+            try
             {
-                try
-                {
-                    _services.Disk.DeleteDirectory(path);
-                }
-                catch (IOException e)
-                {
-                    throw directory.State.Fail($"Error while deleting {path}", e);
-                }
-            });
+                _services.Disk.DeleteDirectory(path);
+            }
+            catch (IOException e)
+            {
+                throw directory.State.Fail($"Error while deleting {path}", e);
+            }
+        });
 }
 
 /// <summary>A log directory as DescribeLogDirs shows it.</summary>

@@ -39,7 +39,7 @@ public sealed partial class LogManager
         Schedule(CheckpointJob, _options.HighWatermarkCheckpointIntervalMs, directory.HighWatermarks.Write);
         var expirationMs = _options.ProducerIdExpirationCheckIntervalMs;
         Schedule(ExpirationJob, expirationMs, () => ForEachLog(ExpirationJob, directory, static log => log.RemoveExpiredProducers()), expirationMs);
-        Schedule(DiskSpaceCheckJob, DiskSpaceCheckIntervalMs, () => CheckDiskSpaceAndNotify(directory), DiskSpaceCheckIntervalMs);
+        Schedule(DiskSpaceCheckJob, DiskSpaceCheckIntervalMs, () => CheckDiskSpaceAndNotify(directory), initialDelayMs: 0);
 
         void Schedule(string job, long intervalMs, Action work, long? initialDelayMs = null)
         {

@@ -48,6 +48,7 @@ public sealed partial class LogManager : IDisposable
 
             if (options.MetadataLogDir is { } path && Path.GetFullPath(path) is var metadata && !Directories.Any(d => d.Path == metadata))
                 _metadataLock = LogDirectory.Lock(services.Disk, metadata);
+            OpenReserves();
         }
         catch
         {

@@ -11,6 +11,9 @@ public sealed record LogManagerOptions
     /// <summary><c>metadata.log.dir</c>, or null. It is locked in addition to the log directories if it is not one of them.</summary>
     public string? MetadataLogDir { get; init; }
 
+    /// <summary><c>barnabas.disk.reserve.max.bytes</c>.</summary>
+    internal long MaxReserveBytes { get; init; }
+
     /// <summary>The configuration for topics without overrides.</summary>
     public LogConfig DefaultConfig { get; init; } = LogConfig.Default;
 

@@ -97,6 +97,9 @@ internal static partial class StorageLogMessages
     [LoggerMessage(23, LogLevel.Information, "Log directory {Directory} has free space again and is accepting writes.")]
     public static partial void DirectoryHasRoom(ILogger logger, string directory);
 
+    [LoggerMessage(25, LogLevel.Warning, "Failed to update the disk reserve {Path}: {Reason}. A full disk may stop groups and topic deletion.")]
+    public static partial void ReserveFailed(ILogger logger, string path, string reason);
+
     [LoggerMessage(
         31,
         LogLevel.Information,

@@ -198,6 +198,17 @@ public sealed partial class UnifiedLog
         );
     }
 
+    /// <summary>
+    /// Rejects a batch with the retriable error of the producer's earlier batch. OUT_OF_ORDER_SEQUENCE_NUMBER would abort a transaction if it arrived after the
+    /// earlier batch had been retried on another broker.
+    /// </summary>
+    private void CheckNotOvertaking(BatchHeader batch)
+    {
+        if (!_producers.IsInSequence(batch) && _services.RejectedBatches.ErrorOfEarlierBatch(TopicPartition, TopicId, batch) is { } error)
+            throw new KafkaException(error, $"A batch of producer {batch.ProducerId} before sequence {batch.BaseSequence} in {TopicPartition} was rejected");
+        _services.RejectedBatches.Remove(TopicPartition, TopicId, batch.ProducerId);
+    }
+
     /// <summary>Validates the producer state for all batches before any is written.</summary>
     private AppendSummary Summarize(ReadOnlyMemory<byte> records, AppendOrigin origin, in TransactionAppend transaction)
     {
@@ -211,6 +222,8 @@ public sealed partial class UnifiedLog
             if (header.HasProducerId)
             {
                 var marker = header.IsControl ? ProducerStateManager.ReadMarker(new RecordBatch(records.Slice(at, size)))?.Marker : null;
+                if (origin == AppendOrigin.Client)
+                    CheckNotOvertaking(header);
                 // The leader has accepted replicated batches, and the state here does not include the earlier batches of this append yet.
                 if (origin != AppendOrigin.Replication && (!header.IsControl || marker is not null))
                     _producers.Check(header, header.BaseOffset, origin, marker, transaction);

@@ -53,7 +53,8 @@ public sealed partial class UnifiedLog
     }
 
     // After this log is closed, its path may belong to another log. Its files are then deleted with its directory or at the next startup.
-    private void DeleteLater(Action delete) => _local.Workers.Schedule(Config.FileDeleteDelay, () => _services.Isolate("File deletion", this, () =>
+    private void DeleteLater(Action delete) =>
+        LogDirectory.Deletions.Schedule(_local.Workers, Config.FileDeleteDelay, () => _services.Isolate("File deletion", this, () =>
             {
                 using (Maintenance.Enter())
                 {

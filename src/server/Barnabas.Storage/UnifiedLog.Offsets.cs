@@ -101,13 +101,6 @@ public sealed partial class UnifiedLog
         }
     }
 
-    /// <summary>Keeps a producer's later batches from overtaking one that has failed with a retriable error. Does not block.</summary>
-    internal void OnAppendRejected(ReadOnlySpan<byte> records, ErrorCode error)
-    {
-        if (records.Length >= BatchHeader.Size)
-            _services.RejectedBatches.Add(TopicPartition, new BatchHeader(records), error);
-    }
-
     /// <summary>Removes producers that have been idle for longer than <c>producer.id.expiration.ms</c>.</summary>
     public void RemoveExpiredProducers()
     {

@@ -114,6 +114,7 @@ public sealed class TestBroker : IAsyncDisposable
             ["listener.security.protocol.map"] = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
             ["log.dirs"] = options.LogDirectory ?? MemoryDirectory,
             ["barnabas.format.empty.directories"] = "true",
+            ["barnabas.disk.reserve.max.bytes"] = "1048576",
             ["offsets.topic.num.partitions"] = "5",
             ["offsets.topic.replication.factor"] = "1",
             ["share.coordinator.state.topic.replication.factor"] = "1",

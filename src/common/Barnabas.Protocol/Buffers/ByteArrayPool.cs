@@ -36,5 +36,10 @@ public sealed class ByteArrayPool : ArrayPool<byte>
     /// <summary>Releases all idle large arrays to the garbage collector.</summary>
     public void Trim() => Volatile.Write(ref _large, NewLarge());
 
-    private static ArrayPool<byte> NewLarge() => Create(LargestBytes, ArraysOfASizePerProcessor * Environment.ProcessorCount);
+    // One array of each size adds up to twice the largest size. The idle arrays take an eighth of the available memory at most.
+    private static ArrayPool<byte> NewLarge() =>
+        Create(
+            LargestBytes,
+            (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8 / (2 * LargestBytes), 1, ArraysOfASizePerProcessor * Environment.ProcessorCount)
+        );
 }

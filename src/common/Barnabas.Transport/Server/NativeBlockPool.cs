@@ -15,7 +15,7 @@ public sealed class NativeBlockPool
     internal NativeBlockPool(long mostBytes) => _maxBytes = mostBytes;
 
     /// <summary>The process-wide pool.</summary>
-    public static NativeBlockPool Instance { get; } = new(KeptBytesOfProcess);
+    public static NativeBlockPool Instance { get; } = new(Math.Min(KeptBytesOfProcess, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 16));
 
     /// <summary>The total size of the idle blocks in bytes.</summary>
     internal long KeptBytes

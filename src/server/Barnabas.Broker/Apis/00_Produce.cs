@@ -14,6 +14,7 @@ using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
+using Barnabas.Storage.Producers;
 
 namespace Barnabas.Broker.Apis;
 
@@ -24,6 +25,7 @@ internal sealed partial class ProduceApi(
     ClientQuotaManager quota,
     TransactionVerifier verifier,
     AppendAdmission admission,
+    RejectedBatches rejectedBatches,
     RequestMetrics metrics,
     TimeProvider time
 ) : ApiHandler<ProduceRequest, ProduceResponse>(ApiKey.Produce)
@@ -94,6 +96,8 @@ internal sealed partial class ProduceApi(
                     partition.ErrorCode = ErrorCode.TopicAuthorizationFailed;
                 else if (await AppendAsync(context, request, image, name, topic.TopicId, data, partition, verified) is { } append)
                     (pending ??= []).Add(append);
+                if (partition.ErrorCode != ErrorCode.None && ErrorCodes.IsRetriable(partition.ErrorCode) && (name is null || TopicNames.IsValid(name)))
+                    rejectedBatches.Add(name, topic.TopicId, data.Index, data.Records.GetValueOrDefault().Span, partition.ErrorCode);
                 // Errors are counted when the response is written, but acks=0 has no response.
                 if (request.Acks == 0 && partition.ErrorCode != ErrorCode.None)
                     metrics.RecordError(ApiKey.Produce, partition.ErrorCode);
@@ -181,8 +185,6 @@ internal sealed partial class ProduceApi(
         catch (KafkaException e)
         {
             result.ErrorCode = e.ErrorCode;
-            if (ErrorCodes.IsRetriable(e.ErrorCode))
-                partition?.Log.OnAppendRejected(data.Records.GetValueOrDefault().Span, e.ErrorCode);
         }
         catch (Exception e) when (partition is not null && e is not OperationCanceledException)
         {

@@ -44,6 +44,8 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>The replica manager, exposed for cluster simulation checks.</summary>
     internal Replication.ReplicaManager Replicas => _broker.Replicas;
 
+    internal Barnabas.Coordination.Transactions.TransactionCoordinatorService Transactions => _broker.Transactions;
+
     /// <summary>The role-independent components, exposed for cluster simulation checks.</summary>
     internal NodeCore Core => _core;
 

@@ -1,6 +1,7 @@
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Sharing;
 using Barnabas.Broker.Telemetry;
+using Barnabas.Coordination.Transactions;
 
 namespace Barnabas.Broker.Node;
 
@@ -15,6 +16,8 @@ internal sealed class BrokerServer
     public required NodeMetrics Metrics { get; init; }
 
     public required SharePartitionManager SharePartitions { get; init; }
+
+    public required TransactionCoordinatorService Transactions { get; init; }
 
     /// <summary>Completes, with the reason, when the node cannot follow its metadata log or must stop because of failed log directories.</summary>
     public required Task<Exception> Failed { get; init; }

@@ -59,6 +59,7 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
             Listeners = listeners,
             Metrics = CreateMetrics(services, listeners),
             SharePartitions = services.SharePartitions,
+            Transactions = services.Transactions,
             Failed = FirstFailureAsync(lifecycle),
         };
     }

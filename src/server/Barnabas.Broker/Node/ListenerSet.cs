@@ -14,8 +14,6 @@ namespace Barnabas.Broker.Node;
 /// <summary>A node's bound listeners and their advertised endpoints. Owned by the node.</summary>
 internal sealed class ListenerSet : IAsyncDisposable
 {
-    private const long DefaultRequestMemoryBytes = 512L * 1024 * 1024;
-
     // The broker's listeners share one limit and the controller's another, so clients cannot take the memory of the quorum.
     private readonly RequestMemory _brokerRequestMemory;
     private readonly RequestMemory _controllerRequestMemory;
@@ -41,9 +39,6 @@ internal sealed class ListenerSet : IAsyncDisposable
         where error is not null
         select KeyValuePair.Create(BrokerConfig.ListenerPrefix + security.ListenerName.ToLowerInvariant(), error);
 
-    public static long RequestMemoryBytes(BrokerConfig config) =>
-        config.GetLong("queued.max.request.bytes") is var bytes and > 0 ? bytes : DefaultRequestMemoryBytes;
-
     public static async Task<ListenerSet> BindAsync(
         BrokerConfig config,
         ITransport transport,
@@ -55,7 +50,7 @@ internal sealed class ListenerSet : IAsyncDisposable
         ILogger logger
     )
     {
-        var set = new ListenerSet(RequestMemoryBytes(config));
+        var set = new ListenerSet(MemoryBudgets.OfProcess.Requests(config));
         quotas.ProtectedListeners = ProtectedListeners(config);
         try
         {

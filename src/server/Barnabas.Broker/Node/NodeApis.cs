@@ -72,12 +72,22 @@ internal static class NodeApis
             FetchReader.IsRackAware(config, core.Logger)
         );
         // A request's buffer can be twice its size, so one directory holds half of the memory at most.
-        var admission = new AppendAdmission(config.LogDirs.Count > 1 ? ListenerSet.RequestMemoryBytes(config) / 4 : long.MaxValue, time);
+        var admission = new AppendAdmission(config.LogDirs.Count > 1 ? MemoryBudgets.OfProcess.Requests(config) / 4 : long.MaxValue, time);
         var apis = CreateShared(core);
         apis.Add(
             new MetadataApi(core.Identity, metadata, broker.AutoTopicCreation),
             new DescribeTopicPartitionsApi(metadata, config.GetInt("max.request.partition.size.limit")),
-            new ProduceApi(metadata, broker.Replicas, core.DynamicConfig, core.Quotas.Produce, verifier, admission, core.RequestMetrics, time),
+            new ProduceApi(
+                metadata,
+                broker.Replicas,
+                core.DynamicConfig,
+                core.Quotas.Produce,
+                verifier,
+                admission,
+                core.Services.RejectedBatches,
+                core.RequestMetrics,
+                time
+            ),
             new FetchApi(metadata, reader, broker.FetchSessions, limits, core.Quotas.Fetch, broker.Replicas.FollowerFetches, time),
             new ListOffsetsApi(broker.Replicas),
             new OffsetForLeaderEpochApi(broker.Replicas),

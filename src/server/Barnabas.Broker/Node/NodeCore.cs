@@ -156,6 +156,7 @@ internal sealed class NodeCore
         var logger = environment.Loggers.CreateLogger("Barnabas.Storage");
         var workers = new StorageWorkers(environment.Time, logger, StorageThreads);
         shutdown.Add(workers);
+        var memory = MemoryBudgets.OfProcess;
         var services = new LogServices
         {
             Disk = environment.Disk,
@@ -166,11 +167,14 @@ internal sealed class NodeCore
             Producers = NodeLogs.Producers(config),
             Stopping = cancellation,
             Loading = environment.Loading,
-            Decompression = LogServices.DecompressionOf(config.GetLong("barnabas.decompression.max.bytes")),
+            Decompression = LogServices.DecompressionOf(memory.Decompression(config)),
+            TailCache = new(memory.TailCache),
+            FetchMemory = new(memory.FetchResponses),
         };
         // The log manager holds the directory locks.
         var logs = await NodeLogs.OpenAsync(config, services, cancellation);
         (environment.Disk as MonitoredDisk)?.Watch(logs.Directories.Select(directory => directory.State));
+        logs.StartMetadataReserve(config.IsBroker);
         NodeCore? core = null;
         shutdown.Add(() =>
         {

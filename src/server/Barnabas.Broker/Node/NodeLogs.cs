@@ -89,6 +89,7 @@ internal static class NodeLogs
         {
             LogDirs = config.LogDirs,
             MetadataLogDir = config.MetadataLogDir,
+            MaxReserveBytes = config.GetLong("barnabas.disk.reserve.max.bytes"),
             DefaultConfig = LogConfigs.For(config, new Dictionary<string, string>()),
             RecoveryThreadsPerDataDir = config.GetInt("num.recovery.threads.per.data.dir"),
             Cleaner = Cleaner(config),
@@ -107,7 +108,7 @@ internal static class NodeLogs
         {
             IsEnabled = config.GetBoolean("log.cleaner.enable"),
             Threads = config.GetInt("log.cleaner.threads"),
-            DedupeBufferSize = config.GetLong("log.cleaner.dedupe.buffer.size"),
+            DedupeBufferSize = MemoryBudgets.OfProcess.Deduplication(config),
             DedupeBufferLoadFactor = config.GetDouble("log.cleaner.io.buffer.load.factor"),
             IoBufferSize = config.GetInt("log.cleaner.io.buffer.size"),
             MaxIoBytesPerSecond = config.GetDouble("log.cleaner.io.max.bytes.per.second"),

@@ -12,19 +12,20 @@ internal sealed class ReplicationServices
         var (nodeId, logs, metadata, config) = (core.Config.NodeId, core.Logs, core.Metadata, core.DynamicConfig);
         var (time, logger) = (core.Environment.Time, core.Logger);
         var context = new ReplicationContext(nodeId, metadata, config, time);
-        Assignments = new AssignmentsManager(nodeId, epoch, core.Controller, time, logger);
+        Assignments = new AssignmentsManager(nodeId, epoch, logs, core.Controller, metadata, time, logger);
         Replicas = new ReplicaManager(context, logs, Assignments, metadata, config, logger);
 
         var quota = new ReplicationQuota(ThrottleSides.Follower, config, time);
-        var fetchers = new ReplicaFetchers(new ReplicaFetcherContext(nodeId, epoch, brokers, quota, Replicas.SuspendTiered, config, time, logger));
+        var fetchers = new ReplicaFetchers(new ReplicaFetcherContext(nodeId, epoch, brokers, logs, quota, Replicas.SuspendTiered, config, time, logger));
         shutdown.Add(fetchers.DisposeAsync);
 
-        var reachability = new UnreachableLeaderCheck(context, logs, Assignments, metadata, config, logger);
+        var reachability = new UnreachableLeaderCheck(context, Assignments, metadata, config, logger);
         IsrUpdates = new AlterPartitionManager(nodeId, epoch, Replicas, context, reachability, core.Controller, time, logger);
         Moves = new ReplicaAlterLogDirsManager(Replicas, fetchers, logs, core.Services.Workers, Assignments, metadata, config, time, logger);
 
         var logEnds = new ReplicaLogEnds(nodeId, brokers, logger);
-        var nominator = new LeaderNominator(nodeId, logs, logEnds, core.Controller, metadata, time, logger);
+        var nominationTimeout = TimeSpan.FromMilliseconds(core.Config.GetInt("barnabas.election.replica.wait.ms"));
+        var nominator = new LeaderNominator(nodeId, logs, logEnds, core.Controller, metadata, nominationTimeout, time, logger);
         LogComparison = new ReplicaLogComparison(nodeId, epoch, logs, Assignments, logEnds, nominator, metadata, time, logger);
         Directories = new ReplicaDirectories(nodeId, core.HasOnlyNewDirectories, logs, Replicas, Assignments, Moves, LogComparison, metadata, logger);
         Subscribe(core, fetchers, new DiskFullHandler(nodeId, Replicas, context, Assignments, metadata));

@@ -1,104 +1,81 @@
+using Barnabas.Broker.Cache;
 using Barnabas.Broker.Cluster;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Protocol.Threading;
+using Barnabas.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Reports to the controller which log directory holds each replica of this broker (KIP-858). The latest assignment of a replica wins.
-/// Thread-safe. Runs one loop, from <see cref="Start"/> to <see cref="StopAsync"/>.
+/// Holds the <see cref="ReplicaState"/> of each local replica, and reports its <see cref="ReplicaState.Assignment"/> to the controller whenever the metadata
+/// differs from it. Thread-safe. Runs one loop, from <see cref="Start"/> to <see cref="StopAsync"/>.
 /// </summary>
-internal sealed class AssignmentsManager(int brokerId, BrokerEpoch epoch, ControllerChannel controller, TimeProvider time, ILogger logger)
+internal sealed class AssignmentsManager(
+    int brokerId,
+    BrokerEpoch epoch,
+    LogManager logs,
+    ControllerChannel controller,
+    MetadataCache metadata,
+    TimeProvider time,
+    ILogger logger
+)
 {
     private const int MaxPerRequest = 2250;
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<TopicIdPartition, Assignment> _pending = [];
+    private readonly Dictionary<TopicIdPartition, Replica> _replicas = [];
 
-    // Replicas that must stay lost, each with the assignment of a move that waits for the release.
-    private readonly Dictionary<TopicIdPartition, Assignment?> _withheld = [];
+    // The replicas whose state or metadata has changed since they were last compared.
+    private readonly HashSet<TopicIdPartition> _changed = [];
     private readonly CancellationTokenSource _stopping = new();
     private readonly Signal _wake = new(time);
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _running = Task.CompletedTask;
 
-    /// <summary>Completes when the controller has responded to all assignments that were queued before <see cref="Start"/>.</summary>
+    /// <summary>Completes when the controller has accepted the assignments of all states that were set before <see cref="Start"/>.</summary>
     public Task Drained => _drained.Task.Joined();
 
-    /// <summary>The replicas that are reported as lost until <see cref="Release"/>.</summary>
-    public IReadOnlyList<TopicIdPartition> Withheld
+    /// <summary>Returns a replica's state. A replica that this broker does not have has no directory.</summary>
+    public ReplicaState StateOf(TopicIdPartition partition)
     {
-        get
-        {
-            lock (_lock)
-                return [.. _withheld.Keys];
-        }
+        lock (_lock)
+            return _replicas.GetValueOrDefault(partition)?.State ?? default;
     }
 
-    /// <summary>Queues an assignment.</summary>
-    /// <param name="partition">The replica.</param>
-    /// <param name="directory">The id of the directory that holds it.</param>
-    /// <param name="accepted">Called when the controller has accepted the assignment.</param>
-    public void Assign(TopicIdPartition partition, Uuid directory, Action? accepted = null)
+    /// <summary>Replaces the state of a replica that has been opened or taken offline.</summary>
+    public void Reset(TopicIdPartition partition, ReplicaState state)
     {
         lock (_lock)
         {
-            if (_withheld.ContainsKey(partition))
-                _withheld[partition] = accepted is null ? null : new Assignment(directory, accepted);
-            else
-                _pending[partition] = new Assignment(directory, accepted);
+            _replicas.TryAdd(partition, new Replica());
+            _replicas[partition].State = state;
+            _changed.Add(partition);
         }
         _wake.Set();
     }
 
-    /// <summary>
-    /// Queues a directory assignment for a replica. Does nothing if the same assignment is already pending, or if a move of the replica is waiting for the
-    /// controller to accept its destination directory.
-    /// </summary>
-    public void Correct(TopicIdPartition partition, Uuid directory)
+    /// <summary>Changes a replica's state, and compares it with the metadata again. Does nothing if the replica has been removed.</summary>
+    public void Update(TopicIdPartition partition, Func<ReplicaState, ReplicaState> change)
     {
         lock (_lock)
         {
-            if (_withheld.ContainsKey(partition))
+            if (!_replicas.TryGetValue(partition, out var replica))
                 return;
-            if (_pending.TryGetValue(partition, out var pending) && (pending.Accepted is not null || pending.Directory == directory))
-                return;
-            _pending[partition] = new Assignment(directory, null);
+            replica.State = change(replica.State);
+            _changed.Add(partition);
         }
         _wake.Set();
     }
 
-    /// <summary>Reports a replica as lost, so that it cannot be elected, and suppresses its other assignments until <see cref="Release"/>.</summary>
-    public void Withhold(TopicIdPartition partition)
+    public void Remove(TopicIdPartition partition)
     {
         lock (_lock)
-        {
-            _withheld[partition] = null;
-            _pending[partition] = new Assignment(DirectoryId.Lost, null);
-        }
-        _wake.Set();
-    }
-
-    public bool IsWithheld(TopicIdPartition partition)
-    {
-        lock (_lock)
-            return _withheld.ContainsKey(partition);
-    }
-
-    public void Release(TopicIdPartition partition)
-    {
-        lock (_lock)
-        {
-            if (!_withheld.Remove(partition, out var move) || move is null)
-                return;
-            _pending[partition] = move;
-        }
-        _wake.Set();
+            _replicas.Remove(partition);
     }
 
     public void Start() => _running = BackgroundLoop.RunAsync("directory-assignments", RunAsync, time, logger, _stopping.Token);
@@ -116,20 +93,14 @@ internal sealed class AssignmentsManager(int brokerId, BrokerEpoch epoch, Contro
         {
             try
             {
-                if (Take() is { Count: > 0 } batch)
+                if (TakeChanges() is { Count: > 0 } batch)
                 {
-                    await SendAsync(epoch.Value, batch);
+                    await ReportAsync(batch);
                     backoff = InitialBackoff;
                     continue;
                 }
                 _drained.TrySetResult();
                 await _wake.PauseAsync(Timeout.InfiniteTimeSpan, _stopping.Token);
-            }
-            catch (KafkaException e) when (e.ErrorCode == ErrorCode.UnsupportedVersion)
-            {
-                // The metadata.version does not store directories.
-                lock (_lock)
-                    _pending.Clear();
             }
             catch (KafkaException e)
             {
@@ -142,16 +113,55 @@ internal sealed class AssignmentsManager(int brokerId, BrokerEpoch epoch, Contro
         }
     }
 
-    private List<KeyValuePair<TopicIdPartition, Assignment>> Take()
+    private Dictionary<TopicIdPartition, Uuid> TakeChanges()
     {
+        var batch = new Dictionary<TopicIdPartition, Uuid>();
         lock (_lock)
-            return [.. _pending.Take(MaxPerRequest)];
+        {
+            var image = metadata.Image;
+            foreach (var id in _changed)
+            {
+                if (batch.Count == MaxPerRequest)
+                    break;
+                _changed.Remove(id);
+                var registration = image.Topics.Find(id.TopicId)?.Partition(id.Partition);
+                if (
+                    !image.Features.SupportsDirectoryAssignment
+                    || registration?.Replicas.Contains(brokerId) != true
+                    || !_replicas.TryGetValue(id, out var replica)
+                )
+                    continue;
+                var assigned = registration.Directory(brokerId);
+                var directory = replica.State.Assignment(assigned, IsOnline(assigned));
+                // The metadata may not show the last request yet.
+                if (directory != assigned || directory != (replica.Requested ?? assigned))
+                    replica.Requested = batch[id] = directory;
+            }
+        }
+        return batch;
     }
 
-    private async Task SendAsync(long brokerEpoch, List<KeyValuePair<TopicIdPartition, Assignment>> batch)
+    private bool IsOnline(Uuid directory) =>
+        directory == DirectoryId.Unassigned || directory == DirectoryId.Migrating || logs.LiveDirectories.Any(live => live.Id == directory);
+
+    private async Task ReportAsync(Dictionary<TopicIdPartition, Uuid> batch)
+    {
+        try
+        {
+            await SendAsync(epoch.Value, batch);
+        }
+        catch
+        {
+            lock (_lock)
+                _changed.UnionWith(batch.Keys);
+            throw;
+        }
+    }
+
+    private async Task SendAsync(long brokerEpoch, Dictionary<TopicIdPartition, Uuid> batch)
     {
         var request = new AssignReplicasToDirsRequest { BrokerId = brokerId, BrokerEpoch = brokerEpoch };
-        foreach (var byDirectory in batch.GroupBy(entry => entry.Value.Directory))
+        foreach (var byDirectory in batch.GroupBy(entry => entry.Value))
         {
             var directory = new AssignReplicasToDirsRequest.DirectoryData { Id = byDirectory.Key };
             foreach (var byTopic in byDirectory.GroupBy(entry => entry.Key.TopicId))
@@ -167,29 +177,22 @@ internal sealed class AssignmentsManager(int brokerId, BrokerEpoch epoch, Contro
             request.Directories.Add(directory);
         }
         var response = await controller.SendAsync(request, _stopping.Token);
-        if (response.ErrorCode != ErrorCode.None)
-            throw new KafkaException(response.ErrorCode);
-        var errors = response
+        // The other partition errors mean that the replica has been removed, which the metadata will show.
+        var error = response
             .Directories.SelectMany(directory => directory.Topics)
-            .SelectMany(topic => topic.Partitions.Select(partition => ((topic.TopicId, partition.PartitionIndex), partition.ErrorCode)))
-            .ToDictionary();
-        foreach (var (partition, assignment) in batch)
-            Finish(partition, assignment, errors.GetValueOrDefault((partition.TopicId, partition.Partition), ErrorCode.UnknownServerError));
+            .SelectMany(topic => topic.Partitions, (_, partition) => partition.ErrorCode)
+            .Where(code => code is not (ErrorCode.UnknownTopicId or ErrorCode.UnknownTopicOrPartition or ErrorCode.NotLeaderOrFollower))
+            .Prepend(response.ErrorCode)
+            .FirstOrDefault(code => code != ErrorCode.None);
+        if (error != ErrorCode.None)
+            throw new KafkaException(error);
     }
 
-    private void Finish(TopicIdPartition partition, Assignment assignment, ErrorCode error)
+    private sealed class Replica
     {
-        lock (_lock)
-        {
-            // A newer assignment stays queued.
-            if (_pending.TryGetValue(partition, out var latest) && ReferenceEquals(latest, assignment))
-                _pending.Remove(partition);
-        }
-        if (error == ErrorCode.None)
-            assignment.Accepted?.Invoke();
-        else
-            BrokerLogMessages.AssignmentRefused(logger, partition, assignment.Directory, error);
-    }
+        public ReplicaState State { get; set; }
 
-    private sealed record Assignment(Uuid Directory, Action? Accepted);
+        /// <summary>The directory that was last sent to the controller.</summary>
+        public Uuid? Requested { get; set; }
+    }
 }

@@ -6,9 +6,8 @@ using Barnabas.Storage;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Moves leadership and ISR membership away from the replicas in a full log directory. It reports their directory as lost (KIP-858), so any controller,
-/// including Apache Kafka's, removes them from the ISR. When disk space is available again, it reports the real directory and the replicas catch up. The last
-/// ISR member is kept so that it stays readable. Thread-safe.
+/// Moves leadership and ISR membership away from the replicas that have no disk space, by making them ineligible until space is available. The last ISR member
+/// is kept so that it stays readable. Thread-safe.
 /// </summary>
 internal sealed class DiskFullHandler(int localId, ReplicaManager replicas, ReplicationContext context, AssignmentsManager assignments, MetadataCache metadata)
 {
@@ -22,50 +21,46 @@ internal sealed class DiskFullHandler(int localId, ReplicaManager replicas, Repl
     private readonly HashSet<LogDirectory> _affectedDirectories = [];
     private readonly Dictionary<TopicIdPartition, (int PartitionEpoch, int Checks)> _unchanged = [];
 
-    /// <summary>Updates the replicas' directory assignments based on free disk space. Called once per second for each directory.</summary>
+    /// <summary>Updates the replicas' eligibility based on free disk space. Called once per second for each directory.</summary>
     public void CheckDirectory(LogDirectory directory)
     {
         using var scope = _lock.EnterScope();
         var isFull = directory.State.IsFull;
         if (isFull)
             _affectedDirectories.Add(directory);
-        if (!_affectedDirectories.Contains(directory) || directory.Id == Uuid.Zero || !metadata.Image.Features.SupportsDirectoryAssignment)
+        else if (!_affectedDirectories.Remove(directory))
             return;
-        var areBack = !isFull;
-        foreach (var (partition, registration) in ReplicasIn(directory))
+        foreach (var (partition, registration, lacksSpace) in ReplicasIn(directory))
         {
-            var isLost = registration.Directory(localId) == DirectoryId.Lost;
-            areBack &= !isLost;
-            if (isFull && CanBeSpared(partition, registration))
-                assignments.Assign(partition, DirectoryId.Lost);
+            if (lacksSpace && CanBeSpared(partition, registration))
+                SetDiskFull(partition, directory, true);
             // If all ISR members left at the same time, one must become the leader again so that the partition is readable.
-            else if (isFull ? registration.Leader < 0 : isLost)
-                assignments.Assign(partition, directory.Id);
+            else if (!lacksSpace || !registration.HasLeader)
+                SetDiskFull(partition, directory, false);
         }
-        if (!areBack)
-            return;
-        _affectedDirectories.Remove(directory);
         if (_affectedDirectories.Count == 0)
             _unchanged.Clear();
     }
 
-    private IEnumerable<(TopicIdPartition Partition, PartitionRegistration Registration)> ReplicasIn(LogDirectory directory)
+    // The replica may have just moved to another directory.
+    private void SetDiskFull(TopicIdPartition partition, LogDirectory directory, bool isFull) =>
+        assignments.Update(partition, state => (state.Directory ?? directory.Id) == directory.Id ? state.With(Ineligibility.DiskFull, isFull) : state);
+
+    private IEnumerable<(TopicIdPartition Partition, PartitionRegistration Registration, bool LacksSpace)> ReplicasIn(LogDirectory directory)
     {
         foreach (var partition in replicas.Partitions)
         {
             if (ReferenceEquals(partition.Log.LogDirectory, directory.State))
-                yield return (IdOf(partition.TopicPartition, partition.TopicId), partition.Registration);
+                yield return (partition.Id, partition.Registration, partition.LacksDiskSpace);
         }
         if (!directory.State.IsFull)
             yield break;
-        foreach (var (partition, topicId) in replicas.AwaitingDiskSpace)
+        foreach (var partition in replicas.AwaitingDiskSpace)
         {
             if (metadata.Image.Topics.FindPartition(partition.Topic, partition.Partition) is { } registration)
-                yield return (IdOf(partition, topicId), registration);
+                yield return (partition, registration, true);
         }
     }
-
-    private static TopicIdPartition IdOf(TopicPartition partition, Uuid topicId) => new(topicId, partition.Topic, partition.Partition);
 
     private bool CanBeSpared(TopicIdPartition partition, PartitionRegistration registration)
     {

@@ -16,18 +16,19 @@ internal sealed class LeaderNominator(
     ReplicaLogEnds logEnds,
     ControllerChannel controller,
     MetadataCache metadata,
+    TimeSpan replicaTimeout,
     TimeProvider time,
     ILogger logger
 )
 {
     private const int FailuresBeforeWarning = 5;
 
-    // After this time, the nomination ignores the replicas that have not responded.
-    private static readonly TimeSpan ReplicaTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
     // When the wait for each partition's replicas began.
     private Dictionary<(TopicIdPartition Id, int LeaderEpoch), long> _waitingSince = [];
     private int _nominationFailures;
+    private long _warnedAt = time.GetTimestamp();
 
     /// <summary>
     /// Whether another replica has records that the last known leader has lost. Extra records at the log end that were never committed do not count.
@@ -65,8 +66,10 @@ internal sealed class LeaderNominator(
             .Select(partition => (partition.Id, partition.Registration.LeaderEpoch))
             .ToDictionary(key => key, key => _waitingSince.GetValueOrDefault(key, now));
         var ends = await logEnds.ReadAsync(partitions, cluster, cancellation);
+        var awaited = partitions.ToLookup(partition => AwaitedReplicas(partition.Id, partition.Registration, cluster, ends).Any());
+        WarnOfWait([.. awaited[true]], cluster, ends);
         var request = new AlterPartitionRequest { BrokerId = localId, BrokerEpoch = brokerEpoch };
-        foreach (var topic in partitions.GroupBy(partition => partition.Id.TopicId))
+        foreach (var topic in awaited[false].GroupBy(partition => partition.Id.TopicId))
         {
             var nominations = new AlterPartitionRequest.TopicData { TopicId = topic.Key };
             foreach (var (id, registration) in topic)
@@ -94,7 +97,51 @@ internal sealed class LeaderNominator(
     private static bool IsElectable(ClusterImage cluster, PartitionRegistration registration, int brokerId) =>
         cluster.AliveBroker(brokerId) is { InControlledShutdown: false } broker && broker.HasOnlineDirectory(registration.Directory(brokerId));
 
-    /// <returns>Null while the comparison waits for a replica.</returns>
+    /// <summary>Returns the brokers whose logs may still become available for the comparison, or none after the timeout.</summary>
+    private IEnumerable<int> AwaitedReplicas(
+        TopicIdPartition id,
+        PartitionRegistration registration,
+        ClusterImage cluster,
+        Dictionary<(int, TopicPartition), OffsetAndEpoch> ends
+    ) =>
+        time.GetElapsedTime(_waitingSince[(id, registration.LeaderEpoch)]) >= replicaTimeout
+            ? []
+            : registration.Replicas.Where(broker =>
+                broker != localId
+                && cluster.Broker(broker) is not null
+                // A running broker that reports its replica as lost has nothing to contribute.
+                && (
+                    cluster.AliveBroker(broker) is not { InControlledShutdown: false }
+                    || (IsElectable(cluster, registration, broker) && !ends.ContainsKey((broker, new TopicPartition(id.Topic, id.Partition))))
+                )
+            );
+
+    private void WarnOfWait(
+        List<(TopicIdPartition Id, PartitionRegistration Registration)> waiting,
+        ClusterImage cluster,
+        Dictionary<(int, TopicPartition), OffsetAndEpoch> ends
+    )
+    {
+        if (
+            waiting is not [var (first, registration), ..]
+            || time.GetElapsedTime(Math.Max(_warnedAt, _waitingSince[(first, registration.LeaderEpoch)])) < WarningInterval
+        )
+            return;
+        _warnedAt = time.GetTimestamp();
+        var brokers = string.Join(
+            ',',
+            waiting.SelectMany(partition => AwaitedReplicas(partition.Id, partition.Registration, cluster, ends)).Distinct().Order()
+        );
+        ReplicaDirectoriesLogMessages.AwaitingReplicas(
+            logger,
+            waiting.Count,
+            new(first.Topic, first.Partition),
+            brokers,
+            (long)replicaTimeout.TotalMilliseconds
+        );
+    }
+
+    /// <returns>Null if the local log is offline.</returns>
     private int? ChooseNominee(
         TopicIdPartition id,
         PartitionRegistration registration,
@@ -106,9 +153,6 @@ internal sealed class LeaderNominator(
         if (logs.GetLog(partition) is not { } log)
             return null;
         var others = registration.Replicas.Where(broker => ends.ContainsKey((broker, partition)) && IsElectable(cluster, registration, broker)).ToList();
-        var hasTimedOut = time.GetElapsedTime(_waitingSince[(id, registration.LeaderEpoch)]) >= ReplicaTimeout;
-        if (others.Count < registration.Replicas.Length - 1 && !hasTimedOut)
-            return null;
         var local = EndOf(log);
         others.RemoveAll(broker => !IsAheadOfLastLeader(ends[(broker, partition)], local, registration.LeaderEpoch));
         if (others.Count == 0)

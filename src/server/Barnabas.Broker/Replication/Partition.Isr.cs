@@ -83,13 +83,7 @@ internal sealed partial class Partition
     }
 
     /// <summary>Accepts appends again if leadership has not moved.</summary>
-    /// <returns>Whether the resignation was still pending.</returns>
-    public bool CancelResignation()
-    {
-        var wasPending = _isResigning;
-        _isResigning = false;
-        return wasPending;
-    }
+    public void CancelResignation() => _isResigning = false;
 
     /// <summary>The ISR change to send to the controller, with its leader epoch, or null if none is pending.</summary>
     public (int LeaderEpoch, IsrChange Change)? PendingIsrChange()

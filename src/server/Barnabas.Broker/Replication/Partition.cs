@@ -1,3 +1,4 @@
+using Barnabas.Broker.Cache;
 using Barnabas.Broker.Purgatory;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
@@ -57,6 +58,8 @@ internal sealed partial class Partition
 
     public Uuid TopicId { get; }
 
+    public TopicIdPartition Id => new(TopicId, TopicPartition.Topic, TopicPartition.Partition);
+
     /// <summary>min.insync.replicas of the topic.</summary>
     public int MinInSyncReplicas { get; private set; }
 
@@ -88,6 +91,9 @@ internal sealed partial class Partition
 
     /// <summary>Whether this follower has reached the high watermark that its current leader last reported.</summary>
     public bool IsCaughtUp => Volatile.Read(ref _leaderHighWatermark) is >= 0 and var highWatermark && _log.LogEndOffset >= highWatermark;
+
+    /// <summary>Whether the replica cannot accept records for lack of disk space. The coordinators' topics may use the reserve.</summary>
+    public bool LacksDiskSpace => TopicNames.IsInternal(TopicPartition.Topic) ? _log.LogDirectory.IsExhausted : _log.LogDirectory.IsFull;
 
     public IdleFollowers IdleFollowers { get; } = new();
 
@@ -171,7 +177,9 @@ internal sealed partial class Partition
                     + $"partition {TopicPartition}"
             );
         }
-        _log.LogDirectory.EnsureRoom();
+        // Groups and transactions must be able to proceed on a full disk, so coordinators may use the reserve.
+        if (origin != AppendOrigin.Coordinator || _log.LogDirectory.IsExhausted)
+            _log.LogDirectory.EnsureRoom();
         var info = AppendToLog(records, registration.LeaderEpoch, origin, transaction);
         if (!info.IsDuplicate)
             TopicTraffic.CountIn(records.Length, info.LastOffset - info.FirstOffset + 1);

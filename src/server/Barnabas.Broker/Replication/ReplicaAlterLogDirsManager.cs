@@ -29,7 +29,6 @@ internal sealed class ReplicaAlterLogDirsManager(
     private const int MaxBackoffSeconds = 60;
     private static readonly TimeSpan ThrottledPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AssignmentPollInterval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan AssignmentRetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<Partition, Move> _moves = new();
@@ -84,8 +83,7 @@ internal sealed class ReplicaAlterLogDirsManager(
         }
         if (ReferenceEquals(logs.GetFutureLog(topicPartition)?.LogDirectory, destination.State) && _moves.ContainsKey(partition))
             return ErrorCode.None;
-        if (Stop(partition) is { } stopped)
-            RevertAssignment(stopped);
+        Stop(partition);
         if (logs.GetFutureLog(topicPartition) is { } future && !ReferenceEquals(future.LogDirectory, destination.State))
             logs.AbandonFutureLog(topicPartition);
         if (!ReferenceEquals(partition.Log.LogDirectory, destination.State))
@@ -107,30 +105,27 @@ internal sealed class ReplicaAlterLogDirsManager(
         return logs.IsCordoned(directory) ? throw new KafkaException(ErrorCode.InvalidReplicaAssignment, $"Log directory {path} is cordoned") : directory;
     }
 
+    private int LocalId => replicas.Context.LocalId;
+
     private bool SupportsDirectoryAssignment => metadata.Image.Features.SupportsDirectoryAssignment;
 
     /// <summary>Waits for a step in progress and prevents further ones.</summary>
-    /// <returns>The move, or null if there is none or it has just finished.</returns>
-    private Move? Stop(Partition partition)
+    private void Stop(Partition partition)
     {
         if (!_moves.TryGetValue(partition, out var move))
-            return null;
+            return;
         lock (move.Gate)
-            return End(move) ? move : null;
+            End(move);
     }
 
-    private bool End(Move move)
+    private void End(Move move)
     {
         if (!_moves.TryRemove(KeyValuePair.Create(move.Partition, move)))
-            return false;
+            return;
         move.Partition.HasMoveFailed = false;
-        return true;
-    }
-
-    private void RevertAssignment(Move move)
-    {
-        if (move.AssignedAt is not null && SupportsDirectoryAssignment)
-            assignments.Assign(IdOf(move.Partition), logs.DirectoryOf(move.Partition.Log).Id);
+        var directory = logs.DirectoryOf(move.Partition.Log).Id;
+        // A replica that has gone offline has no directory.
+        assignments.Update(move.Partition.Id, state => state.Directory is null ? state : state.InDirectory(directory));
     }
 
     private void Step(Move move)
@@ -161,7 +156,9 @@ internal sealed class ReplicaAlterLogDirsManager(
         if (logs.GetFutureLog(topicPartition) is not { } future || move.Partition.Log.LogDirectory.IsOffline)
             throw new KafkaStorageException($"A log directory of {topicPartition} is offline");
         // The controller already places an accepted replica in its new directory, so the remainder is not throttled.
-        var isAccepted = move.IsAccepted;
+        var destination = logs.DirectoryOf(future).Id;
+        var registration = metadata.Image.Topics.Find(move.Partition.TopicId)?.Partition(topicPartition.Partition);
+        var isAccepted = move.IsReported && registration?.Replicas.Contains(LocalId) == true && registration.Directory(LocalId) == destination;
         var rate = config.Current.GetLong("replica.alter.log.dirs.io.max.bytes.per.second");
         if (!isAccepted && _limiter.IsExceeded(rate))
             return ThrottledPause;
@@ -179,12 +176,9 @@ internal sealed class ReplicaAlterLogDirsManager(
             fetchers.OnMoved(move.Partition);
             return null;
         }
-        // Repeated until it is accepted, because the controller can reject it and a later assignment can replace it.
-        if (move.AssignedAt is not { } assignedAt || time.GetElapsedTime(assignedAt) >= AssignmentRetryInterval)
-        {
-            move.AssignedAt = time.GetTimestamp();
-            assignments.Assign(IdOf(move.Partition), logs.DirectoryOf(future).Id, () => move.IsAccepted = true);
-        }
+        if (!move.IsReported)
+            assignments.Update(move.Partition.Id, state => state with { Destination = destination });
+        move.IsReported = true;
         return AssignmentPollInterval;
     }
 
@@ -194,7 +188,6 @@ internal sealed class ReplicaAlterLogDirsManager(
         if (logs.GetFutureLog(partition.TopicPartition) is null || partition.Log.LogDirectory.IsOffline)
         {
             End(move);
-            RevertAssignment(move);
             partition.HasMoveFailed = true;
             BrokerLogMessages.MoveFailed(logger, partition.TopicPartition, error);
             return null;
@@ -206,12 +199,8 @@ internal sealed class ReplicaAlterLogDirsManager(
         return TimeSpan.FromSeconds(seconds);
     }
 
-    private static TopicIdPartition IdOf(Partition partition) => new(partition.TopicId, partition.TopicPartition.Topic, partition.TopicPartition.Partition);
-
     private sealed class Move(Partition partition)
     {
-        private volatile bool _isAccepted;
-
         public Partition Partition => partition;
 
         /// <summary>Held during each step.</summary>
@@ -219,14 +208,7 @@ internal sealed class ReplicaAlterLogDirsManager(
 
         public int Failures { get; set; }
 
-        /// <summary>When the destination was last reported to the controller, or null until the copy has caught up.</summary>
-        public long? AssignedAt { get; set; }
-
-        /// <summary>Whether the controller has accepted the destination.</summary>
-        public bool IsAccepted
-        {
-            get => _isAccepted;
-            set => _isAccepted = value;
-        }
+        /// <summary>Whether the copy has caught up, so that the destination is reported to the controller.</summary>
+        public bool IsReported { get; set; }
     }
 }

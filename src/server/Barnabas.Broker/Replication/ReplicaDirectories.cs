@@ -10,10 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Keeps each local replica's directory assignment in the metadata in sync with the actual location of its log (KIP-858), and resumes directory moves after a
-/// restart. If a replica has lost its records while its partition has no leader, the replica's directory is reported as lost. The controller elects only
-/// replicas in online directories, so that replica cannot become the leader and make the others truncate their logs. Runs on the metadata loader's thread,
-/// after the replica manager.
+/// Derives the <see cref="ReplicaState"/> of a replica from its log when it is opened, and clears the reasons for ineligibility that a change of the metadata
+/// ends. Also resumes directory moves after a restart. Runs on the metadata loader's thread, after the replica manager.
 /// </summary>
 internal sealed class ReplicaDirectories(
     int localId,
@@ -91,37 +89,26 @@ internal sealed class ReplicaDirectories(
     /// <summary>Called when the replica manager has loaded or created a replica.</summary>
     public void OnCreated(Partition partition)
     {
+        var (registration, actual) = (partition.Registration, logs.DirectoryOf(partition.Log));
+        var assigned = registration.Directory(localId);
         var future = logs.GetFutureLog(partition.TopicPartition);
-        if (AreDirectoriesTracked(metadata.Image))
+        var state = new ReplicaState(actual.Id);
+        var isEmptyReplacement = IsEmptyReplacement(partition, assigned, actual, logs.TakeRemovedLog(partition.TopicPartition));
+        // An ELR member has shut down cleanly, with all of its logs, since it was last in sync.
+        if (isEmptyReplacement && AreDirectoriesTracked(metadata.Image) && !registration.HasLeader && !registration.Elr.Contains(localId))
         {
-            var id = new TopicIdPartition(partition.TopicId, partition.TopicPartition.Topic, partition.TopicPartition.Partition);
-            var registration = partition.Registration;
-            var (assigned, actual) = (registration.Directory(localId), logs.DirectoryOf(partition.Log));
-            var isEmptyReplacement = IsEmptyReplacement(partition, assigned, actual, logs.TakeRemovedLog(partition.TopicPartition));
-            // An ELR member has shut down cleanly, with all of its logs, since it was last in sync.
-            var mayHaveLostRecords = !registration.HasLeader && !registration.Elr.Contains(localId) && isEmptyReplacement;
-            if (mayHaveLostRecords && future is { LogEndOffset: > 0 })
+            if (future is { LogEndOffset: > 0 })
             {
                 logs.RenameFutureLogToStray(partition.Log);
                 future = null;
             }
-            if (mayHaveLostRecords && registration.Replicas.Length > 1)
-            {
-                ReplicaDirectoriesLogMessages.Withheld(logger, partition.TopicPartition, actual.Path);
-                assignments.Withhold(id);
-            }
-            else if (mayHaveLostRecords && MayReturn(assigned))
-            {
-                ReplicaDirectoriesLogMessages.OnlyReplicaWithheld(logger, partition.TopicPartition);
-                assignments.Withhold(id);
-            }
-            else if (assigned != actual.Id && (future is null || assigned != logs.DirectoryOf(future).Id))
-            {
-                if (mayHaveLostRecords && !DirectoryId.IsReserved(assigned))
-                    ReplicaDirectoriesLogMessages.OnlyReplicaEmpty(logger, partition.TopicPartition, assigned, actual.Path);
-                assignments.Correct(id, actual.Id);
-            }
+            state = state with { Reasons = ReasonsOfEmptyReplacement(partition, assigned, actual) };
         }
+        // The comparison of the logs may have excluded this replica before the restart.
+        state = state.With(Ineligibility.Behind, assigned == DirectoryId.Lost && registration is { HasNoLeaderCandidate: true, Replicas.Length: > 1 });
+        if (future is not null && assigned == logs.DirectoryOf(future).Id)
+            state = state with { Destination = assigned };
+        assignments.Reset(partition.Id, state);
         if (future is not null)
             moves.Begin(partition);
     }
@@ -135,7 +122,7 @@ internal sealed class ReplicaDirectories(
             if (!_hasCheckedAll)
                 ReconcileAll(image);
             else if (delta.Topics is { } topics)
-                ReconcileChanges(topics, image);
+                ReconcileChanges(topics);
         }
         finally
         {
@@ -154,9 +141,26 @@ internal sealed class ReplicaDirectories(
         partition.Log.LogEndOffset == 0
         && (assigned == actual.Id ? wasRemoved || logs.CheckpointedHighWatermark(partition.TopicPartition) > 0 : assigned != DirectoryId.Unassigned);
 
+    private Ineligibility ReasonsOfEmptyReplacement(Partition partition, Uuid assigned, LogDirectory actual)
+    {
+        if (partition.Registration.Replicas.Length > 1)
+        {
+            ReplicaDirectoriesLogMessages.Withheld(logger, partition.TopicPartition, actual.Path);
+            return Ineligibility.Emptied;
+        }
+        if (MayReturn(assigned))
+        {
+            ReplicaDirectoriesLogMessages.OnlyReplicaWithheld(logger, partition.TopicPartition);
+            return Ineligibility.DirectoryMissing;
+        }
+        if (assigned != actual.Id && !DirectoryId.IsReserved(assigned))
+            ReplicaDirectoriesLogMessages.OnlyReplicaEmpty(logger, partition.TopicPartition, assigned, actual.Path);
+        return Ineligibility.None;
+    }
+
     /// <summary>
-    /// Whether an only replica should wait for its directory. A second start without the directory accepts the loss, unless a directory is offline.
-    /// A broker without any earlier storage, such as a re-created container, accepts it immediately.
+    /// Whether an only replica should wait for its directory, until an unclean election accepts the loss. A broker without any earlier storage, such as a
+    /// re-created container, accepts it immediately.
     /// </summary>
     private bool MayReturn(Uuid assigned) =>
         assigned == DirectoryId.Lost
@@ -168,60 +172,28 @@ internal sealed class ReplicaDirectories(
         foreach (var topic in image.Topics.ById.Values)
         {
             foreach (var (index, registration) in topic.Partitions)
-                Reconcile(new TopicIdPartition(topic.Id, topic.Name, index), registration, image);
+                Reconcile(new TopicIdPartition(topic.Id, topic.Name, index), registration);
         }
         _hasCheckedAll = true;
     }
 
-    private void ReconcileChanges(TopicsDelta topics, MetadataImage image)
+    private void ReconcileChanges(TopicsDelta topics)
     {
         foreach (var topic in topics.ChangedTopics.Values)
         {
             foreach (var (index, registration) in topic.PartitionChanges)
-                Reconcile(new TopicIdPartition(topic.Id, topic.Name, index), registration, image);
-        }
-        foreach (var id in assignments.Withheld)
-        {
-            if (image.Topics.Find(id.TopicId)?.Partition(id.Partition)?.Replicas.Contains(localId) != true)
-                assignments.Release(id);
+                Reconcile(new TopicIdPartition(topic.Id, topic.Name, index), registration);
         }
     }
 
-    private void Reconcile(TopicIdPartition id, PartitionRegistration registration, MetadataImage image)
+    private void Reconcile(TopicIdPartition id, PartitionRegistration registration)
     {
         if (!registration.Replicas.Contains(localId))
             return;
-        var topicPartition = new TopicPartition(id.Topic, id.Partition);
-        var assigned = registration.Directory(localId);
-        if (registration.UnverifiedLeader == localId)
+        assignments.Update(id, state => state.After(registration, localId));
+        var isOpen = replicas.Find(new TopicPartition(id.Topic, id.Partition)) is not null;
+        if (registration.UnverifiedLeader == localId || (isOpen && comparison.IsNeeded(id, registration)))
             comparison.Add(id);
-        if (replicas.Find(topicPartition) is not { } partition)
-        {
-            // A replica that cannot be opened must not lead. DiskFullHandler handles those that only lack disk space.
-            if (
-                replicas.IsOffline(topicPartition)
-                && image.Cluster.Broker(localId)!.HasOnlineDirectory(assigned)
-                && !replicas.AwaitingDiskSpace.Any(entry => entry.Key == topicPartition)
-            )
-                assignments.Correct(id, DirectoryId.Lost);
-            return;
-        }
-        if (comparison.IsNeeded(id, registration))
-        {
-            comparison.Add(id);
-            return;
-        }
-        // An only replica waits for an unclean election.
-        if (!registration.HasLeader && registration.Replicas.Length == 1 && assignments.IsWithheld(id))
-            return;
-        assignments.Release(id);
-        var actual = logs.DirectoryOf(partition.Log);
-        if (assigned == actual.Id)
-            return;
-        // A full directory reports its replicas as lost, and a move reports its destination.
-        var isIntended = assigned == DirectoryId.Lost ? actual.State.IsFull : logs.GetFutureLog(topicPartition) is not null;
-        if (!isIntended)
-            assignments.Correct(id, actual.Id);
     }
 }
 
@@ -248,7 +220,7 @@ internal static partial class ReplicaDirectoriesLogMessages
         3459,
         LogLevel.Error,
         "Partition {Partition} is offline: its only replica was in a log directory that is offline or no longer in log.dirs. Restore it and restart. "
-            + "A restart without it, or an unclean election, brings the partition online without its records."
+            + "To bring the partition online without its records, run kafka-leader-election.sh --election-type unclean."
     )]
     public static partial void OnlyReplicaWithheld(ILogger logger, TopicPartition partition);
 
@@ -269,6 +241,14 @@ internal static partial class ReplicaDirectoriesLogMessages
             + "whose log ends at offset {EndOffset}. Nominating that broker as leader."
     )]
     public static partial void OtherReplicaNominated(ILogger logger, TopicPartition partition, long localEndOffset, int brokerId, long endOffset);
+
+    [LoggerMessage(
+        3460,
+        LogLevel.Warning,
+        "{Count} partitions, such as {Partition}, are offline until brokers {BrokerIds} return, for up to {TimeoutMs} ms (barnabas.election.replica.wait.ms), "
+            + "because those brokers may have records that this one has lost. To accept that loss now, run kafka-leader-election.sh --election-type unclean."
+    )]
+    public static partial void AwaitingReplicas(ILogger logger, int count, TopicPartition partition, string brokerIds, long timeoutMs);
 
     [LoggerMessage(3458, LogLevel.Warning, "Failed to nominate leaders for offline partitions: {Reason}. Retrying.")]
     public static partial void NominationFailed(ILogger logger, string reason);

@@ -199,7 +199,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         if (followed.Failures > 0 && Backoff(followed.Failures) - _time.GetElapsedTime(followed.FailedAt) is var backoff && backoff > TimeSpan.Zero)
             return backoff;
         // A fetch at the log end offset would bring a replica that cannot be written back into the ISR.
-        if (IsUnwritable(partition.Log.LogDirectory))
+        if (partition.LacksDiskSpace || partition.Log.LogDirectory.IsOffline)
             return UnwritablePause;
         // The flush of a previous fetcher.
         if (!partition.FollowerFlush.IsCompleted)
@@ -233,6 +233,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         if (response.Responses.Count == 0 && _time.GetElapsedTime(sent) < maxWait)
             _interruptedAt = _time.GetTimestamp();
         List<FollowedPartition> unflushed = [];
+        List<UnifiedLog> purged = [];
         foreach (var topic in response.Responses)
         {
             foreach (var data in topic.Partitions)
@@ -243,8 +244,14 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
                 await ProcessPartitionDataAsync(target, data);
                 if (data.Records is { Length: > 0 } && !target.Partition.FollowerFlush.IsCompletedSuccessfully)
                     unflushed.Add(target.Followed);
+                // A log start offset at the start of the first segment is evident from the files.
+                if (target.Partition.Log is var log && log.LogStartOffset > Math.Max(target.LogStartOffset, log.FirstSegmentBaseOffset))
+                    purged.Add(log);
             }
         }
+        // The next fetch reports the new log start offsets, which completes a DeleteRecords request.
+        if (purged.Count > 0)
+            await _context.Logs.CheckpointLogStartOffsetsAsync(purged).WaitAsync(_stopping.Token);
         foreach (var followed in unflushed)
             await AwaitFlushAsync(followed);
         _session.Completed(response.SessionId);

@@ -11,6 +11,7 @@ namespace Barnabas.Broker.Replication;
 /// <param name="LocalId">This broker.</param>
 /// <param name="BrokerEpoch">The epoch of its registration, or -1.</param>
 /// <param name="Network">The connections to other brokers.</param>
+/// <param name="Logs">The local logs.</param>
 /// <param name="Quota">The follower-side throttle.</param>
 /// <param name="OnTiered">Called, under no lock, with a replica whose missing records are in tiered storage.</param>
 /// <param name="Config">The broker's settings.</param>
@@ -20,6 +21,7 @@ internal sealed record ReplicaFetcherContext(
     int LocalId,
     BrokerEpoch BrokerEpoch,
     BrokerNetwork Network,
+    LogManager Logs,
     ReplicationQuota Quota,
     Action<Partition> OnTiered,
     DynamicBrokerConfig Config,

@@ -39,7 +39,7 @@ internal sealed class ReplicaLogComparison(
         !registration.HasLeader
         && registration.Replicas.Length > 1
         && registration.Replicas.Contains(localId)
-        && (registration.HasNoLeaderCandidate || assignments.IsWithheld(id));
+        && (registration.HasNoLeaderCandidate || assignments.StateOf(id).Has(Ineligibility.Emptied));
 
     /// <summary>Compares the logs of a partition periodically, for as long as <see cref="IsNeeded"/> is true or this broker must nominate its leader.</summary>
     public void Add(TopicIdPartition id)
@@ -106,21 +106,16 @@ internal sealed class ReplicaLogComparison(
             ends[(localId, topicPartition)] = new OffsetAndEpoch(log.LogEndOffset, log.LatestEpoch ?? -1);
             if (!registration.Replicas.All(broker => ends.ContainsKey((broker, topicPartition))))
                 continue;
-            Decide(id, registration, logs.DirectoryOf(log).Id, [.. registration.Replicas.Select(broker => ends[(broker, topicPartition)])]);
+            Decide(id, registration, [.. registration.Replicas.Select(broker => ends[(broker, topicPartition)])]);
         }
     }
 
-    private void Decide(TopicIdPartition id, PartitionRegistration registration, Uuid localDirectory, List<OffsetAndEpoch> ends)
+    private void Decide(TopicIdPartition id, PartitionRegistration registration, List<OffsetAndEpoch> ends)
     {
         var best = ReplicaLogEnds.FindMostComplete(ends, registration.LeaderEpoch);
         var mayLead = registration.HasNoLeaderCandidate ? registration.Replicas[best] == localId : ends.TrueForAll(end => end.Offset == 0);
-        if (mayLead)
-            assignments.Release(id);
-        var directory = mayLead ? localDirectory : DirectoryId.Lost;
-        if (registration.Directory(localId) == directory)
-            return;
-        if (registration.HasNoLeaderCandidate)
+        if (registration.HasNoLeaderCandidate && mayLead == (registration.Directory(localId) == DirectoryId.Lost))
             ReplicaDirectoriesLogMessages.MostCompleteLog(logger, new TopicPartition(id.Topic, id.Partition), registration.Replicas[best], ends[best].Offset);
-        assignments.Correct(id, directory);
+        assignments.Update(id, state => mayLead ? state.With(Ineligibility.Behind | Ineligibility.Emptied, false) : state.With(Ineligibility.Behind, true));
     }
 }

@@ -46,7 +46,7 @@ internal sealed partial class ReplicaManager
             )
                 return;
             ReplicationLogMessages.ReplicaCorrupt(logger, partition.TopicPartition);
-            Suspend(partition.TopicPartition, partition.TopicId, UntilRestart);
+            TakeOffline(partition.TopicPartition, new(partition.TopicId, OfflineCause.Corrupt));
         }
     }
 
@@ -54,42 +54,39 @@ internal sealed partial class ReplicaManager
     {
         if (error is KafkaException full && full.IsDiskFull())
         {
-            TakeOffline(topicPartition, topicId);
-            _awaitingDiskSpace[topicPartition] = topicId;
+            TakeOffline(topicPartition, new(topicId, OfflineCause.DiskFull));
             ReplicationLogMessages.ReplicaWithoutRoom(logger, topicPartition);
         }
         else if (error is KafkaStorageException)
         {
-            TakeOffline(topicPartition, topicId);
+            TakeOffline(topicPartition, new(topicId, OfflineCause.StorageError));
             BrokerLogMessages.ReplicaFailed(logger, topicPartition, error);
         }
         else
         {
             ReplicationLogMessages.ApplyFailed(logger, topicPartition, RetryIntervalMs / 1000, error);
-            Suspend(topicPartition, topicId, context.NowMs + RetryIntervalMs);
+            TakeOffline(topicPartition, new(topicId, OfflineCause.Unexpected, context.NowMs + RetryIntervalMs));
         }
     }
 
     private void SuspendTiered(TopicPartition topicPartition, Uuid topicId)
     {
         ReplicationLogMessages.ReplicaTiered(logger, topicPartition);
-        Suspend(topicPartition, topicId, WhileTiered);
+        TakeOffline(topicPartition, new(topicId, OfflineCause.Tiered));
     }
 
-    private void Suspend(TopicPartition topicPartition, Uuid topicId, long retryAtMs)
+    private void TakeOffline(TopicPartition topicPartition, OfflineReplica offline)
     {
-        TakeOffline(topicPartition, topicId);
-        _suspended[topicPartition] = retryAtMs;
+        _offline[topicPartition] = offline;
+        // Whether a replica without disk space can be spared is decided by DiskFullHandler.
+        var id = IdOf(topicPartition, offline.TopicId);
+        var reasons = offline.Cause == OfflineCause.DiskFull ? assignments.StateOf(id).Reasons & Ineligibility.DiskFull : Ineligibility.Offline;
+        assignments.Reset(id, new ReplicaState(null, reasons));
+        Stop(topicPartition);
+        if (!offline.IsSuspended)
+            return;
         // An offline log no longer follows its topic's settings, so it must not expire or compact anything.
         foreach (var log in new[] { logs.GetLog(topicPartition), logs.GetFutureLog(topicPartition) })
             log?.UpdateConfig(log.Config with { Delete = false, Compact = false });
-        // A replica that is reported as lost cannot be elected.
-        assignments.Assign(new TopicIdPartition(topicId, topicPartition.Topic, topicPartition.Partition), DirectoryId.Lost);
-    }
-
-    private void TakeOffline(TopicPartition topicPartition, Uuid topicId)
-    {
-        _offline[topicPartition] = topicId;
-        Stop(topicPartition);
     }
 }

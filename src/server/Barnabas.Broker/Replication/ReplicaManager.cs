@@ -23,19 +23,12 @@ internal sealed partial class ReplicaManager(
 {
     private const long RetryIntervalMs = 30_000;
     private const long FailureLogIntervalMs = 60_000;
-    private const long WhileTiered = long.MaxValue;
-    private const long UntilRestart = long.MaxValue - 1;
 
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<TopicPartition, Partition> _partitions = new();
 
-    // Replicas that are assigned to this broker but whose log could not be opened.
-    private readonly ConcurrentDictionary<TopicPartition, Uuid> _offline = new();
-
-    private readonly ConcurrentDictionary<TopicPartition, Uuid> _awaitingDiskSpace = new();
-
-    // Offline replicas whose directory is healthy, with the time of their next attempt.
-    private readonly Dictionary<TopicPartition, long> _suspended = [];
+    // Replicas that are assigned to this broker but whose log is not open.
+    private readonly ConcurrentDictionary<TopicPartition, OfflineReplica> _offline = new();
 
     // Brokers that have new partitions to replicate from this one.
     private readonly HashSet<int> _newFollowers = [];
@@ -59,8 +52,9 @@ internal sealed partial class ReplicaManager(
     /// <summary>Replicas that could not be opened, were taken offline, or are in a failed log directory.</summary>
     public int OfflineCount => _offline.Count + _partitions.Count(entry => entry.Value.Log.LogDirectory.IsOffline);
 
-    /// <summary>The replicas that are offline only for lack of disk space, with their topic ids. They are opened when space is available.</summary>
-    public IEnumerable<KeyValuePair<TopicPartition, Uuid>> AwaitingDiskSpace => _awaitingDiskSpace;
+    /// <summary>The replicas that are offline only for lack of disk space. They are opened when space is available.</summary>
+    public IEnumerable<TopicIdPartition> AwaitingDiskSpace =>
+        _offline.Where(entry => entry.Value.Cause == OfflineCause.DiskFull).Select(entry => IdOf(entry.Key, entry.Value.TopicId));
 
     /// <summary>Raised under the lock, on the publisher's thread, for each newly loaded or created replica.</summary>
     public event Action<Partition>? ReplicaCreated;
@@ -148,15 +142,12 @@ internal sealed partial class ReplicaManager(
 
     private void RetryOffline(MetadataImage image)
     {
-        if (_awaitingDiskSpace.IsEmpty && _suspended.Count == 0)
+        if (_offline.IsEmpty)
             return;
-        var due = _suspended.Where(entry => entry.Value <= context.NowMs).Select(entry => entry.Key).ToList();
-        if (logs.LiveDirectories.Any(directory => !directory.State.IsFull))
-            due.AddRange(_awaitingDiskSpace.Keys);
-        foreach (var partition in due)
+        var hasSpace = logs.LiveDirectories.Any(directory => !directory.State.IsFull);
+        foreach (var (partition, offline) in _offline.Where(entry => entry.Value.IsDue(context.NowMs, hasSpace)).ToList())
         {
-            _suspended.Remove(partition);
-            _awaitingDiskSpace.TryRemove(partition, out _);
+            _offline[partition] = offline with { Cause = OfflineCause.StorageError };
             if (image.Topics.Find(partition.Topic) is { } topic && topic.Partition(partition.Partition) is { } registration)
                 Apply(image, partition, topic.Id, registration, SettingsOf(topic.Name, image));
         }
@@ -190,7 +181,7 @@ internal sealed partial class ReplicaManager(
             foreach (var (index, registration) in topic.PartitionChanges)
             {
                 var partition = new TopicPartition(topic.Name, index);
-                if (registration.Replicas.Contains(context.LocalId) && !_partitions.ContainsKey(partition) && !_suspended.ContainsKey(partition))
+                if (registration.Replicas.Contains(context.LocalId) && !_partitions.ContainsKey(partition) && !IsSuspended(partition))
                     yield return new NewLog(partition, topic.Id, settings.Value.Log, DirectoryOf(registration));
             }
         }
@@ -205,7 +196,7 @@ internal sealed partial class ReplicaManager(
         var isReplica = registration.Replicas.Contains(context.LocalId);
         if (TopicIdOf(topicPartition) is { } known && (!isReplica || known != topicId))
             Remove(topicPartition, known);
-        if (!isReplica || _suspended.ContainsKey(topicPartition))
+        if (!isReplica || IsSuspended(topicPartition))
             return;
         try
         {
@@ -222,8 +213,11 @@ internal sealed partial class ReplicaManager(
         }
     }
 
-    private Uuid? TopicIdOf(TopicPartition topicPartition) =>
-        Find(topicPartition)?.TopicId ?? (_offline.TryGetValue(topicPartition, out var topicId) ? topicId : null);
+    private Uuid? TopicIdOf(TopicPartition topicPartition) => Find(topicPartition)?.TopicId ?? _offline.GetValueOrDefault(topicPartition)?.TopicId;
+
+    private bool IsSuspended(TopicPartition topicPartition) => _offline.GetValueOrDefault(topicPartition)?.IsSuspended == true;
+
+    private static TopicIdPartition IdOf(TopicPartition topicPartition, Uuid topicId) => new(topicId, topicPartition.Topic, topicPartition.Partition);
 
     private void Update(Partition partition, PartitionRegistration registration)
     {
@@ -243,7 +237,6 @@ internal sealed partial class ReplicaManager(
         _partitions[topicPartition] = partition;
         NoteFollowers(registration);
         _offline.TryRemove(topicPartition, out _);
-        _awaitingDiskSpace.TryRemove(topicPartition, out _);
         ReplicaCreated?.Invoke(partition);
         RoleChanged?.Invoke(partition);
     }
@@ -269,8 +262,7 @@ internal sealed partial class ReplicaManager(
     private void Remove(TopicPartition topicPartition, Uuid topicId)
     {
         _offline.TryRemove(topicPartition, out _);
-        _awaitingDiskSpace.TryRemove(topicPartition, out _);
-        _suspended.Remove(topicPartition);
+        assignments.Remove(IdOf(topicPartition, topicId));
         try
         {
             Stop(topicPartition);
@@ -310,8 +302,8 @@ internal sealed partial class ReplicaManager(
         {
             var topicPartition = new TopicPartition(topic.Name, index);
             // The new settings may remove the cause.
-            if (!isTiered && _suspended.GetValueOrDefault(topicPartition) == WhileTiered)
-                _suspended[topicPartition] = 0;
+            if (!isTiered && _offline.GetValueOrDefault(topicPartition) is { Cause: OfflineCause.Tiered } offline)
+                _offline[topicPartition] = offline with { Cause = OfflineCause.Unexpected, RetryAtMs = 0 };
             if (Find(topicPartition) is not { } partition)
                 continue;
             try

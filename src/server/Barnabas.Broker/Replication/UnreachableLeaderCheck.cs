@@ -9,12 +9,11 @@ namespace Barnabas.Broker.Replication;
 
 /// <summary>
 /// Detects that this broker's heartbeats reach the controller while its followers cannot reach it. Shrinking the ISR would then block acks=all writes
-/// indefinitely. If no acknowledged record is at risk, the broker hands over leadership instead: it reports the replica's directory as lost (KIP-858),
-/// which makes any controller elect another ISR member, and then reports the real directory again. Runs on the loop that shrinks the ISR.
+/// indefinitely. If no acknowledged record is at risk, the broker hands over leadership instead: the replica is ineligible until the controller has
+/// elected another ISR member, or until the next run. Runs on the loop that shrinks the ISR.
 /// </summary>
 internal sealed class UnreachableLeaderCheck(
     ReplicationContext context,
-    LogManager logs,
     AssignmentsManager assignments,
     MetadataCache metadata,
     DynamicBrokerConfig config,
@@ -31,8 +30,8 @@ internal sealed class UnreachableLeaderCheck(
     {
         foreach (var partition in _resigning)
         {
-            if (partition.CancelResignation())
-                ReportDirectory(partition);
+            partition.CancelResignation();
+            assignments.Update(partition.Id, state => state.With(Ineligibility.Unreachable, false));
         }
         _resigning = [];
         // A follower that is still unfenced after this long has sent heartbeats while it did not fetch.
@@ -46,7 +45,7 @@ internal sealed class UnreachableLeaderCheck(
             if (metadata.Image.Features.SupportsDirectoryAssignment && partition.TryResign(silent))
             {
                 _resigning.Add(partition);
-                assignments.Assign(IdOf(partition), DirectoryId.Lost, () => ReportDirectory(partition));
+                assignments.Update(partition.Id, state => state.With(Ineligibility.Unreachable, true));
             }
             else if (
                 !silent.Intersect(partition.Registration.Isr).Any()
@@ -66,8 +65,4 @@ internal sealed class UnreachableLeaderCheck(
         }
         return _resigning;
     }
-
-    private void ReportDirectory(Partition partition) => assignments.Assign(IdOf(partition), logs.DirectoryOf(partition.Log).Id);
-
-    private static TopicIdPartition IdOf(Partition partition) => new(partition.TopicId, partition.TopicPartition.Topic, partition.TopicPartition.Partition);
 }

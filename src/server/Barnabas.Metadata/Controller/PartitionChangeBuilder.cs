@@ -234,7 +234,8 @@ internal sealed class PartitionChangeBuilder(
             }
             foreach (var replica in _replicas)
             {
-                if (!IsLost(replica) || !LastResort(replica))
+                // An only replica keeps the ID of its missing directory.
+                if (!(IsLost(replica) || _replicas.Count == 1) || !LastResort(replica))
                     continue;
                 _lostLeader = replica;
                 return (replica, true);

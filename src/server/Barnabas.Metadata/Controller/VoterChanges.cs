@@ -1,3 +1,4 @@
+using Barnabas.Configuration.Brokers;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Raft.Quorum;
@@ -35,6 +36,7 @@ internal static class VoterChanges
             ?? CheckVoter("Add", request.VoterId)
             ?? CheckEndpoint(options, request)
             ?? CheckQuorum(quorum, kraftVersion, options, "adding")
+            ?? CheckAuthentication(quorum, options)
             ?? CheckNew(quorum, key, nowMs);
         if (error is null)
             append(quorum.VoterNodes.Adding(new Voter(key, [.. request.Listeners.Select(l => new VoterEndpoint(l.Name, l.Host, l.Port))], 0, MaxKRaftVersion)));
@@ -80,6 +82,21 @@ internal static class VoterChanges
         return new ApiError(
             ErrorCode.InvalidRequest,
             $"Add voter request didn't include the endpoint (Endpoints(endpoints={{{given}}})) for the default listener ListenerName({requiredListener})"
+        );
+    }
+
+    // The only voter needs no connection to load its metadata. With a second one, the quorum would not form again after all nodes restart.
+    private static ApiError? CheckAuthentication(QuorumDescription quorum, ControllerOptions options)
+    {
+        var config = options.Config;
+        var mechanism = config.GetString("sasl.mechanism.controller.protocol");
+        var usesSasl = config.ListenerSecurityProtocolMap[config.ControllerListenerNames[0]] is SecurityProtocol.SaslPlaintext or SecurityProtocol.SaslSsl;
+        if (quorum.Voters.Count > 1 || !usesSasl || !mechanism.StartsWith("SCRAM-", StringComparison.Ordinal))
+            return null;
+        return new ApiError(
+            ErrorCode.InvalidRequest,
+            $"Cannot add a second voter while sasl.mechanism.controller.protocol is {mechanism}, because controllers can load its credentials only after the "
+                + "quorum has formed. Use PLAIN, GSSAPI, OAUTHBEARER or mutual TLS between controllers"
         );
     }
 

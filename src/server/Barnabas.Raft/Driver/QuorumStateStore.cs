@@ -10,7 +10,7 @@ namespace Barnabas.Raft.Driver;
 /// </summary>
 internal sealed class QuorumStateStore(RaftOptions options, IDisk disk, VoterSetHistory history, ILogger logger)
 {
-    private const long MinFreeBytes = 1024 * 1024;
+    private const long MinFreeBytes = 64 * 1024;
 
     /// <summary>The latest election state. It is durable only if <see cref="IsSaved"/> is true.</summary>
     internal ElectionState State { get; private set; } = ElectionState.Initial;

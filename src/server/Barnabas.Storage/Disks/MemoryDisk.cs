@@ -106,6 +106,17 @@ public sealed class MemoryDisk(TimeProvider time) : IDisk
     }
 
     /// <inheritdoc/>
+    public bool TryAllocate(string path, long bytes)
+    {
+        // Nothing can fill a disk without a capacity, so the memory would be wasted.
+        if (CapacityBytes == DefaultCapacityBytes)
+            return false;
+        using var file = Open(path, DiskFileMode.CreateOrTruncate);
+        file.Write(new byte[bytes], 0);
+        return true;
+    }
+
+    /// <inheritdoc/>
     public bool DeleteFile(string path)
     {
         lock (_lock)

@@ -55,6 +55,8 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
 
     public void SetLastModified(string path, long lastModifiedMs) => Run(path, () => _disk.SetLastModified(path, lastModifiedMs));
 
+    public bool TryAllocate(string path, long bytes) => Run(path, () => _disk.TryAllocate(path, bytes));
+
     public bool DeleteFile(string path) => Run(path, () => _disk.DeleteFile(path));
 
     // Not monitored: it deletes any number of files.

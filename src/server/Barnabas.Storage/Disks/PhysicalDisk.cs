@@ -51,6 +51,17 @@ public sealed class PhysicalDisk : IDisk
         Wrap(path, p => File.SetLastWriteTimeUtc(p, DateTimeOffset.FromUnixTimeMilliseconds(lastModifiedMs).UtcDateTime));
 
     /// <inheritdoc/>
+    public bool TryAllocate(string path, long bytes)
+    {
+        Wrap(path, p =>
+        {
+            using var file = File.OpenHandle(p, FileMode.Create, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete, preallocationSize: bytes);
+            RandomAccess.SetLength(file, bytes);
+        });
+        return true;
+    }
+
+    /// <inheritdoc/>
     public bool DeleteFile(string path)
     {
         if (!File.Exists(path))

@@ -49,7 +49,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         ListSegments();
         ReadMarkers();
         LoadEpochs();
-        _producers = new ProducerStateManager(partition, services.Time, () => services.Producers, OpenSnapshots()) { Rejected = services.RejectedBatches };
+        _producers = new ProducerStateManager(partition, services.Time, () => services.Producers, OpenSnapshots());
         var recovery = new LogRecovery(services, directory, partition, config, _options, _segments);
         var end = DropSegmentsBeforeStart(Recover(recovery));
         if (_segments.Count == 0)

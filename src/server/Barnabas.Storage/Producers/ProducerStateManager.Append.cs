@@ -8,8 +8,6 @@ internal sealed partial class ProducerStateManager
 {
     private const short FirstVersionWithEpochBump = 2;
 
-    public RejectedBatches? Rejected { get; init; }
-
     /// <summary>Validates a batch's epoch, sequence number and transaction state without modifying the producer state.</summary>
     /// <exception cref="KafkaException">INVALID_PRODUCER_EPOCH, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_TXN_STATE or TRANSACTION_COORDINATOR_FENCED.</exception>
     public void Check(BatchHeader batch, long offset, AppendOrigin origin, EndTransactionMarker? marker, in TransactionAppend transaction = default)
@@ -35,7 +33,6 @@ internal sealed partial class ProducerStateManager
         CheckEpoch(entry, batch.ProducerId, batch.ProducerEpoch, offset, origin);
         if (origin == AppendOrigin.Client)
         {
-            CheckNotOvertaking(entry, batch);
             CheckVerifiedSequence(entry, batch, offset);
             CheckSequence(entry, batch, offset);
         }
@@ -48,6 +45,10 @@ internal sealed partial class ProducerStateManager
             );
         }
     }
+
+    /// <summary>Whether the producer is known, and the batch leaves no gap after its last sequence number.</summary>
+    public bool IsInSequence(BatchHeader batch) =>
+        Find(batch.ProducerId) is { } entry && entry.ProducerEpoch == batch.ProducerEpoch && batch.BaseSequence <= entry.LastSequence + 1L;
 
     /// <summary>Updates the producer state for an appended data batch.</summary>
     public void Apply(BatchHeader batch)
@@ -131,22 +132,6 @@ internal sealed partial class ProducerStateManager
             $"Epoch of producer {batch.ProducerId} at offset {offset} in {_partition} is {batch.ProducerEpoch}, "
                 + $"which is not larger than the last seen epoch {entry.ProducerEpoch}, as required for markers in transaction version {transactionVersion}"
         );
-    }
-
-    private void CheckNotOvertaking(ProducerStateEntry? entry, BatchHeader batch)
-    {
-        var isInSequence = entry is not null && entry.ProducerEpoch == batch.ProducerEpoch && batch.BaseSequence <= entry.LastSequence + 1L;
-        if (!isInSequence && Rejected?.ErrorOfEarlierBatch(_partition, batch) is { } error)
-        {
-            // A broker that sheds load must not fail transactions, and librdkafka aborts one after OUT_OF_ORDER_SEQUENCE_NUMBER.
-            throw new KafkaException(
-                error == ErrorCode.RequestTimedOut ? error : ErrorCode.OutOfOrderSequenceNumber,
-                $"Out of order sequence number for producer {batch.ProducerId} in partition {_partition}: "
-                    + $"a batch before sequence {batch.BaseSequence} was rejected"
-            );
-        }
-
-        Rejected?.Remove(_partition, batch.ProducerId);
     }
 
     private void CheckSequence(ProducerStateEntry? entry, BatchHeader batch, long offset)

@@ -15,14 +15,22 @@ internal sealed class RejectedBatches(TimeProvider time)
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
 
-    private readonly ConcurrentDictionary<(TopicPartition Partition, long ProducerId), Entry> _entries = new();
-    private readonly Queue<KeyValuePair<(TopicPartition, long), Entry>> _byAge = new();
+    private readonly ConcurrentDictionary<Key, Entry> _entries = new();
+    private readonly Queue<KeyValuePair<Key, Entry>> _byAge = new();
 
-    public void Add(TopicPartition partition, BatchHeader batch, ErrorCode error)
+    /// <param name="topic">The topic name, or null if this broker does not know the topic ID yet.</param>
+    /// <param name="topicId">The topic ID of the request.</param>
+    /// <param name="partition">The partition index.</param>
+    /// <param name="records">The records, which have not been validated.</param>
+    /// <param name="error">The retriable error.</param>
+    public void Add(string? topic, Uuid topicId, int partition, ReadOnlySpan<byte> records, ErrorCode error)
     {
-        if (batch.ProducerId < 0 || ErrorOfEarlierBatch(partition, batch) is not null)
+        if (records.Length < BatchHeader.Size || new BatchHeader(records) is not { ProducerId: >= 0 } batch)
             return;
-        var (key, entry) = ((partition, batch.ProducerId), new Entry(batch.ProducerEpoch, batch.BaseSequence, error, time.GetTimestamp()));
+        var key = new Key(topic, topic is null ? topicId : Uuid.Zero, partition, batch.ProducerId);
+        if (ErrorOfEarlierBatch(key, batch) is not null)
+            return;
+        var entry = new Entry(batch.ProducerEpoch, batch.BaseSequence, error, time.GetTimestamp());
         lock (_byAge)
         {
             while (_byAge.TryPeek(out var oldest) && (_byAge.Count >= MaxEntries || IsExpired(oldest.Value)))
@@ -33,22 +41,32 @@ internal sealed class RejectedBatches(TimeProvider time)
     }
 
     /// <summary>The error of an earlier batch of the same producer, which has to be retried first; null if there is none.</summary>
-    public ErrorCode? ErrorOfEarlierBatch(TopicPartition partition, BatchHeader batch) =>
-        _entries.TryGetValue((partition, batch.ProducerId), out var entry)
-        && entry.Epoch == batch.ProducerEpoch
-        && entry.Sequence < batch.BaseSequence
-        && !IsExpired(entry)
+    public ErrorCode? ErrorOfEarlierBatch(TopicPartition partition, Uuid topicId, BatchHeader batch) =>
+        ErrorOfEarlierBatch(new Key(partition.Topic, Uuid.Zero, partition.Partition, batch.ProducerId), batch)
+        ?? ErrorOfEarlierBatch(new Key(null, topicId, partition.Partition, batch.ProducerId), batch);
+
+    public void Remove(TopicPartition partition, Uuid topicId, long producerId)
+    {
+        Remove(new Key(partition.Topic, Uuid.Zero, partition.Partition, producerId));
+        Remove(new Key(null, topicId, partition.Partition, producerId));
+    }
+
+    private ErrorCode? ErrorOfEarlierBatch(Key key, BatchHeader batch) =>
+        _entries.TryGetValue(key, out var entry) && entry.Epoch == batch.ProducerEpoch && entry.Sequence < batch.BaseSequence && !IsExpired(entry)
             ? entry.Error
             : null;
 
-    public void Remove(TopicPartition partition, long producerId)
+    private void Remove(Key key)
     {
         // Unlike a removal, a lookup takes no lock.
-        if (_entries.ContainsKey((partition, producerId)))
-            _entries.TryRemove((partition, producerId), out _);
+        if (_entries.ContainsKey(key))
+            _entries.TryRemove(key, out _);
     }
 
     private bool IsExpired(Entry entry) => time.GetElapsedTime(entry.Timestamp) > Lifetime;
+
+    // A broker that does not know the topic yet has only the name or only the ID, depending on the request version.
+    private readonly record struct Key(string? Topic, Uuid TopicId, int Partition, long ProducerId);
 
     private readonly record struct Entry(short Epoch, int Sequence, ErrorCode Error, long Timestamp);
 }

@@ -185,6 +185,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
             ["broker.rack"] = RackOf(id),
             ["default.replication.factor"] = "3",
             ["min.insync.replicas"] = "2",
+            ["barnabas.disk.reserve.max.bytes"] = "1048576",
             ["offsets.topic.num.partitions"] = "3",
             ["transaction.state.log.num.partitions"] = "3",
             ["share.coordinator.state.topic.num.partitions"] = "3",

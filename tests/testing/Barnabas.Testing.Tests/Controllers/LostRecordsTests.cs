@@ -107,14 +107,16 @@ public sealed class LostRecordsTests
     {
         var cluster = LoseTailOfLastLeader();
         cluster.Start(1, 3);
+        cluster.RunFor(TimeSpan.FromSeconds(290));
+        Assert.False(cluster.Partition.HasLeader);
         cluster.RunUntil(() => cluster.Partition is { Leader: 3, Isr.Length: 2 }, TimeSpan.FromSeconds(12));
         Assert.Equal(7, cluster.EndOffset(1));
     }
 
     [Fact]
-    public void The_last_known_leader_is_elected_if_no_other_broker_restarts()
+    public void The_last_known_leader_is_elected_after_the_configured_wait_if_no_other_broker_restarts()
     {
-        var cluster = new DedicatedCluster(3).Begin();
+        var cluster = new DedicatedCluster(3, brokerProperties: ("barnabas.election.replica.wait.ms", "10000")).Begin();
         cluster.Produce(5);
         KillInTurn(cluster, 3, 2, 1);
         cluster.Start(1);
@@ -228,7 +230,8 @@ public sealed class LostRecordsTests
         var spare = home == "/a" ? "/b" : "/a";
         cluster.Produce(5);
         RestartWith(spare, leader: -1);
-        RestartWith(spare);
+        cluster.ElectUncleanly();
+        cluster.RunFor(ShortWait);
         cluster.Produce(producedMeanwhile);
         RestartWith(isListedFirst ? $"{home},{spare}" : $"{spare},{home}");
         Assert.Equal(expected, cluster.EndOffset(1));

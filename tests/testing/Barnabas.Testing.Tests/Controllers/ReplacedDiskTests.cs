@@ -129,18 +129,17 @@ public sealed class ReplacedDiskTests
     [InlineData(WithElr, false)]
     [InlineData(WithoutElr, true)]
     [InlineData(WithoutElr, false)]
-    public void A_second_restart_or_an_unclean_election_accepts_the_loss_of_the_only_replica(string release, bool restarts)
+    public void Only_an_unclean_election_accepts_the_loss_of_the_only_replica(string release, bool restarts)
     {
         var cluster = RemoveDirectoryOfOnlyReplica(release, records: 5);
         if (restarts)
         {
             cluster.Stop(1);
             cluster.Start(1);
+            cluster.RunFor(ObservationTime);
+            Assert.False(cluster.Partition.HasLeader);
         }
-        else
-        {
-            cluster.ElectUncleanly();
-        }
+        cluster.ElectUncleanly();
         cluster.RunUntil(() => cluster.Partition.Leader == 1);
         cluster.Produce(1);
         Assert.Equal(1, cluster.EndOffset(1));

@@ -1,6 +1,9 @@
 using Barnabas.Client;
+using Barnabas.Client.Admin;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
+using Barnabas.Coordination.Runtime;
+using Barnabas.Coordination.Transactions;
 using Barnabas.Protocol;
 using Barnabas.Testing.Worlds;
 
@@ -12,6 +15,23 @@ namespace Barnabas.Testing.Tests.Proof;
 internal sealed class TransactionalWriter(Trial trial, string name) : Actor(trial, name)
 {
     private readonly Dictionary<string, (int Records, bool? IsCommitted)> _transactions = [];
+
+    /// <summary>In half of the seeds, the transactional id starts a few transactions before its producer id rolls over.</summary>
+    internal override async Task PrepareAsync(AdminClient admin)
+    {
+        if (Trial.Random.Next(2) == 0)
+            return;
+        var epoch = (short)(short.MaxValue - 2 - Trial.Random.Next(10));
+        _ = (await admin.FenceProducersAsync([Name]))[Name].Value;
+        var coordinatorId = (await admin.DescribeTransactionsAsync([Name]))[Name].Value.CoordinatorId;
+        var coordinator = Trial.Cluster.Nodes.Single(node => node.Id == coordinatorId);
+        await coordinator.Process.RunAsync(() =>
+            coordinator.Node!.Transactions.WriteAsync(Name, shard => new CoordinatorResult<bool>(
+                [TransactionRecords.Of(shard.Transactions[Name] with { ProducerEpoch = epoch }, serverVersion: 0)],
+                true
+            ))
+        );
+    }
 
     internal override void Check(IReadOnlyList<Stored> stored)
     {
@@ -67,6 +87,11 @@ internal sealed class TransactionalWriter(Trial trial, string name) : Actor(tria
             }
             catch (KafkaException e)
             {
+                // A timeout can fence the producer, but no fault of a trial justifies these errors.
+                Trial.Hold(
+                    e.ErrorCode is not (ErrorCode.InvalidProducerIdMapping or ErrorCode.InvalidTxnState) || Trial is not FaultTrial,
+                    $"{Name} failed: {e.Message}"
+                );
                 Trial.World.LogEvent(Name, $"restarts: {e.Message}");
             }
         }

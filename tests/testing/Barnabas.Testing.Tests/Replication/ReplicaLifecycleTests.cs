@@ -56,6 +56,23 @@ public sealed class ReplicaLifecycleTests
     }
 
     [Fact]
+    public void Deleted_records_do_not_reappear_on_a_follower_that_is_killed_and_cannot_fetch_again()
+    {
+        var scenario = new ReplicationScenario(5);
+        scenario.Create("words", [1, 2]);
+        scenario.Produce("words", 10);
+        scenario.Admin(admin => admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Words] = 6 }));
+
+        var (leader, follower) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1]);
+        leader.Kill();
+        follower.Kill();
+        follower.Start();
+        scenario.Await(follower.Started);
+
+        Assert.Equal(6, scenario.Replica(2, "words")!.Log.LogStartOffset);
+    }
+
+    [Fact]
     public void Lowering_the_minimum_ISR_commits_waiting_records()
     {
         var scenario = new ReplicationScenario(3);

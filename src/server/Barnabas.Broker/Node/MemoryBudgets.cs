@@ -1,0 +1,30 @@
+using Barnabas.Configuration.Brokers;
+
+namespace Barnabas.Broker.Node;
+
+/// <summary>
+/// A node's memory budgets, in bytes. The defaults shrink with the available memory, so that some remains for buffer pools and the node's state.
+/// A configured value is used as it is.
+/// </summary>
+/// <param name="AvailableBytes">The limit of the heap.</param>
+internal readonly record struct MemoryBudgets(long AvailableBytes)
+{
+    private const long MiB = 1024 * 1024;
+
+    /// <summary>The budgets for the heap limit of this process: the configured one, or three quarters of a container's limit, or the physical memory.</summary>
+    public static MemoryBudgets OfProcess => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
+    public long TailCache => Math.Min(32 * MiB, AvailableBytes / 16);
+
+    public long FetchResponses => Math.Min(64 * MiB, AvailableBytes / 16);
+
+    public long Requests(BrokerConfig config) =>
+        config.GetLong("queued.max.request.bytes") is var bytes and > 0 ? bytes : Math.Min(512 * MiB, AvailableBytes / 8);
+
+    public long Decompression(BrokerConfig config) => Scaled(config, "barnabas.decompression.max.bytes", AvailableBytes / 3);
+
+    public long Deduplication(BrokerConfig config) => Scaled(config, "log.cleaner.dedupe.buffer.size", AvailableBytes / 8);
+
+    private static long Scaled(BrokerConfig config, string key, long maxDefault) =>
+        config.IsSet(key) ? config.GetLong(key) : Math.Min(config.GetLong(key), maxDefault);
+}

@@ -1,0 +1,69 @@
+using Barnabas.Metadata.Image;
+using Barnabas.Protocol;
+
+namespace Barnabas.Broker.Replication;
+
+/// <summary>The reasons why a local replica must not lead or be in the ISR.</summary>
+[Flags]
+internal enum Ineligibility
+{
+    None = 0,
+
+    /// <summary>The log cannot be opened or served.</summary>
+    Offline = 1,
+
+    /// <summary>This is the partition's only replica, and its records are in a directory that the broker no longer has.</summary>
+    DirectoryMissing = 2,
+
+    /// <summary>The log is empty and may have replaced a log with records. As the leader, it would make the other replicas truncate theirs.</summary>
+    Emptied = 4,
+
+    /// <summary>The partition has no leader candidate, and another replica has a more complete log.</summary>
+    Behind = 8,
+
+    /// <summary>The replica's log directory is full, and another ISR member can take over.</summary>
+    DiskFull = 16,
+
+    /// <summary>The replica leads, but its followers cannot reach it.</summary>
+    Unreachable = 32,
+}
+
+/// <summary>The facts that determine the directory assignment of a local replica (KIP-858).</summary>
+/// <param name="Directory">The directory of the log, or null if the log is not open.</param>
+/// <param name="Reasons">The reasons why the replica is not eligible.</param>
+/// <param name="Destination">The destination of a move whose copy has caught up, or null.</param>
+internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reasons = Ineligibility.None, Uuid? Destination = null)
+{
+    public bool Has(Ineligibility reasons) => (Reasons & reasons) != 0;
+
+    public ReplicaState With(Ineligibility reasons, bool apply) => this with { Reasons = apply ? Reasons | reasons : Reasons & ~reasons };
+
+    /// <summary>Returns the state without the reasons that the partition's latest metadata ends.</summary>
+    public ReplicaState After(PartitionRegistration registration, int localId)
+    {
+        var ended = registration.Leader == localId ? Ineligibility.None : Ineligibility.Unreachable;
+        // With a leader, the replica can catch up, or an unclean election has accepted the loss.
+        if (registration.HasLeader)
+            ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied;
+        if (!registration.HasNoLeaderCandidate)
+            ended |= Ineligibility.Behind;
+        return With(ended, false);
+    }
+
+    /// <summary>Returns the state after a move has completed or failed, with the log in the given directory.</summary>
+    public ReplicaState InDirectory(Uuid directory) => new(directory, directory == Directory ? Reasons : Reasons & ~Ineligibility.DiskFull);
+
+    /// <summary>Returns the directory that the metadata should assign to the replica. No controller elects a replica whose directory is not online.</summary>
+    /// <param name="assigned">The directory that the metadata assigns now.</param>
+    /// <param name="isAssignedOnline">Whether that directory is online.</param>
+    public Uuid Assignment(Uuid assigned, bool isAssignedOnline)
+    {
+        // Moving a replica is a way out of a full directory.
+        var reasons = Destination is null ? Reasons : Reasons & ~Ineligibility.DiskFull;
+        if (reasons == Ineligibility.None)
+            return Destination ?? Directory ?? assigned;
+        // The assignment of a failed or missing directory is kept, because it records where the log is.
+        var keepsAssignment = !isAssignedOnline && (reasons & ~(Ineligibility.Offline | Ineligibility.DirectoryMissing)) == 0;
+        return keepsAssignment ? assigned : DirectoryId.Lost;
+    }
+}

@@ -1,0 +1,100 @@
+namespace Barnabas.Storage;
+
+/// <summary>
+/// A file that holds disk space for the metadata and the coordinators, in case other files fill the volume. It is released in parts, so that a process that
+/// keeps writing does not take all of it at once. A reserve that cannot be allocated is not an error. Not thread-safe.
+/// </summary>
+/// <param name="services">The node's storage services.</param>
+/// <param name="directory">The directory of the file.</param>
+/// <param name="maxBytes">The maximum size of all of the node's reserves.</param>
+/// <param name="directoryCount">The number of directories that share that size, because they may be on one volume.</param>
+internal sealed class DiskReserve(LogServices services, string directory, long maxBytes, int directoryCount)
+{
+    public const string FileName = ".reserve";
+
+    private const long MaxMarginBytes = 64 * 1024 * 1024;
+
+    private readonly string _path = Path.Combine(directory, FileName);
+    private bool _hasFailed;
+
+    /// <summary>The size of the file.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>The free space below which a volume is full for clients.</summary>
+    public static long MarginOf(DiskSpace space) => Math.Min(space.TotalBytes / 100, MaxMarginBytes);
+
+    /// <summary>Finds the file of the last run. Releases all of it if the volume is full, because a failed write during startup is fatal.</summary>
+    public void Open() =>
+        Try(() =>
+        {
+            if (!services.Disk.FileExists(_path))
+                return;
+            using (var file = services.Disk.Open(_path, DiskFileMode.OpenExisting))
+                Bytes = file.Length;
+            var space = services.Disk.Space(directory);
+            if (space.UsableBytes < MarginOf(space) || Bytes > TargetOf(space))
+                Shrink(0);
+        });
+
+    /// <summary>Releases part of the reserve if the volume is almost out of space, and allocates it if there is enough.</summary>
+    /// <returns>The space afterwards.</returns>
+    /// <exception cref="IOException">The volume cannot be queried.</exception>
+    public DiskSpace Adjust()
+    {
+        var space = services.Disk.Space(directory);
+        var (margin, target) = (MarginOf(space), TargetOf(space));
+        if (Bytes > 0 && space.UsableBytes < margin / 8)
+            Release();
+        else if (Bytes < target && space.UsableBytes - target >= 2 * margin)
+            Try(() => Allocate(target));
+        else
+            return space;
+        return services.Disk.Space(directory);
+    }
+
+    /// <summary>Releases half of the reserve, or all of it if little is left.</summary>
+    public void Release()
+    {
+        const long minBytes = 128 * 1024;
+        if (Bytes > 0)
+            Try(() => Shrink(Bytes / 2 < minBytes ? 0 : Bytes / 2));
+    }
+
+    private long TargetOf(DiskSpace space) => Math.Min(space.TotalBytes / 100, maxBytes) / directoryCount;
+
+    private void Allocate(long bytes)
+    {
+        if (Bytes > 0)
+            Shrink(0);
+        Bytes = services.Disk.TryAllocate(_path, bytes) ? bytes : 0;
+    }
+
+    private void Shrink(long bytes)
+    {
+        if (bytes == 0)
+        {
+            services.Disk.DeleteFile(_path);
+        }
+        else
+        {
+            using var file = services.Disk.Open(_path, DiskFileMode.OpenOrCreate);
+            file.SetLength(bytes);
+        }
+
+        Bytes = bytes;
+    }
+
+    private void Try(Action change)
+    {
+        try
+        {
+            change();
+        }
+        catch (IOException e)
+        {
+            if (!_hasFailed)
+                StorageLogMessages.ReserveFailed(services.Logger, _path, e.Message);
+            _hasFailed = true;
+        }
+    }
+}
