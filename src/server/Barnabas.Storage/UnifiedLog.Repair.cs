@@ -39,7 +39,7 @@ public sealed partial class UnifiedLog
     {
         try
         {
-            var read = segment.Read(offset, upperOffset, maxBytes, minOneMessage, mayBeInFile);
+            var read = segment.Read(offset, upperOffset, EndOffsetOf(segment), maxBytes, minOneMessage, mayBeInFile);
             if (segment.HasInvalidIndexEntry)
                 BeginRepair(segment);
             return read;
@@ -51,6 +51,14 @@ public sealed partial class UnifiedLog
         }
     }
 
+    // Apache Kafka has left compacted logs whose segments overlap.
+    private long EndOffsetOf(LogSegment segment)
+    {
+        var segments = Segments;
+        var next = IndexOfFloor(segments, segment.BaseOffset) + 1;
+        return next > 0 && next < segments.Length && segments[next - 1] == segment && !Config.Compact ? segments[next].BaseOffset : long.MaxValue;
+    }
+
     private void Repair(LogSegment segment)
     {
         var version = _local.BeginRead();
@@ -59,7 +67,7 @@ public sealed partial class UnifiedLog
         try
         {
             // Batches that are appended meanwhile get no index entries, which only lengthens the search for them.
-            var verified = segment.Verify(0, segment.BaseOffset, Config.IndexIntervalBytes);
+            var verified = segment.Verify(0, segment.BaseOffset, Config.IndexIntervalBytes, EndOffsetOf(segment));
             using var maintenance = Maintenance.Enter();
             lock (_appendLock)
             {

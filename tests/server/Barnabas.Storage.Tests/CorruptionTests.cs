@@ -48,6 +48,40 @@ public sealed class CorruptionTests : IDisposable
         Assert.Equal(extraBytes, SavedBytes());
     }
 
+    /// <summary>The base offset is changed in the first, an inner and the last batch of a closed segment.</summary>
+    [Theory]
+    [InlineData(20)]
+    [InlineData(24)]
+    [InlineData(27)]
+    [InlineData(39)]
+    public void A_batch_with_a_corrupt_base_offset_is_neither_served_nor_skipped(int corrupt)
+    {
+        foreach (var baseOffset in (long[])[corrupt + 1, corrupt - 1, 0, corrupt + (1L << 40), -1])
+        {
+            var bytes = new byte[sizeof(long)];
+            System.Buffers.Binary.BinaryPrimitives.WriteInt64BigEndian(bytes, baseOffset);
+            Disk.Overwrite(PathOf(20), (corrupt - 20) * BatchBytes, bytes);
+            for (var offset = 20; offset < 40; offset++)
+            {
+                var from = offset;
+                if (offset == corrupt)
+                    Assert.Equal(ErrorCode.CorruptMessage, Assert.Throws<KafkaException>(() => Read(from)).ErrorCode);
+                else
+                    Assert.Equal(Range(offset, offset < corrupt ? corrupt : 40), Read(from));
+            }
+        }
+        Assert.Equal(1, Faults.Corruptions);
+
+        List<long> Read(long offset)
+        {
+            using var data = Log().Read(offset, 100 * BatchBytes, FetchIsolation.LogEnd, minOneMessage: true);
+            List<long> offsets = [];
+            foreach (var batch in RecordBatches.Enumerate(data.Records))
+                offsets.Add(batch.BaseOffset);
+            return offsets;
+        }
+    }
+
     [Fact]
     public void Truncated_log_of_the_last_in_sync_replica_stays_offline_until_another_replica_leads()
     {

@@ -24,12 +24,12 @@ internal sealed partial class LogSegment
 
     /// <summary>
     /// Reads whole batches, starting with the one that contains the offset and excluding those that begin at or after <paramref name="upperOffset"/>. Returns
-    /// null if the segment ends before the offset.
+    /// null if the segment ends before the offset. The read ends before a batch with a corrupt base offset; see <see cref="IsInOrder"/> for the end offset.
     /// </summary>
-    public SegmentRead? Read(long offset, long upperOffset, int maxBytes, bool minOneMessage, bool mayBeInFile = false)
+    public SegmentRead? Read(long offset, long upperOffset, long endOffset, int maxBytes, bool minOneMessage, bool mayBeInFile)
     {
         var end = Size;
-        if (FindBatch(offset, end) is not { } found)
+        if (FindBatch(offset, end, endOffset) is not { } found)
             return null;
         if (found.Offset >= upperOffset)
             return new SegmentRead(found.Offset, found.Position, [], 0, 0, offset, false);
@@ -50,7 +50,7 @@ internal sealed partial class LogSegment
             // This check costs a copy, which is not worth it for the batches that this process has just written.
             if (mayBeInFile && isSeek && (IsFullyFlushed || found.Position < _sizeAtOpen))
                 VerifyBatch(found);
-            if (mayBeInFile && ReadFromFile(found, bytesToRead, upperOffset, readAheadEnd) is { } inFile)
+            if (mayBeInFile && ReadFromFile(found, bytesToRead, upperOffset, endOffset, readAheadEnd) is { } inFile)
                 return inFile;
         }
 
@@ -58,7 +58,7 @@ internal sealed partial class LogSegment
         try
         {
             var read = LogFile().Read(buffer.AsSpan(0, bytesToRead), found.Position);
-            var (length, next) = WholeBatches(buffer.AsSpan(0, read), upperOffset);
+            var (length, next) = WholeBatches(buffer.AsSpan(0, read), upperOffset, (this, found.Position, endOffset));
             if (length == 0 || isSeek && !BatchScanner.IsCrcValid(buffer.AsSpan(0, found.Size)))
                 throw NoBatchAt(found.Position);
             _hint = new ReadHint(next, found.Position + length, readAheadEnd);
@@ -111,7 +111,7 @@ internal sealed partial class LogSegment
     }
 
     // Returns null if a zero-copy read is unsupported or would be slower than a copy.
-    private SegmentRead? ReadFromFile(BatchLocation found, int bytesToRead, long upperOffset, int readAheadEnd)
+    private SegmentRead? ReadFromFile(BatchLocation found, int bytesToRead, long upperOffset, long endOffset, int readAheadEnd)
     {
         var file = LogFile();
         if (file.Handle is not { } handle)
@@ -120,6 +120,8 @@ internal sealed partial class LogSegment
         using var scanner = Scan(found.Position, BatchHeader.Size);
         while (scanner.MoveNext() && scanner.NextPosition - found.Position <= bytesToRead && scanner.Header.BaseOffset < upperOffset)
         {
+            if (length > 0 && !IsInOrder(scanner.Header, (int)scanner.NextPosition, next, endOffset))
+                break;
             next = scanner.Header.NextOffset;
             length = (int)(scanner.NextPosition - found.Position);
             if (++batches >= BatchSampleCount && length / batches < MinAverageBatchBytes)
@@ -133,10 +135,25 @@ internal sealed partial class LogSegment
     }
 
     /// <summary>Finds the first batch whose last offset is at or above the given offset.</summary>
-    public BatchLocation? FindBatch(long offset, int end)
+    /// <param name="offset">The offset.</param>
+    /// <param name="end">The position at which the search ends.</param>
+    /// <param name="endOffset">The end offset for <see cref="IsInOrder"/>, or null to trust the base offsets.</param>
+    /// <exception cref="InvalidDataException">The batch with that offset is corrupt.</exception>
+    public BatchLocation? FindBatch(long offset, int end, long? endOffset = null)
     {
         var hint = _hint;
-        var position = hint is not null && hint.Offset == offset && hint.Position < end ? hint.Position : PositionOf(offset);
+        if (hint is not null && hint.Offset == offset && hint.Position < end)
+            return FindBatch(offset, end, endOffset, hint.Position, expectedOffset: offset);
+        var entry = EntryOf(offset);
+        // If the indexed batch does not confirm its entry, the batches before it show where it starts.
+        if (endOffset is not null && entry.Position > 0 && !entry.IsConfirmed)
+            entry = EntryOf(entry.Offset - 1);
+        return FindBatch(offset, end, endOffset, entry.Position, expectedOffset: entry.Position == 0 ? BaseOffset : null);
+    }
+
+    private BatchLocation? FindBatch(long offset, int end, long? endOffset, int position, long? expectedOffset)
+    {
+        int? corruptPosition = null;
         var probe = ByteArrayPool.Instance.Rent(ProbeBytes);
         try
         {
@@ -156,12 +173,18 @@ internal sealed partial class LogSegment
                 var size = header.SizeInBytes;
                 if (!header.IsWellFormed(end - position))
                     throw NoBatchAt(position);
-                if (header.LastOffset >= offset)
+                if (endOffset is { } bound && expectedOffset is { } expected && !IsInOrder(header, position + size, expected, bound))
+                    corruptPosition ??= position;
+                else if (corruptPosition is { } corrupt && offset < header.BaseOffset)
+                    throw NoBatchAt(corrupt);
+                else if (header.LastOffset >= offset)
                     return new BatchLocation(header.BaseOffset, header.LastOffset, position, size, header.MaxTimestamp, header.PartitionLeaderEpoch);
+                else
+                    (corruptPosition, expectedOffset) = (null, header.NextOffset);
                 position += size;
             }
 
-            return null;
+            return corruptPosition is { } last ? throw NoBatchAt(last) : null;
         }
         finally
         {
@@ -201,8 +224,13 @@ internal sealed partial class LogSegment
 
     /// <summary>
     /// Returns the total size of the leading complete batches whose base offset is below the upper offset, and the offset that follows those batches.
+    /// If the bytes were read from a file, the batches also end before one that is out of order.
     /// </summary>
-    internal static (int Length, long NextOffset) WholeBatches(ReadOnlySpan<byte> bytes, long upperOffset)
+    internal static (int Length, long NextOffset) WholeBatches(
+        ReadOnlySpan<byte> bytes,
+        long upperOffset,
+        (LogSegment Segment, int Position, long EndOffset)? source = null
+    )
     {
         var at = 0;
         long next = -1;
@@ -211,6 +239,13 @@ internal sealed partial class LogSegment
             var header = new BatchHeader(bytes[at..]);
             var size = header.SizeInBytes;
             if (!header.IsWellFormed(bytes.Length - at) || header.BaseOffset >= upperOffset)
+                break;
+            if (
+                at > 0
+                && header.BaseOffset != next
+                && source is var (segment, position, endOffset)
+                && !segment.IsInOrder(header, position + at + size, next, endOffset, bytes[(at + size)..])
+            )
                 break;
             next = header.NextOffset;
             at += size;

@@ -24,12 +24,36 @@ internal sealed partial class LogSegment
     /// <summary>
     /// Uses the offset index to find the file position from which to scan for an offset. Returns 0, the start of the segment, if the index entry is invalid.
     /// </summary>
-    public int PositionOf(long offset)
+    public int PositionOf(long offset) => EntryOf(offset).Position;
+
+    /// <summary>
+    /// Checks a base offset, which the checksum does not cover. A batch may leave a gap, as after compaction, but it must not start before its predecessor ends
+    /// or cover offsets that follow it.
+    /// </summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="nextPosition">The position after the batch.</param>
+    /// <param name="expectedOffset">The offset after the previous batch.</param>
+    /// <param name="endOffset">The offset at which the segment must end at the latest.</param>
+    /// <param name="following">Any bytes at <paramref name="nextPosition"/> that have been read already.</param>
+    private bool IsInOrder(BatchHeader batch, int nextPosition, long expectedOffset, long endOffset, ReadOnlySpan<byte> following = default)
+    {
+        if (batch.BaseOffset <= expectedOffset)
+            return batch.BaseOffset == expectedOffset;
+        Span<byte> read = stackalloc byte[BatchHeader.Size];
+        if (following.Length < BatchHeader.Size && !TryReadHeader(nextPosition, read))
+            return batch.LastOffset < endOffset;
+        var next = new BatchHeader(following.Length < BatchHeader.Size ? read : following);
+        // If the next batch leaves no offsets for this one, the next batch is the corrupt one.
+        return next.BaseOffset > batch.LastOffset || next.BaseOffset <= expectedOffset + batch.LastOffsetDelta || !next.IsWellFormed(Size - nextPosition);
+    }
+
+    /// <returns>The index entry, and whether its batch starts or ends at its offset.</returns>
+    private (long Offset, int Position, bool IsConfirmed) EntryOf(long offset)
     {
         try
         {
-            if (Offsets.Lookup(offset) is var entry && IsValid(entry))
-                return entry.Position;
+            if (Offsets.Lookup(offset) is var entry && IsValid(entry, out var isConfirmed))
+                return (entry.Offset, entry.Position, isConfirmed);
         }
         catch (Exception e) when (e is CorruptIndexException or FileNotFoundException)
         {
@@ -37,7 +61,7 @@ internal sealed partial class LogSegment
         }
 
         HasInvalidIndexEntry = true;
-        return 0;
+        return (BaseOffset, 0, false);
     }
 
     /// <summary>Whether the batch at the offset of a time index entry has the entry's timestamp.</summary>
@@ -57,7 +81,7 @@ internal sealed partial class LogSegment
     {
         try
         {
-            return Enumerable.Range(0, Offsets.Count).All(i => IsValid(Offsets.Entry(i)));
+            return Enumerable.Range(0, Offsets.Count).All(i => IsValid(Offsets.Entry(i), out _));
         }
         catch (Exception e) when (e is CorruptIndexException or FileNotFoundException)
         {
@@ -104,7 +128,7 @@ internal sealed partial class LogSegment
     public OffsetAndEpoch? FindLastValidBatch(int position, long minOffset) => Verify(position, minOffset, int.MaxValue).LastValid;
 
     /// <summary>Reads all batches from a position, continuing after damaged ones, and computes their offset index.</summary>
-    public SegmentVerification Verify(int start, long minOffset, int indexIntervalBytes)
+    public SegmentVerification Verify(int start, long minOffset, int indexIntervalBytes, long endOffset = long.MaxValue)
     {
         List<OffsetPosition> index = [];
         OffsetPosition? firstDamage = null;
@@ -113,7 +137,7 @@ internal sealed partial class LogSegment
         for (int? position = start; position is { } valid; )
         {
             using var scanner = new BatchScanner(LogFile(), valid, size);
-            while (scanner.MoveNext() && scanner.Header.BaseOffset >= next && scanner.IsCrcValid())
+            while (scanner.MoveNext() && IsInOrder(scanner.Header, (int)scanner.NextPosition, next, endOffset) && scanner.IsCrcValid())
             {
                 var header = scanner.Header;
                 // A read of the first batch after the damage must not have to cross it.
@@ -134,16 +158,17 @@ internal sealed partial class LogSegment
     }
 
     // Older versions of Apache Kafka index the last offset of a whole fetch at the position of its first batch.
-    private bool IsValid(OffsetPosition entry)
+    private bool IsValid(OffsetPosition entry, out bool isConfirmed)
     {
+        isConfirmed = false;
         if (entry.Position == 0)
             return true;
         Span<byte> bytes = stackalloc byte[BatchHeader.Size];
         var header = new BatchHeader(bytes);
-        return TryReadHeader(entry.Position, bytes)
-            && header.IsWellFormed(Size - entry.Position)
-            && header.BaseOffset >= BaseOffset
-            && header.BaseOffset <= entry.Offset;
+        if (!TryReadHeader(entry.Position, bytes) || !header.IsWellFormed(Size - entry.Position))
+            return false;
+        isConfirmed = header.LastOffset == entry.Offset || header.BaseOffset == entry.Offset;
+        return header.BaseOffset >= BaseOffset && header.BaseOffset <= entry.Offset;
     }
 }
 
