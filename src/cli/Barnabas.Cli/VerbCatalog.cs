@@ -183,7 +183,13 @@ internal static class VerbCatalog
         ),
         new("metadata-quorum", "kafka-metadata-quorum", "shows the metadata quorum", () => new MetadataQuorumVerb(), BrokerPrecedesSubcommand: true),
         new("metadata-shell", "kafka-metadata-shell", "inspects metadata snapshots and the metadata log", () => new MetadataShellVerb()),
-        new("storage", "kafka-storage", "formats and inspects log directories", () => new StorageVerb()),
+        new(
+            "storage",
+            "kafka-storage",
+            "formats and inspects log directories",
+            () => new StorageVerb(),
+            Extras: [new("rebuild-quorum", null, "Make a surviving controller the only voter.", () => new RebuildQuorumVerb())]
+        ),
         new("server-stop", "kafka-server-stop", "stops this installation's nodes", () => new ServerStopVerb()),
         new("zookeeper-server-start", "zookeeper-server-start", "runs a controller in place of ZooKeeper", () => new ZooKeeperVerb(isStart: true)),
         new("zookeeper-server-stop", "zookeeper-server-stop", "stops the controller started by zookeeper-server-start", () =>

@@ -51,7 +51,7 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
         _invoker = new LoopInvoker(options.NodeId, _loop, logger);
         _node = new RaftNode(new ReplicaKey(options.NodeId, options.DirectoryId));
         _status = new QuorumStatus(options.NodeId, _clock);
-        _storage = new ReplicaStorage(options, log, disk, decompression);
+        _storage = new ReplicaStorage(options.LogDirectory, options.StaticVoters, log, disk, decompression);
         _stateStore = new QuorumStateStore(options, disk, _storage.VoterHistory, logger);
         Metrics = new RaftMetrics(_node, _storage, _stateStore, time);
         _recovery = new ReplicaRecovery(options, _node, _storage, disk, logger);

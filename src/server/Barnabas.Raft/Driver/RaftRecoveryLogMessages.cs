@@ -29,7 +29,8 @@ internal static partial class RaftRecoveryLogMessages
         3575,
         LogLevel.Warning,
         "The controller at the address of voter {NodeId} no longer has the metadata directory {DirectoryId}, so it cannot vote. If its disk is not "
-            + "mounted, mount it and restart that node. The quorum has no leader until a majority of the voters run with their directories."
+            + "mounted, mount it and restart that node. The quorum has no leader until a majority of the voters run with their directories. "
+            + "If that majority is permanently lost, see docs/recovery.md#rebuilding-the-quorum."
     )]
     internal static partial void VoterDirectoryLost(ILogger logger, int nodeId, Protocol.Uuid directoryId);
 }

@@ -32,14 +32,6 @@ internal sealed class ReplicaRecovery(RaftOptions options, RaftNode node, Replic
             RaftDriverLogMessages.LogBehindSnapshot(logger, ahead, storage.Log.EndOffset);
             storage.Log.TruncateFullyAndStartAt(ahead.Offset);
         }
-        if (snapshot is { Id: var id })
-        {
-            var offset = id == OffsetAndEpoch.Bootstrap ? VoterSetHistory.BootstrapOffset : id.Offset - 1;
-            if (snapshot.KRaftVersion > 0)
-                storage.VoterHistory.AddVersion(offset, snapshot.KRaftVersion);
-            if (snapshot.Voters is { } voters)
-                storage.VoterHistory.AddVoters(offset, voters);
-        }
         if (storage.Log.StartOffset > (latest?.Offset ?? 0))
         {
             throw new InvalidDataException(
@@ -47,7 +39,7 @@ internal sealed class ReplicaRecovery(RaftOptions options, RaftNode node, Replic
                     + "Restore the newest .checkpoint file from a backup or from another node."
             );
         }
-        storage.ReadControlRecords(Math.Max(storage.Log.StartOffset, latest?.Offset ?? 0));
+        storage.LoadVoters(snapshot);
 
         RaftDriverLogMessages.Opened(
             logger,

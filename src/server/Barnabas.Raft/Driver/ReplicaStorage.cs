@@ -11,13 +11,13 @@ namespace Barnabas.Raft.Driver;
 /// The metadata log, its snapshots and the voter sets that they contain. The log belongs to the Raft thread; the snapshots and the voter history are
 /// thread-safe.
 /// </summary>
-internal sealed class ReplicaStorage(RaftOptions options, IRaftLog log, IDisk disk, BufferPool decompression)
+internal sealed class ReplicaStorage(string directory, VoterSet staticVoters, IRaftLog log, IDisk disk, BufferPool decompression)
 {
     internal IRaftLog Log { get; } = log;
 
-    internal SnapshotStore Snapshots { get; } = new(disk, options.LogDirectory, decompression);
+    internal SnapshotStore Snapshots { get; } = new(disk, directory, decompression);
 
-    internal VoterSetHistory VoterHistory { get; } = new(options.StaticVoters);
+    internal VoterSetHistory VoterHistory { get; } = new(staticVoters);
 
     internal BufferPool Decompression { get; } = decompression;
 
@@ -30,6 +30,20 @@ internal sealed class ReplicaStorage(RaftOptions options, IRaftLog log, IDisk di
         Log.EndOffsetFor(diverging.Epoch) is not { } own ? Log.StartOffset
         : own.Epoch == diverging.Epoch ? Math.Min(own.Offset, diverging.Offset)
         : own.Offset;
+
+    /// <summary>Reads the voter history from the latest snapshot, if any, and from the log after it.</summary>
+    internal void LoadVoters(SnapshotReader? snapshot)
+    {
+        if (snapshot is { Id: var id })
+        {
+            var offset = id == OffsetAndEpoch.Bootstrap ? VoterSetHistory.BootstrapOffset : id.Offset - 1;
+            if (snapshot.KRaftVersion > 0)
+                VoterHistory.AddVersion(offset, snapshot.KRaftVersion);
+            if (snapshot.Voters is { } voters)
+                VoterHistory.AddVoters(offset, voters);
+        }
+        ReadControlRecords(Math.Max(Log.StartOffset, snapshot?.Id.Offset ?? 0));
+    }
 
     /// <summary>Applies the log's control records to the voter history, starting at an offset.</summary>
     internal void ReadControlRecords(long from)

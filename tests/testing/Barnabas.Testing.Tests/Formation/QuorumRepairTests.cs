@@ -1,4 +1,5 @@
 using Barnabas.Client.Admin;
+using Barnabas.Raft;
 using Barnabas.Storage;
 using static Barnabas.Testing.Tests.Formation.FormationWorld;
 
@@ -67,6 +68,30 @@ public sealed class QuorumRepairTests
         _world.Advance(20);
 
         Assert.Equal(2, _world.CountLogged("no longer has the metadata directory"));
+    }
+
+    [Fact]
+    public void A_quorum_is_rebuilt_from_its_surviving_voter_and_grows_again()
+    {
+        var (a, b, c) = Grow();
+        _world.Administer(a, admin => admin.CreateTopicsAsync([new NewTopic { Name = "orders" }]));
+        _world.Advance(2);
+        var rebuilder = new QuorumRebuilder(a.Disk, "/data", 1, a.Process.Time, new Random(1));
+        Assert.Throws<LogDirectoryInUseException>(rebuilder.Rebuild);
+        a.Kill();
+        b.ReplaceDataDisk();
+        c.ReplaceDataDisk();
+        var before = a.Disk.ReadAllBytes(MetadataSegment);
+
+        Assert.Equal([1, 2, 3], rebuilder.Inspect().Voters.Voters.Keys);
+        Assert.Equal(before, a.Disk.ReadAllBytes(MetadataSegment));
+        var backup = rebuilder.Rebuild();
+        Assert.Equal(before, a.Disk.ReadAllBytes(Path.Combine(backup, Path.GetFileName(MetadataSegment))));
+        Assert.Contains("already the only voter", Assert.Throws<InvalidDataException>(rebuilder.Rebuild).Message, StringComparison.Ordinal);
+
+        _world.Serve(a, b, c);
+        _world.Until(() => b.IsVoter && c.IsVoter);
+        Assert.NotNull(c.Image.Topics.Find("orders"));
     }
 
     /// <summary>The new log is shorter than the broker's in one case and longer in the other.</summary>
