@@ -3,7 +3,6 @@ using Barnabas.Raft.Driver;
 using Barnabas.Raft.Log;
 using Barnabas.Raft.Quorum;
 using Barnabas.Storage;
-using Barnabas.Storage.Disks;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Raft;
@@ -30,7 +29,7 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
 
     private string LogPath => Path.Combine(metadataLogDir, LogFileNames.PartitionDirectory(MetadataPartition));
 
-    /// <summary>Reads the log without changing any file.</summary>
+    /// <summary>Reads the log without changing it.</summary>
     /// <exception cref="LogDirectoryInUseException">The node is running.</exception>
     /// <exception cref="IOException">The log is missing or unreadable.</exception>
     /// <exception cref="InvalidDataException">The log is corrupt.</exception>
@@ -52,14 +51,13 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
         var directoryId = MetaProperties.Read(disk, metadataLogDir)?.DirectoryId ?? throw new InvalidDataException($"{metadataLogDir} has no directory ID.");
         var statePath = Path.Combine(LogPath, ElectionState.FileName);
         var lastElection = disk.FileExists(statePath) ? ElectionState.FromJson(disk.ReadAllBytes(statePath)).Epoch : 0;
-        var backup = Path.Combine(metadataLogDir, LogFileNames.StrayDirectory(MetadataPartition, random.GetHexString(32, lowercase: true)));
-        CopyLog(disk, backup);
+        var backup = CopyLog();
 
         var epoch = Math.Max(survivor.End.Epoch, lastElection) + EpochMargin;
         var voters = VoterSet.Of(survivor.Voters.Voters[nodeId] with { Key = new ReplicaKey(nodeId, directoryId) });
         // The election state comes first, because its epoch must never be below the log's.
         disk.WriteAtomically(statePath, new ElectionState(epoch, null, null).ToJson(kraftVersion: 1, voters));
-        return WithLog(disk, log =>
+        return WithLog(LogPath, log =>
         {
             log.Append(
                 RaftBatch.Control(
@@ -78,15 +76,21 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
     // Opening a log recovers it, which can change its files.
     private QuorumSurvivor InspectCopy()
     {
-        var memory = new MemoryDisk(time);
-        CopyLog(memory, LogPath);
-        return WithLog(memory, log =>
+        var copy = CopyLog();
+        try
         {
-            var storage = new ReplicaStorage(LogPath, VoterSet.Empty, log, memory, BufferPool.Shared);
-            storage.Snapshots.Load();
-            storage.LoadVoters(storage.Snapshots.Latest is { } latest ? storage.Snapshots.Read(latest) : null);
-            return new QuorumSurvivor(storage.LogEnd, storage.VoterHistory.Latest, FindObstacle(storage));
-        });
+            return WithLog(copy, log =>
+            {
+                var storage = new ReplicaStorage(copy, VoterSet.Empty, log, disk, BufferPool.Shared);
+                storage.Snapshots.Load();
+                storage.LoadVoters(storage.Snapshots.Latest is { } latest ? storage.Snapshots.Read(latest) : null);
+                return new QuorumSurvivor(storage.LogEnd, storage.VoterHistory.Latest, FindObstacle(storage));
+            });
+        }
+        finally
+        {
+            disk.DeleteDirectory(copy);
+        }
     }
 
     private string? FindObstacle(ReplicaStorage storage) =>
@@ -98,12 +102,12 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
             ? $"The metadata log in {LogPath} lacks committed records. Use the log of another node."
         : null;
 
-    private T WithLog<T>(IDisk of, Func<IRaftLog, T> work)
+    private T WithLog<T>(string path, Func<IRaftLog, T> work)
     {
         using var workers = new StorageWorkers(time, NullLogger.Instance, threads: 0);
         var services = new LogServices
         {
-            Disk = of,
+            Disk = disk,
             Time = time,
             Random = random,
             Logger = NullLogger.Instance,
@@ -112,26 +116,29 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
         using var log = UnifiedRaftLog.Open(
             services,
             new LogDirectoryState(metadataLogDir, NullLogger.Instance),
-            LogPath,
+            path,
             new MetadataLogConfig(),
             hasPeers: true
         );
         return work(log);
     }
 
-    private void CopyLog(IDisk target, string targetPath)
+    /// <returns>A new stray directory, which Barnabas and Apache Kafka ignore.</returns>
+    private string CopyLog()
     {
+        var targetPath = Path.Combine(metadataLogDir, LogFileNames.StrayDirectory(MetadataPartition, random.GetHexString(32, lowercase: true)));
         var files = disk.List(LogPath).Where(entry => !entry.IsDirectory).ToList();
-        target.CreateDurableDirectory(targetPath);
+        disk.CreateDurableDirectory(targetPath);
         var buffer = new byte[CopyBytes];
         foreach (var file in files)
         {
             using var from = disk.Open(Path.Combine(LogPath, file.Name), DiskFileMode.OpenExisting);
-            using var to = target.Open(Path.Combine(targetPath, file.Name), DiskFileMode.CreateOrTruncate);
+            using var to = disk.Open(Path.Combine(targetPath, file.Name), DiskFileMode.CreateOrTruncate);
             for (var position = 0L; from.Read(buffer, position) is > 0 and var read; position += read)
                 to.Write(buffer.AsSpan(0, read), position);
             to.Flush();
         }
-        target.FlushDirectory(targetPath);
+        disk.FlushDirectory(targetPath);
+        return targetPath;
     }
 }

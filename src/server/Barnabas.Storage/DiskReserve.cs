@@ -37,15 +37,16 @@ internal sealed class DiskReserve(LogServices services, string directory, long m
         });
 
     /// <summary>Releases part of the reserve if the volume is almost out of space, and allocates it if there is enough.</summary>
+    /// <param name="mayAllocate">False if a quota may be exhausted although the volume has space.</param>
     /// <returns>The space afterwards.</returns>
     /// <exception cref="IOException">The volume cannot be queried.</exception>
-    public DiskSpace Adjust()
+    public DiskSpace Adjust(bool mayAllocate = true)
     {
         var space = services.Disk.Space(directory);
         var (margin, target) = (MarginOf(space), TargetOf(space));
         if (Bytes > 0 && space.UsableBytes < margin / 8)
             Release();
-        else if (Bytes < target && space.UsableBytes - target >= 2 * margin)
+        else if (mayAllocate && Bytes < target && space.UsableBytes - target >= 2 * margin)
             Try(() => Allocate(target));
         else
             return space;

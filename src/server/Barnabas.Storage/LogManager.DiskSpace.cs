@@ -78,7 +78,7 @@ public sealed partial class LogManager
             state.Deletions.RunAll();
         }
 
-        var space = reserve.Adjust();
+        var space = reserve.Adjust(mayAllocate: !state.IsFull);
         var (usable, margin) = (space.UsableBytes, DiskReserve.MarginOf(space));
         // Assume that as many bytes arrive before the next check as arrived since the last one.
         var appended = state.BytesAppended;

@@ -51,12 +51,11 @@ public sealed partial class UnifiedLog
         }
     }
 
-    // Apache Kafka has left compacted logs whose segments overlap.
     private long EndOffsetOf(LogSegment segment)
     {
         var segments = Segments;
         var next = IndexOfFloor(segments, segment.BaseOffset) + 1;
-        return next > 0 && next < segments.Length && segments[next - 1] == segment && !Config.Compact ? segments[next].BaseOffset : long.MaxValue;
+        return next > 0 && next < segments.Length && segments[next - 1] == segment ? segments[next].BaseOffset : long.MaxValue;
     }
 
     private void Repair(LogSegment segment)

@@ -140,6 +140,21 @@ public sealed class BrokerConfigTests
     public void Conflicting_values_are_rejected_with_Kafka_messages(string line, string text) =>
         Assert.Equal(text, Assert.Throws<ConfigException>(() => Create(line)).Message);
 
+    [Theory]
+    [InlineData("CONTROLLER://:9093", "", "first:19093")]
+    [InlineData("CONTROLLER://0.0.0.0:9093", "", "first:19093")]
+    [InlineData("CONTROLLER://bound:9093", "", "bound:9093")]
+    [InlineData("CONTROLLER://:9093", "advertised.listeners=CONTROLLER://named:9093", "named:9093")]
+    public void A_controller_on_all_interfaces_advertises_its_voter_address(string listeners, string line, string expected)
+    {
+        var config = BrokerConfig.Create(
+            PropertiesFile.Parse(
+                $"process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\ncontroller.quorum.voters=2@second:9093,1@first:19093\nlisteners={listeners}\n{line}"
+            )
+        );
+        Assert.Equal(expected, $"{config.AdvertisedControllerListeners[0].Host}:{config.AdvertisedControllerListeners[0].Port}");
+    }
+
     [Fact]
     public void A_combined_node_has_broker_and_controller_endpoints()
     {

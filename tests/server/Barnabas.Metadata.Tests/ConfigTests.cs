@@ -1,5 +1,6 @@
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Metadata.Tests;
 
@@ -19,6 +20,27 @@ public sealed class ConfigTests
         Assert.Equal("7", harness.Image.Configs.ConfigsOf(topic)["retention.ms"]);
         Assert.Equal(ErrorCode.None, harness.Alter(topic, ("retention.ms", Delete, null)).ErrorCode);
         Assert.Equal(["segment.bytes"], harness.Image.Configs.ConfigsOf(topic).Keys);
+    }
+
+    [Fact]
+    public void A_stored_key_that_Kafka_has_removed_does_not_block_other_changes()
+    {
+        var harness = WithTopic();
+        var topic = ConfigResource.ForTopic("t");
+        var removed = new ConfigRecord
+        {
+            ResourceType = (sbyte)topic.Type,
+            ResourceName = "t",
+            Name = "message.format.version",
+            Value = "2.8",
+        };
+        harness.Raft.ScheduleAppend(1, [MetadataRecordSerde.Serialize(new VersionedRecord(removed, 0))]);
+        harness.Raft.LeadAgain();
+        harness.Advance(TimeSpan.Zero);
+
+        Assert.Equal(ErrorCode.None, harness.Alter(topic, ("retention.ms", Set, "7")).ErrorCode);
+        Assert.Equal(["message.format.version", "retention.ms"], harness.Image.Configs.ConfigsOf(topic).Keys.Order());
+        Assert.Equal(ErrorCode.InvalidConfig, harness.Alter(topic, ("message.format.version", Set, "3.0")).ErrorCode);
     }
 
     [Fact]

@@ -58,6 +58,37 @@ public sealed class ImageTests
     }
 
     [Fact]
+    public void ClearElrRecord_bumps_the_epoch_of_each_partition_that_it_changes()
+    {
+        var (delta, id) = (new MetadataDelta(MetadataImage.Empty), new Uuid(1, 1));
+        delta.Replay(new TopicRecord { Name = "t", TopicId = id }, 0);
+        for (var index = 0; index < 2; index++)
+            delta.Replay(
+                new PartitionRecord
+                {
+                    TopicId = id,
+                    PartitionId = index,
+                    Replicas = [1, 2],
+                    Isr = [1],
+                    PartitionEpoch = 5,
+                    EligibleLeaderReplicas = index == 0 ? [2] : [],
+                },
+                0
+            );
+        delta.Replay(new ClearElrRecord { TopicName = "t" }, 0);
+        var topic = delta.Apply(MetadataImage.Empty.Provenance).Topics.Find("t")!;
+        Assert.Equal((0, 6, 5), (topic.Partition(0)!.Elr.Length, topic.Partition(0)!.PartitionEpoch, topic.Partition(1)!.PartitionEpoch));
+    }
+
+    [Fact]
+    public void A_feature_record_for_kraft_version_is_ignored()
+    {
+        var delta = new MetadataDelta(MetadataImage.Empty);
+        delta.Replay(new FeatureLevelRecord { Name = "kraft.version", FeatureLevel = 1 }, 0);
+        Assert.Equal(0, delta.Apply(MetadataImage.Empty.Provenance).Features.Level("kraft.version"));
+    }
+
+    [Fact]
     public void Replay_rejects_inconsistent_and_unknown_records()
     {
         var delta = new MetadataDelta(MetadataImage.Empty);

@@ -52,6 +52,55 @@ public sealed class VoterChangeTests
     }
 
     [Fact]
+    public void AddRaftVoter_rejects_a_second_voter_if_controllers_authenticate_with_SCRAM()
+    {
+        var harness = new ControllerHarness(
+            new()
+            {
+                ["listener.security.protocol.map"] = "PLAINTEXT:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+                ["sasl.mechanism.controller.protocol"] = "SCRAM-SHA-512",
+            }
+        );
+        var response = VoterChanges.Add(Quorum, 1, harness.Options, Request(7), 0, FailOnAppend);
+        Assert.Equal(ErrorCode.InvalidRequest, response.ErrorCode);
+        Assert.Contains("SCRAM-SHA-512", response.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void AddRaftVoter_waits_for_the_commit_only_if_the_request_asks_for_it(bool ackWhenCommitted)
+    {
+        var harness = new ControllerHarness(commitsAtOnce: false);
+        var request = Request(7);
+        request.AckWhenCommitted = ackWhenCommitted;
+        // An uncommitted record precedes the request.
+        _ = harness.Controller.AskAsync(
+            ControllerHarness.Context,
+            new CreateAclsRequest
+            {
+                Creations =
+                [
+                    new()
+                    {
+                        ResourceType = 2,
+                        ResourceName = "t",
+                        ResourcePatternType = 3,
+                        Principal = "User:a",
+                        Host = "*",
+                        Operation = 3,
+                        PermissionType = 3,
+                    },
+                ],
+            },
+            TestContext.Current.CancellationToken
+        );
+        var response = harness.Controller.AskAsync(ControllerHarness.Context, request, CancellationToken.None);
+        harness.Advance(TimeSpan.Zero);
+        Assert.Equal(!ackWhenCommitted, response.IsCompleted);
+    }
+
+    [Fact]
     public void Voter_changes_are_rejected_in_a_static_quorum()
     {
         var added = VoterChanges.Add(Quorum, 0, _harness.Options, Request(7), 0, FailOnAppend);

@@ -46,7 +46,7 @@ public sealed class TransactionVerificationTests : IDisposable
         var late = Verify(epoch: 0);
         End(epoch: 1, transactionVersion: 2);
         Assert.Equal(ErrorCode.InvalidProducerEpoch, AssertRejected(epoch: 0, sequence: 0, Verify(epoch: 0)));
-        Assert.Equal(ErrorCode.InvalidTxnState, AssertRejected(epoch: 0, sequence: 0, late));
+        Assert.Equal(ErrorCode.InvalidProducerEpoch, AssertRejected(epoch: 0, sequence: 0, late));
     }
 
     [Fact]

@@ -38,18 +38,22 @@ internal static class HealthChecks
             .. cluster.HangingTransactions.Select(Describe),
         ];
 
-    private static Finding Describe(HangingTransaction transaction) =>
-        new(
-            Severity.Critical,
-            "hanging-transaction",
-            $"A hanging transaction of producer {transaction.ProducerId}{(transaction.TransactionalId is { } id ? $" (transactional ID {id})" : "")} blocks "
-                + $"read_committed consumers of {transaction.Partition} at offset {transaction.StartOffset}.",
-            $"Run: barnabas transactions abort --topic {transaction.Partition.Topic} --partition {transaction.Partition.Partition} "
-                + $"--start-offset {transaction.StartOffset}"
-        )
-        {
-            Partitions = [transaction.Partition],
-        };
+    private static Finding Describe(HangingTransaction transaction)
+    {
+        var (partition, producerId, offset, id) = transaction;
+        var blocks = $"blocks read_committed consumers of {partition} at offset {offset}";
+        var abort =
+            $"barnabas transactions --bootstrap-server HOST:PORT abort --topic {partition.Topic} --partition {partition.Partition} --start-offset {offset}";
+        Finding finding = id is null
+            ? new(
+                Severity.Info,
+                "unlisted-transaction",
+                $"A transaction of producer {producerId}, which no coordinator lists for this principal, {blocks}.",
+                $"If it is still open after transaction.max.timeout.ms (15 minutes), it hangs. Only then run: {abort}"
+            )
+            : new(Severity.Critical, "hanging-transaction", $"A hanging transaction of {id} (producer {producerId}) {blocks}.", $"Run: {abort}");
+        return finding with { Partitions = [partition] };
+    }
 
     private static IEnumerable<Finding?> CheckNodes(ClusterState cluster)
     {

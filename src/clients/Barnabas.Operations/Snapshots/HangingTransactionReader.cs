@@ -3,11 +3,11 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Operations.Snapshots;
 
-/// <summary>A transaction that is open in a partition although its coordinator will never end it.</summary>
+/// <summary>A transaction that is open in a partition, but not on its coordinator.</summary>
 /// <param name="Partition">The blocked partition.</param>
 /// <param name="ProducerId">The producer.</param>
 /// <param name="StartOffset">The transaction's first offset.</param>
-/// <param name="TransactionalId">The producer's transactional ID, or null if it is unknown.</param>
+/// <param name="TransactionalId">The producer's transactional ID, or null if no coordinator lists it, which ACLs or a failover can also cause.</param>
 internal sealed record HangingTransaction(TopicPartition Partition, long ProducerId, long StartOffset, string? TransactionalId = null);
 
 /// <summary>
@@ -31,7 +31,7 @@ internal sealed class HangingTransactionReader(AdminClient admin, TimeProvider t
             .ToLookup(one => one.ProducerId, one => one.TransactionalId);
         var described = await admin.DescribeTransactionsAsync([.. listed.SelectMany(ids => ids).Distinct()], timeout, stop);
         var stillOpen = await ReadOpenAsync([.. open.Keys.Select(transaction => transaction.Partition).Distinct()], stop);
-        // ACLs can hide a transactional ID, so only the age shows that such a transaction hangs.
+        // ACLs can hide a transactional ID, so such a transaction is suspected only if its records are old.
         var listsAll = cluster.Brokers.Values.All(broker => broker is { IsLive: true, HasAuthorizer: false });
         var expiredBeforeMs = (time.GetUtcNow() - MaxTransactionTimeout).ToUnixTimeMilliseconds();
         return

@@ -78,24 +78,33 @@ public sealed partial class BrokerConfig
             ? Listeners
             : EndpointParser.ParseList(GetList("advertised.listeners"), ListenerSecurityProtocolMap, distinctPorts: false);
         AdvertisedBrokerListeners = advertised.Where(listener => !IsControllerName(listener)).ToList();
+        QuorumVoters = GetList("controller.quorum.voters")
+            .Select(entry => QuorumAddressValidator.Parse("controller.quorum.voters", entry, withId: true))
+            .Select(voter => new QuorumVoter(voter.Id, voter.Host, voter.Port))
+            .ToList();
         AdvertisedControllerListeners = ControllerListenerNames
             .Select(name =>
                 advertised.FirstOrDefault(listener => listener.ListenerName == name)
                 ?? ControllerListeners.FirstOrDefault(listener => listener.ListenerName == name)
             )
             .OfType<Endpoint>()
-            // KAFKA-18281: a wildcard address that is only inherited from listeners advertises the host name.
-            .Select(listener => listener.Host == "0.0.0.0" && Listeners.Any(bound => ReferenceEquals(bound, listener)) ? listener with { Host = "" } : listener)
+            .Select(listener => Listeners.Any(bound => ReferenceEquals(bound, listener)) ? AdvertisedFormOf(listener) : listener)
             .ToList();
         InterBrokerListenerName = ReadInterBrokerListenerName();
-        QuorumVoters = GetList("controller.quorum.voters")
-            .Select(entry => QuorumAddressValidator.Parse("controller.quorum.voters", entry, withId: true))
-            .Select(voter => new QuorumVoter(voter.Id, voter.Host, voter.Port))
-            .ToList();
         QuorumBootstrapServers = GetList("controller.quorum.bootstrap.servers")
             .Select(entry => QuorumAddressValidator.Parse("controller.quorum.bootstrap.servers", entry, withId: false))
             .Select(server => (server.Host, server.Port))
             .ToList();
+    }
+
+    // A controller listener on all interfaces advertises the node's address in controller.quorum.voters (KAFKA-20380), or else the host name (KAFKA-18281).
+    private Endpoint AdvertisedFormOf(Endpoint bound)
+    {
+        if (bound.Host is not ("" or "0.0.0.0"))
+            return bound;
+        var isQuorumListener = bound.ListenerName == ControllerListenerNames[0] && bound.Port != 0;
+        var own = isQuorumListener ? QuorumVoters.Where(voter => voter.Id == NodeId) : [];
+        return own.Select(voter => bound with { Host = voter.Host, Port = voter.Port }).FirstOrDefault(bound with { Host = "" });
     }
 
     private bool IsControllerName(Endpoint endpoint) => ControllerListenerNames.Contains(endpoint.ListenerName);

@@ -97,7 +97,13 @@ internal sealed partial class ProduceApi(
                 else if (await AppendAsync(context, request, image, name, topic.TopicId, data, partition, verified) is { } append)
                     (pending ??= []).Add(append);
                 if (partition.ErrorCode != ErrorCode.None && ErrorCodes.IsRetriable(partition.ErrorCode) && (name is null || TopicNames.IsValid(name)))
-                    rejectedBatches.Add(name, topic.TopicId, data.Index, data.Records.GetValueOrDefault().Span, partition.ErrorCode);
+                    rejectedBatches.Add(
+                        name,
+                        (name is null ? null : image.Topics.Find(name)?.Id) ?? topic.TopicId,
+                        data.Index,
+                        data.Records.GetValueOrDefault().Span,
+                        partition.ErrorCode
+                    );
                 // Errors are counted when the response is written, but acks=0 has no response.
                 if (request.Acks == 0 && partition.ErrorCode != ErrorCode.None)
                     metrics.RecordError(ApiKey.Produce, partition.ErrorCode);

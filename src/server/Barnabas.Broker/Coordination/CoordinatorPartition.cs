@@ -13,14 +13,20 @@ internal sealed class CoordinatorPartition : ICoordinatorPartition
     private readonly Func<int> _minInSyncReplicas;
     private readonly Action<long> _onHighWatermark;
     private readonly Action<Partition> _onCorrupt;
+    private readonly int _leaderEpoch;
 
     public CoordinatorPartition(Partition partition, Func<int> minInSyncReplicas, Action<long> onHighWatermark, Action<Partition> onCorrupt)
     {
         _onCorrupt = onCorrupt;
         _minInSyncReplicas = minInSyncReplicas;
         _partition = partition;
-        _onHighWatermark = onHighWatermark;
-        partition.AddHighWatermarkListener(onHighWatermark);
+        _leaderEpoch = partition.LeaderEpoch;
+        _onHighWatermark = highWatermark =>
+        {
+            if (IsStillLeader)
+                onHighWatermark(highWatermark);
+        };
+        partition.AddHighWatermarkListener(_onHighWatermark);
     }
 
     public int MaxBatchBytes => _partition.Log.Config.MaxMessageBytes;
@@ -31,7 +37,10 @@ internal sealed class CoordinatorPartition : ICoordinatorPartition
 
     public BufferPool Decompression => _partition.Log.Decompression;
 
-    public long HighWatermark => _partition.Log.HighWatermark;
+    public long HighWatermark => _partition.Log.HighWatermark is var highWatermark && IsStillLeader ? highWatermark : -1;
+
+    // A follower's high watermark can cover other records at the offsets of the shard's pending writes (KAFKA-20634).
+    private bool IsStillLeader => _partition.IsLeader && _partition.LeaderEpoch == _leaderEpoch;
 
     CancellationToken ICoordinatorPartition.TimedOut => _partition.Log.LogDirectory.TimedOutToken;
 

@@ -137,6 +137,12 @@ internal sealed class ConfigurationControlManager(ControllerState state)
                     );
                 }
             }
+            // A migrated topic can store a key that Kafka has removed, which must not block other changes (KAFKA-19851).
+            foreach (var key in resource.Type == ConfigResourceType.Topic ? existing.Keys : [])
+            {
+                if (!ConfigDefinitions.Topic.Contains(key) && !changed.Exists(record => record.Name == key))
+                    proposed.Remove(key);
+            }
             Validate(resource, proposed, existing);
             CheckExists(resource);
             foreach (var record in changed)

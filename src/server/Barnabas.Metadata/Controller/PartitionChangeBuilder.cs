@@ -83,6 +83,9 @@ internal sealed class PartitionChangeBuilder(
     /// </summary>
     internal Func<int, bool> LastResort { get; init; } = static _ => false;
 
+    /// <summary>Whether an ElectLeaders request, and not the controller, has started the election.</summary>
+    internal bool IsRequested { get; init; }
+
     /// <summary>Returns whether a broker supports <see cref="LeaderNomination"/>, in which a partition's last known leader chooses the new leader.</summary>
     internal Func<int, bool> Nominates { get; init; } = static _ => false;
 
@@ -234,8 +237,8 @@ internal sealed class PartitionChangeBuilder(
             }
             foreach (var replica in _replicas)
             {
-                // An only replica keeps the ID of its missing directory.
-                if (!(IsLost(replica) || _replicas.Count == 1) || !LastResort(replica))
+                // An only replica keeps the ID of its missing or failed directory, which may return.
+                if (!(IsLost(replica) || (IsRequested && _replicas.Count == 1)) || !LastResort(replica))
                     continue;
                 _lostLeader = replica;
                 return (replica, true);

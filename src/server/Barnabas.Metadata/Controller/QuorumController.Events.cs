@@ -12,20 +12,21 @@ public sealed partial class QuorumController
     private static readonly TimeSpan ElectionBatchPause = TimeSpan.FromMilliseconds(10);
     private long _lastAppend;
 
-    /// <summary>Runs a write operation. The task completes when its records and all earlier records are committed.</summary>
+    /// <summary>Runs a write operation. By default, the task completes when its records and all earlier records are committed.</summary>
     private Task<T> Write<T>(
         ApiKey api,
         ControllerRequestContext context,
         Func<ControllerResult<T>> operation,
         CancellationToken cancellation,
-        Action<T, long>? written = null
+        Action<T, long>? written = null,
+        bool awaitsCommit = true
     )
     {
         var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         var created = _time.GetTimestamp();
         if (
             !_loop.Post(
-                () => Guard(() => Execute(api, context, created, operation, completion, written)),
+                () => Guard(() => Execute(api, context, created, operation, completion, written, awaitsCommit)),
                 e => completion.TrySetException(new KafkaException(ErrorCode.UnknownServerError, e.Message, e))
             )
         )
@@ -41,7 +42,8 @@ public sealed partial class QuorumController
         long created,
         Func<ControllerResult<T>> operation,
         TaskCompletionSource<T> completion,
-        Action<T, long>? written
+        Action<T, long>? written,
+        bool awaitsCommit
     )
     {
         if (_claimedEpoch is null)
@@ -88,6 +90,8 @@ public sealed partial class QuorumController
             throw;
         }
         written?.Invoke(result.Response, _lastWritten);
+        if (!awaitsCommit)
+            completion.TrySetResult(result.Response);
         _deferred.Add(_lastWritten, error =>
         {
             if (error is null)

@@ -46,10 +46,16 @@ public sealed partial class QuorumController
             AssignReplicasToDirsRequest r => Write(() => _replication.AssignReplicasToDirs(r)),
             AllocateProducerIdsRequest r => Write(() => _producerIds.Allocate(r)),
             DescribeQuorumRequest r => Task.FromResult(QuorumDescriber.Describe(_raft.Describe(), r, context.ApiVersion, _options.NodeId)),
-            AddRaftVoterRequest r => Write(() =>
-                ControllerResult.Of(
-                    VoterChanges.Add(DescribeVoters(), _raft.KRaftVersion, _options, r, _time.GetUtcNow().ToUnixTimeMilliseconds(), ReplaceVoters)
-                )
+            // An Apache Kafka controller that adds itself does not fetch while it waits, and the commit may need its fetch (KAFKA-19400).
+            AddRaftVoterRequest r => this.Write(
+                request.ApiKey,
+                context,
+                () =>
+                    ControllerResult.Of(
+                        VoterChanges.Add(DescribeVoters(), _raft.KRaftVersion, _options, r, _time.GetUtcNow().ToUnixTimeMilliseconds(), ReplaceVoters)
+                    ),
+                cancellation,
+                awaitsCommit: r.AckWhenCommitted
             ),
             RemoveRaftVoterRequest r => Write(() => ControllerResult.Of(VoterChanges.Remove(DescribeVoters(), _raft.KRaftVersion, _options, r, ReplaceVoters))),
             UpdateRaftVoterRequest r => Write(() => ControllerResult.Of(VoterUpdates.Update(DescribeVoters(), _raft.KRaftVersion, _options, r, ReplaceVoters))),

@@ -156,7 +156,7 @@ internal sealed partial class ReplicationControlManager
         {
             return new ApiError(ErrorCode.ElectionNotNeeded);
         }
-        if (Change(topic, index, partition, state.IsActive, election, mayElectLostReplica: true).Build() is not { } record)
+        if (Change(topic, index, partition, state.IsActive, election, mayElectLostReplica: true, isRequested: true).Build() is not { } record)
         {
             return new ApiError(election == Election.Preferred ? ErrorCode.PreferredLeaderNotAvailable : ErrorCode.EligibleLeadersNotAvailable);
         }

@@ -37,6 +37,7 @@ internal sealed partial class ReplicationControlManager(
         LeaderRecoveryState? recovery = null,
         IReadOnlyDictionary<int, Uuid>? directories = null,
         bool mayElectLostReplica = false,
+        bool isRequested = false,
         int? nominee = null
     )
     {
@@ -61,6 +62,7 @@ internal sealed partial class ReplicationControlManager(
             RecoveryState = recovery ?? partition.LeaderRecoveryState,
             Directories = directories ?? new Dictionary<int, Uuid>(),
             LastResort = broker => mayElectLostReplica && acceptable(broker),
+            IsRequested = isRequested,
             Nominates = broker => LeaderNomination.IsSupportedBy(state.Image.Cluster.Broker(broker)),
             Nominee = nominee,
         };

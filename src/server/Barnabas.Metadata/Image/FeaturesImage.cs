@@ -68,7 +68,12 @@ public sealed class FeaturesDelta
     /// <summary>The new metadata version, or null when it did not change.</summary>
     public short? MetadataVersion => _changes.TryGetValue(FeaturesImage.MetadataVersionFeature, out var level) ? level : null;
 
-    internal void Replay(FeatureLevelRecord record) => _changes[record.Name] = record.FeatureLevel;
+    internal void Replay(FeatureLevelRecord record)
+    {
+        // Only the Raft layer's control records set this feature, but Apache Kafka has written such records (KAFKA-18979).
+        if (record.Name != "kraft.version")
+            _changes[record.Name] = record.FeatureLevel;
+    }
 
     internal void FinishSnapshot()
     {

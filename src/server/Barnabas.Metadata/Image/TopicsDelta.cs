@@ -63,8 +63,8 @@ public sealed class TopicDelta
                 Leader = partition.Leader,
                 LeaderRecoveryState = partition.LeaderRecoveryState,
                 LeaderEpoch = partition.LeaderEpoch,
-                // A ClearElrRecord does not bump the epochs.
-                PartitionEpoch = partition.PartitionEpoch,
+                // Like any change of the partition. Apache Kafka's nodes must arrive at the same epoch.
+                PartitionEpoch = partition.PartitionEpoch + 1,
             };
         }
     }

@@ -13,8 +13,6 @@ internal sealed partial class ProducerStateManager
     public void Check(BatchHeader batch, long offset, AppendOrigin origin, EndTransactionMarker? marker, in TransactionAppend transaction = default)
     {
         var entry = Find(batch.ProducerId);
-        if (batch.IsTransactional && marker is null && origin is AppendOrigin.Client or AppendOrigin.Coordinator)
-            CheckVerified(batch, transaction.Guard);
         if (marker is { } end)
         {
             CheckMarkerEpoch(entry, batch, offset, origin, transaction.TransactionVersion);
@@ -30,7 +28,10 @@ internal sealed partial class ProducerStateManager
             return;
         }
 
+        // The epoch comes first, because clients recover from its error but not from INVALID_TXN_STATE (KAFKA-19690).
         CheckEpoch(entry, batch.ProducerId, batch.ProducerEpoch, offset, origin);
+        if (batch.IsTransactional && origin is AppendOrigin.Client or AppendOrigin.Coordinator)
+            CheckVerified(batch, transaction.Guard);
         if (origin == AppendOrigin.Client)
         {
             CheckVerifiedSequence(entry, batch, offset);

@@ -15,11 +15,14 @@ internal sealed class RejectedBatches(TimeProvider time)
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
 
+    // Each retry renews an entry. After this time, the batch has probably been accepted elsewhere, and the producer must learn of the gap.
+    private static readonly TimeSpan RetryPeriod = TimeSpan.FromSeconds(30);
+
     private readonly ConcurrentDictionary<Key, Entry> _entries = new();
     private readonly Queue<KeyValuePair<Key, Entry>> _byAge = new();
 
-    /// <param name="topic">The topic name, or null if this broker does not know the topic ID yet.</param>
-    /// <param name="topicId">The topic ID of the request.</param>
+    /// <param name="topic">The topic name, which is used only without a topic ID.</param>
+    /// <param name="topicId">The topic ID, or zero if neither the request nor this broker has it.</param>
     /// <param name="partition">The partition index.</param>
     /// <param name="records">The records, which have not been validated.</param>
     /// <param name="error">The retriable error.</param>
@@ -27,7 +30,7 @@ internal sealed class RejectedBatches(TimeProvider time)
     {
         if (records.Length < BatchHeader.Size || new BatchHeader(records) is not { ProducerId: >= 0 } batch)
             return;
-        var key = new Key(topic, topic is null ? topicId : Uuid.Zero, partition, batch.ProducerId);
+        var key = new Key(topicId == Uuid.Zero ? topic : null, topicId, partition, batch.ProducerId);
         if (ErrorOfEarlierBatch(key, batch) is not null)
             return;
         var entry = new Entry(batch.ProducerEpoch, batch.BaseSequence, error, time.GetTimestamp());
@@ -40,7 +43,7 @@ internal sealed class RejectedBatches(TimeProvider time)
         }
     }
 
-    /// <summary>The error of an earlier batch of the same producer, which has to be retried first; null if there is none.</summary>
+    /// <summary>The error for a batch that would overtake a rejected one of the same producer; null if there is none.</summary>
     public ErrorCode? ErrorOfEarlierBatch(TopicPartition partition, Uuid topicId, BatchHeader batch) =>
         ErrorOfEarlierBatch(new Key(partition.Topic, Uuid.Zero, partition.Partition, batch.ProducerId), batch)
         ?? ErrorOfEarlierBatch(new Key(null, topicId, partition.Partition, batch.ProducerId), batch);
@@ -53,7 +56,9 @@ internal sealed class RejectedBatches(TimeProvider time)
 
     private ErrorCode? ErrorOfEarlierBatch(Key key, BatchHeader batch) =>
         _entries.TryGetValue(key, out var entry) && entry.Epoch == batch.ProducerEpoch && entry.Sequence < batch.BaseSequence && !IsExpired(entry)
-            ? entry.Error
+            ? time.GetElapsedTime(entry.Timestamp) < RetryPeriod
+                ? entry.Error
+                : ErrorCode.OutOfOrderSequenceNumber
             : null;
 
     private void Remove(Key key)

@@ -33,7 +33,7 @@ internal sealed partial class LogSegment
     /// <param name="batch">The batch.</param>
     /// <param name="nextPosition">The position after the batch.</param>
     /// <param name="expectedOffset">The offset after the previous batch.</param>
-    /// <param name="endOffset">The offset at which the segment must end at the latest.</param>
+    /// <param name="endOffset">The next segment's base offset. A last batch that would end exactly there has no gap before it.</param>
     /// <param name="following">Any bytes at <paramref name="nextPosition"/> that have been read already.</param>
     private bool IsInOrder(BatchHeader batch, int nextPosition, long expectedOffset, long endOffset, ReadOnlySpan<byte> following = default)
     {
@@ -41,7 +41,7 @@ internal sealed partial class LogSegment
             return batch.BaseOffset == expectedOffset;
         Span<byte> read = stackalloc byte[BatchHeader.Size];
         if (following.Length < BatchHeader.Size && !TryReadHeader(nextPosition, read))
-            return batch.LastOffset < endOffset;
+            return expectedOffset + batch.LastOffsetDelta + 1 != endOffset;
         var next = new BatchHeader(following.Length < BatchHeader.Size ? read : following);
         // If the next batch leaves no offsets for this one, the next batch is the corrupt one.
         return next.BaseOffset > batch.LastOffset || next.BaseOffset <= expectedOffset + batch.LastOffsetDelta || !next.IsWellFormed(Size - nextPosition);

@@ -27,6 +27,31 @@ public sealed class StorageVerbTests : IDisposable
     }
 
     [Fact]
+    public async Task Rebuild_quorum_makes_the_node_the_only_voter_and_a_dry_run_changes_nothing()
+    {
+        var config = WriteConfig();
+        var voters = "1@localhost:19093:Xeiq4DPPQti1UGyQXGcSJQ,2@second:9093:Yeiq4DPPQti1UGyQXGcSJQ,3@third:9093:Zeiq4DPPQti1UGyQXGcSJQ";
+        Assert.Equal(
+            0,
+            (await VerbRun.RunAsync("kafka-storage", "format", "--initial-controllers", voters, "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", config)).Status
+        );
+        var files = Directory.GetFileSystemEntries(_folder, "*", SearchOption.AllDirectories).Order().ToList();
+
+        var planned = await VerbRun.RunAsync("storage", "rebuild-quorum", "--config", config, "--dry-run");
+        Assert.Equal((0, "The metadata log ends at offset 0 in epoch 0.\nWould change the voters from 1,2,3 to 1.\n"), (planned.Status, planned.Out));
+        Assert.Equal(files, Directory.GetFileSystemEntries(_folder, "*", SearchOption.AllDirectories).Order());
+
+        var changed = await VerbRun.RunAsync("storage", "rebuild-quorum", "--config", config);
+        Assert.EndsWith(
+            $"The previous log is in {Assert.Single(Directory.GetDirectories($"{_folder}/a", "*-stray"))}.\n",
+            changed.Out,
+            StringComparison.Ordinal
+        );
+        var again = await VerbRun.RunAsync("storage", "rebuild-quorum", "--config", config);
+        Assert.Equal((1, "Node 1 is already the only voter.\n"), (again.Status, again.Error));
+    }
+
+    [Fact]
     public async Task A_formatted_directory_is_not_formatted_again()
     {
         var config = WriteConfig();

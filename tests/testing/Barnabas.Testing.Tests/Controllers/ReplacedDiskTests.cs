@@ -1,3 +1,5 @@
+using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
 using Barnabas.Storage.Simulation;
 
@@ -143,6 +145,30 @@ public sealed class ReplacedDiskTests
         cluster.RunUntil(() => cluster.Partition.Leader == 1);
         cluster.Produce(1);
         Assert.Equal(1, cluster.EndOffset(1));
+    }
+
+    [Fact]
+    public void An_automatic_unclean_election_does_not_abandon_the_directory_of_an_only_replica()
+    {
+        var cluster = RemoveDirectoryOfOnlyReplica(WithElr, records: 5);
+        var setting = new IncrementalAlterConfigsRequest.AlterableConfig { Name = "unclean.leader.election.enable", Value = "true" };
+        var response = cluster.Send(
+            new IncrementalAlterConfigsRequest
+            {
+                Resources =
+                [
+                    new()
+                    {
+                        ResourceType = 2,
+                        ResourceName = "orders",
+                        Configs = [setting],
+                    },
+                ],
+            }
+        );
+        Assert.Equal(ErrorCode.None, response.Responses[0].ErrorCode);
+        cluster.RunFor(TimeSpan.FromMinutes(6));
+        Assert.False(cluster.Partition.HasLeader);
     }
 
     [Fact]

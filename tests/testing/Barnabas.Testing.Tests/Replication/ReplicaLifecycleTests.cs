@@ -1,3 +1,4 @@
+using Barnabas.Broker.Coordination;
 using Barnabas.Broker.Replication;
 using Barnabas.Client.Producer;
 using Barnabas.Metadata.Image;
@@ -37,6 +38,24 @@ public sealed class ReplicaLifecycleTests
         Assert.True(leader.UpdateFollowerFetchState(leader.LeaderEpoch, 2, brokerEpoch, 0, 0, 0));
         Assert.False(leader.UpdateFollowerFetchState(leader.LeaderEpoch, 2, brokerEpoch - 1, 0, 0, 0));
         Assert.False(leader.UpdateFollowerFetchState(leader.LeaderEpoch - 1, 2, brokerEpoch, 0, 0, 0));
+    }
+
+    [Fact]
+    public void A_coordinator_does_not_take_the_high_watermark_of_a_follower_as_a_commit()
+    {
+        var scenario = new ReplicationScenario(3);
+        scenario.Create("words", [1, 2]);
+        var commits = new List<long>();
+        using var log = new CoordinatorPartition(scenario.Replica(1, "words")!, () => 1, commits.Add, _ => { });
+        scenario.Produce("words", 1);
+        scenario.Reassign("words", 2, 1);
+        scenario.Admin(admin => admin.ElectLeadersAsync(Client.Admin.ElectionType.Preferred, [Words]));
+
+        scenario.Produce("words", 1);
+        scenario.Await(() => scenario.Replica(1, "words")!.Log.HighWatermark == 2);
+
+        Assert.Equal([1L], commits);
+        Assert.Equal(-1, log.HighWatermark);
     }
 
     [Fact]

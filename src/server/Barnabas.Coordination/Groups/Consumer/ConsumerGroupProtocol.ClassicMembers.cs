@@ -155,7 +155,8 @@ internal sealed partial class ConsumerGroupProtocol
             );
         }
 
-        if (group.Members.Count >= config.MaxSize && !group.Members.ContainsKey(memberId))
+        var isKnown = group.Members.ContainsKey(memberId) || (join.GroupInstanceId is { } instanceId && group.FindStatic(instanceId) is not null);
+        if (group.Members.Count >= config.MaxSize && !isKnown)
             throw new KafkaException(ErrorCode.GroupMaxSizeReached, $"The consumer group has reached its maximum capacity of {config.MaxSize} members.");
         if (!group.SupportsClassicProtocols(join.ProtocolType, [.. join.Protocols.Select(protocol => protocol.Name)]))
             throw new KafkaException(ErrorCode.InconsistentGroupProtocol, $"Member {memberId}'s protocols are not supported.");

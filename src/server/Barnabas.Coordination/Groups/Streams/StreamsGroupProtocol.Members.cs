@@ -26,7 +26,7 @@ internal sealed partial class StreamsGroupProtocol
 
     private StreamsGroupMember FindMember(StreamsGroup group, StreamsGroupHeartbeatRequest heartbeat, MemberTasks? owned)
     {
-        if (heartbeat.MemberEpoch == 0 && group.Members.Count >= config.MaxSize)
+        if (heartbeat.MemberEpoch == 0 && group.Members.Count >= config.MaxSize && !group.Members.ContainsKey(heartbeat.MemberId))
             throw new KafkaException(ErrorCode.GroupMaxSizeReached, $"The streams group has reached its maximum capacity of {config.MaxSize} members.");
         if (group.Members.TryGetValue(heartbeat.MemberId, out var member))
         {

@@ -36,6 +36,23 @@ public sealed class MigrationTests
     }
 
     [Fact]
+    public void A_static_classic_member_of_a_full_consumer_group_can_restart()
+    {
+        var harness = new ShardHarness(
+            ShardHarness.DefaultConfig with
+            {
+                Consumer = new() { AssignmentIntervalMs = 0, MaxSize = 2 },
+            }
+        );
+        harness.Topics.Create("t", 4);
+        new SimulatedConsumer("new", "t").Beat(harness);
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.None, ErrorCode.GroupMaxSizeReached],
+            ((string[])["a", "a", "b"]).Select(instance => harness.Join(instanceId: instance, metadata: Subscription([])).Result().ErrorCode)
+        );
+    }
+
+    [Fact]
     public void An_upgraded_group_survives_a_reload()
     {
         var harness = Harness();

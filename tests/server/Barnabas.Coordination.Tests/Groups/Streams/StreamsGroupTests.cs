@@ -33,6 +33,16 @@ public sealed class StreamsGroupTests
     }
 
     [Fact]
+    public void A_member_of_a_full_group_can_rejoin()
+    {
+        _harness = new(ShardHarness.DefaultConfig with { Streams = ShardHarness.DefaultConfig.Streams with { MaxSize = 1 } });
+        _harness.Topics.Create("in", 4);
+        Start("a");
+        Assert.Equal(ErrorCode.None, Beat("a", 0).Response.ErrorCode);
+        Assert.Equal(ErrorCode.GroupMaxSizeReached, Assert.Throws<KafkaException>(() => Beat("b", 0)).ErrorCode);
+    }
+
+    [Fact]
     public void A_task_is_reassigned_only_after_its_owner_revokes_it()
     {
         Start("a");
