@@ -11,7 +11,8 @@ namespace Barnabas.Client.Metadata;
 // Only one update runs at a time. A caller that arrives during an update waits for the next one, because the running request may not cover its topics.
 public sealed partial class ClusterMetadata
 {
-    private long _lastSuccessTimestamp;
+    // When the first update since the last successful one started.
+    private long? _firstAttemptTimestamp;
     private bool _rebootstrap;
     private volatile bool _rotate;
     private int _rotation;
@@ -129,7 +130,7 @@ public sealed partial class ClusterMetadata
         if (await QueryAsync() is { } apply)
         {
             apply();
-            _lastSuccessTimestamp = _time.GetTimestamp();
+            _firstAttemptTimestamp = null;
             _rebootstrap = false;
             _outage = null;
             ArmAgeTimer();
@@ -196,7 +197,7 @@ public sealed partial class ClusterMetadata
     private List<Node> Candidates()
     {
         var tooOld =
-            _time.GetElapsedTime(_lastSuccessTimestamp) > _options.MetadataRebootstrapTrigger
+            _time.GetElapsedTime(_firstAttemptTimestamp ??= _time.GetTimestamp()) > _options.MetadataRebootstrapTrigger
             && _options.MetadataRecovery == MetadataRecoveryStrategy.Rebootstrap;
         var nodes = _current.Nodes;
         if (nodes.Count == 0 || _rebootstrap || tooOld)
@@ -323,7 +324,7 @@ public sealed partial class ClusterMetadata
         {
             if (_scheduled || _stopped)
                 return;
-            _timer.Change(_options.MetadataMaxAge, Timeout.InfiniteTimeSpan);
+            _timer.Change(_options.MetadataMaxAge > Timeouts.Max ? Timeouts.Max : _options.MetadataMaxAge, Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -44,7 +44,6 @@ public sealed partial class ClusterMetadata
         _logger = logger;
         _backoff = new Backoff(options.RetryBackoff, options.RetryBackoffMax, environment.Random);
         _tracked = new TrackedTopics(_time);
-        _lastSuccessTimestamp = _time.GetTimestamp();
         _timer = _time.CreateTimer(static state => ((ClusterMetadata)state!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -108,6 +107,13 @@ public sealed partial class ClusterMetadata
         return _current.Topics.TryGetValue(topic, out var known) ? ValueTask.FromResult(known) : WaitForTopicAsync(topic, cancellationToken);
     }
 
+    /// <summary>Schedules an update that includes the topic, even if it has expired after metadata.max.idle.ms.</summary>
+    internal void RequestUpdate(string topic)
+    {
+        _tracked.Touch(topic);
+        RequestUpdate();
+    }
+
     /// <summary>Schedules an update without waiting. Calls are coalesced, and updates that change nothing back off exponentially.</summary>
     public void RequestUpdate()
     {
@@ -120,7 +126,7 @@ public sealed partial class ClusterMetadata
         }
     }
 
-    /// <summary>Like <see cref="RequestUpdate"/>, but queries the nodes in turn, because the least loaded node may keep returning stale metadata.</summary>
+    /// <summary>Like <see cref="RequestUpdate()"/>, but queries the nodes in turn, because the least loaded node may keep returning stale metadata.</summary>
     internal void RequestUpdateFromNextNode()
     {
         _rotate = true;

@@ -21,6 +21,9 @@ public enum CoordinatorKind
 // Coordinator discovery. Results are cached until an error invalidates them.
 public sealed partial class ClusterClient
 {
+    // An admin client that monitors a cluster looks up every group that ever exists.
+    private const int MaxCachedCoordinators = 100_000;
+
     private readonly ConcurrentDictionary<(CoordinatorKind Kind, string Key), Node> _coordinators = new();
 
     /// <summary>A ready connection to a coordinator; looked up when not known.</summary>
@@ -93,6 +96,8 @@ public sealed partial class ClusterClient
     private Node CacheCoordinator(CoordinatorKind kind, string key, Node node)
     {
         ClientLogMessages.CoordinatorFound(_logger, kind.ToString(), key, node);
+        if (_coordinators.Count >= MaxCachedCoordinators)
+            _coordinators.Clear();
         return _coordinators[(kind, key)] = node;
     }
 

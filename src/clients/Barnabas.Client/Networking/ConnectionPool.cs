@@ -25,7 +25,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         _connector = new NodeConnector(options, environment, logger);
         if (options.ConnectionsMaxIdle <= TimeSpan.Zero)
             return;
-        var period = options.ConnectionsMaxIdle / 2;
+        var period = Timeouts.Limit(options.ConnectionsMaxIdle / 2);
         _idleTimer = _time.CreateTimer(static state => ((ConnectionPool)state!).CloseIdle(), this, period, period);
     }
 
@@ -82,6 +82,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
             ObjectDisposedException.ThrowIf(_disposed, this);
             if (!_nodes.TryGetValue((node.Id, role), out var pooled))
                 _nodes[(node.Id, role)] = pooled = new PooledNode(
+                    role,
                     new Backoff(_options.ReconnectBackoff, _options.ReconnectBackoffMax, _connector.Random),
                     _time
                 );

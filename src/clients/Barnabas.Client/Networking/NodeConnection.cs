@@ -32,7 +32,7 @@ public sealed class NodeConnection
     /// <summary>Whether the connection is open. The pool replaces closed connections.</summary>
     public bool IsOpen => Requests.IsOpen;
 
-    /// <summary>Whether re-authentication is due (KIP-368). In-flight requests continue, but new requests use a new connection.</summary>
+    /// <summary>Whether re-authentication is due (KIP-368). In-flight requests continue, but new requests must get a connection from the pool.</summary>
     public bool IsWornOut => _renewalTimestamp is { } at && _time.GetTimestamp() >= at;
 
     /// <summary>Sends a request using the highest version that both sides support.</summary>

@@ -85,9 +85,28 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
         }
     }
 
+    /// <summary>Renews a connection's SASL session. If that fails, for example because the principal has changed, closes it and returns null.</summary>
+    public async Task<NodeConnection?> ReauthenticateAsync(NodeConnection connection, CancellationToken cancellationToken)
+    {
+        var (node, requests, versions) = (connection.Node, connection.Requests, connection.Versions);
+        using var deadline = new CancellationTokenSource(SetupTimeout(failures: 0), environment.Time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        try
+        {
+            var renewal = await environment.Authenticator!.AuthenticateAsync(requests, versions, node, linked.Token);
+            return new NodeConnection(node, requests, versions, options.RequestTimeout, renewal, environment.Time);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            requests.Close($"re-authentication failed: {error.Message}");
+            await requests.DisposeAsync();
+            return null;
+        }
+    }
+
     // As in Kafka, the timeout grows with each failure to tolerate slow networks (KIP-601).
     private TimeSpan SetupTimeout(int failures) =>
-        new Backoff(options.ConnectionSetupTimeout, options.ConnectionSetupTimeoutMax, environment.Random).After(failures + 1);
+        Timeouts.Limit(new Backoff(options.ConnectionSetupTimeout, options.ConnectionSetupTimeoutMax, environment.Random).After(failures + 1));
 
     private static async Task<ApiVersionTable> NegotiateAsync(RequestConnection connection, CancellationToken cancellationToken)
     {

@@ -3,7 +3,7 @@ using Barnabas.Protocol.Threading;
 namespace Barnabas.Client.Networking;
 
 /// <summary>The connection and reconnect state for one node and role. Thread-safe.</summary>
-internal sealed class PooledNode(Backoff backoff, TimeProvider time)
+internal sealed class PooledNode(ConnectionRole role, Backoff backoff, TimeProvider time)
 {
     private const int MaxRetirementSteps = 600;
     private static readonly TimeSpan RetirementStep = TimeSpan.FromMilliseconds(100);
@@ -29,6 +29,9 @@ internal sealed class PooledNode(Backoff backoff, TimeProvider time)
             {
                 if (connection.IsOpen && !moved && !connection.IsWornOut)
                     return _opening;
+                // A share session ends with its connection. Fetch connections carry one request at a time, so none can interrupt the SASL exchange.
+                if (connection.IsOpen && !moved && role == ConnectionRole.Fetch && connection.Requests.InFlightCount == 0)
+                    return _opening = ReauthenticateAsync(connection, connector, stopping);
                 if (connection.IsOpen && !moved)
                     _ = RetireAsync(connection);
                 else
@@ -95,6 +98,12 @@ internal sealed class PooledNode(Backoff backoff, TimeProvider time)
             Volatile.Write(ref _retryTimestamp, time.GetTimestamp() + (long)(backoff.After(_failures).TotalSeconds * time.TimestampFrequency));
             throw;
         }
+    }
+
+    private async Task<NodeConnection> ReauthenticateAsync(NodeConnection connection, NodeConnector connector, CancellationToken stopping)
+    {
+        OneThread.LeaveCallersContext();
+        return await connector.ReauthenticateAsync(connection, stopping) ?? await RunAsync(connection.Node, connector, stopping);
     }
 
     private static async Task DropWhenOpenAsync(Task<NodeConnection> opening)

@@ -30,7 +30,7 @@ internal sealed partial class Sender
                 continue;
             if (snapshot.LeaderOf(queue.Partition) is not { } leader)
             {
-                _cluster.Metadata.RequestUpdate();
+                _cluster.Metadata.RequestUpdate(queue.Partition.Topic);
                 wakeMs = Math.Min(wakeMs, now + (long)_cluster.Options.RetryBackoff.TotalMilliseconds);
                 continue;
             }

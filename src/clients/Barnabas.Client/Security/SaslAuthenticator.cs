@@ -6,9 +6,7 @@ using Barnabas.Transport.Sasl;
 
 namespace Barnabas.Client.Security;
 
-/// <summary>
-/// Performs SASL authentication (KIP-43, KIP-152). If the session has a limited lifetime (KIP-368), the connection is replaced before it expires.
-/// </summary>
+/// <summary>Performs SASL authentication (KIP-43, KIP-152), and returns when re-authentication is due (KIP-368).</summary>
 internal sealed class SaslAuthenticator(SaslClients clients, TimeProvider time) : IConnectionAuthenticator
 {
     // Kafka re-authenticates after 85 to 95% of the session lifetime.
@@ -54,7 +52,7 @@ internal sealed class SaslAuthenticator(SaslClients clients, TimeProvider time) 
                 throw response.ErrorCode.ToException(response.ErrorMessage);
             token = client.IsComplete ? null : await client.EvaluateAsync(response.AuthBytes.ToArray(), cancellationToken);
             if (token is null && response.SessionLifetimeMs > 0)
-                return began + (long)(response.SessionLifetimeMs / 1000.0 * RenewalShare * time.TimestampFrequency);
+                return began + (long)(Math.Min(response.SessionLifetimeMs, int.MaxValue) / 1000.0 * RenewalShare * time.TimestampFrequency);
         }
         return client.IsComplete ? null : throw new SaslException("The SASL exchange ended before the server was authenticated");
     }

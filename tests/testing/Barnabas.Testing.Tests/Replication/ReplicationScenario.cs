@@ -78,7 +78,9 @@ internal sealed class ReplicationScenario
     internal void Stop(SimulatedNode node) => Await(_app.RunAsync(node.StopAsync));
 
     /// <summary>Runs client code to its end.</summary>
-    internal void Run(Func<ClientEnvironment, Task> work) => Await(_app.RunAsync(() => work(Cluster.Environment(_app, _machine))));
+    internal void Run(Func<ClientEnvironment, Task> work) => Await(Start(work));
+
+    internal Task Start(Func<ClientEnvironment, Task> work) => _app.RunAsync(() => work(Cluster.Environment(_app, _machine)));
 
     internal Task StartAdmin(Func<AdminClient, Task> work) =>
         _app.RunAsync(async () =>

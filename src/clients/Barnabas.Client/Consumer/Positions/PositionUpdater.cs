@@ -253,13 +253,19 @@ internal sealed class PositionUpdater(
                 foreach (var result in topic.Partitions)
                 {
                     if (byPartition.TryGetValue(new TopicPartition(topic.Topic, result.Partition), out var one))
-                        Validated(one.State, one.PositionVersion, result, snapshot.Find(one.State.Partition)!.LeaderEpoch);
+                        Validated(
+                            one.State,
+                            one.PositionVersion,
+                            result,
+                            snapshot.Topics[topic.Topic].TopicId,
+                            snapshot.Find(one.State.Partition)!.LeaderEpoch
+                        );
                 }
             }
         }
     }
 
-    private void Validated(PartitionState state, int positionVersion, OffsetForLeaderEpochResponse.EpochEndOffset result, int leaderEpoch)
+    private void Validated(PartitionState state, int positionVersion, OffsetForLeaderEpochResponse.EpochEndOffset result, Uuid topicId, int leaderEpoch)
     {
         if (result.ErrorCode != ErrorCode.None)
         {
@@ -275,7 +281,12 @@ internal sealed class PositionUpdater(
         {
             if (state.PositionVersion != positionVersion)
                 return;
-            if (result.EndOffset < 0 || result.LeaderEpoch < 0)
+            if (state.IsPositionOfAnotherTopic(topicId))
+            {
+                // The epochs of a re-created topic are unrelated to the position's. The next fetch resets the position.
+                state.CompleteValidation(leaderEpoch);
+            }
+            else if (result.EndOffset < 0 || result.LeaderEpoch < 0)
             {
                 context.ResetOrReport(state, () => new LogTruncationException(state.Partition, state.Position, state.LogStartOffset));
             }

@@ -58,7 +58,6 @@ public sealed partial class ShareConsumer<TKey, TValue>
     {
         ConsumerLogMessages.FetchFailed(_logger, session.Node, error.Message);
         ReportAcknowledgements(session.Sent, error);
-        ReportAcknowledgements(session.Pending, error);
         session.Reset();
         var isSession = error.ErrorCode is ErrorCode.ShareSessionNotFound or ErrorCode.InvalidShareSessionEpoch or ErrorCode.ShareSessionLimitReached;
         if (!isSession && !ErrorClassification.IsRetriable(error))

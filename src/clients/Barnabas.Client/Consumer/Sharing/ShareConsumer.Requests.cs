@@ -120,9 +120,10 @@ public sealed partial class ShareConsumer<TKey, TValue>
         if (session.Epoch != 0 || session.Pending.IsEmpty)
             return;
         var error = ErrorCode.ShareSessionNotFound.ToException();
-        foreach (var partition in session.Pending.Partitions)
+        var orphaned = session.TakePending();
+        foreach (var partition in orphaned.Partitions)
             results[partition.Partition] = error;
-        ReportAcknowledgements(session.Pending, error);
+        ReportAcknowledgements(orphaned, error);
         session.Reset();
     }
 }

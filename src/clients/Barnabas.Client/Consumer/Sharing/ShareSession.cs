@@ -56,8 +56,7 @@ internal sealed class ShareSession(Node node)
 
     public ShareFetchRequest Fetch(ConsumerOptions options, string member, IReadOnlyCollection<SharedPartition> targets)
     {
-        Sent = Pending;
-        Pending = new Acknowledgements();
+        Sent = TakePending();
         var request = new ShareFetchRequest
         {
             GroupId = options.GroupId,
@@ -109,20 +108,25 @@ internal sealed class ShareSession(Node node)
 
     public ShareAcknowledgeRequest Acknowledge(ConsumerOptions options, string member, bool isLast)
     {
-        Sent = Pending;
-        Pending = new Acknowledgements();
+        Sent = TakePending();
         return Request(options, member, isLast ? FinalEpoch : Epoch, Sent);
     }
 
     /// <summary>Moves the pending acknowledgements into a request, to be sent after all outstanding requests complete.</summary>
     public (Acknowledgements Taken, ShareAcknowledgeRequest Request) Commit(ConsumerOptions options, string member)
     {
-        var taken = Pending;
-        Pending = new Acknowledgements();
+        var taken = TakePending();
         var epoch = InFlight is null ? Epoch : After(Epoch);
         for (var i = 0; i < Commits.Count; i++)
             epoch = After(epoch);
         return (taken, Request(options, member, epoch, taken));
+    }
+
+    public Acknowledgements TakePending()
+    {
+        var taken = Pending;
+        Pending = new Acknowledgements();
+        return taken;
     }
 
     private static int After(int epoch) => epoch == int.MaxValue ? 1 : epoch + 1;
@@ -171,11 +175,10 @@ internal sealed class ShareSession(Node node)
         Epoch = After(Epoch);
     }
 
-    /// <summary>Discards a session that the broker may have lost. The next request opens a new one.</summary>
+    /// <summary>Discards a session that the broker may have lost. The pending acknowledgements remain, so that their failure is reported.</summary>
     public void Reset()
     {
         Sent = new Acknowledgements();
-        Pending = new Acknowledgements();
         Epoch = 0;
         _partitions.Clear();
     }
