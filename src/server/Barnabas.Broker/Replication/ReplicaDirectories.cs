@@ -92,8 +92,8 @@ internal sealed class ReplicaDirectories(
         var (registration, actual) = (partition.Registration, logs.DirectoryOf(partition.Log));
         var assigned = registration.Directory(localId);
         var future = logs.GetFutureLog(partition.TopicPartition);
-        var state = new ReplicaState(actual.Id);
         var isEmptyReplacement = IsEmptyReplacement(partition, assigned, actual, logs.TakeRemovedLog(partition.TopicPartition));
+        var state = new ReplicaState(actual.Id) { AwaitsFirstRecords = isEmptyReplacement && registration is { HasLeader: true, Replicas.Length: > 1 } };
         // An ELR member has shut down cleanly, with all of its logs, since it was last in sync.
         if (isEmptyReplacement && AreDirectoriesTracked(metadata.Image) && !registration.HasLeader && !registration.Elr.Contains(localId))
         {
@@ -190,9 +190,9 @@ internal sealed class ReplicaDirectories(
     {
         if (!registration.Replicas.Contains(localId))
             return;
-        assignments.Update(id, state => state.After(registration, localId));
-        var isOpen = replicas.Find(new TopicPartition(id.Topic, id.Partition)) is not null;
-        if (registration.UnverifiedLeader == localId || (isOpen && comparison.IsNeeded(id, registration)))
+        var replica = replicas.Find(new TopicPartition(id.Topic, id.Partition));
+        assignments.Update(id, state => state.After(registration, localId, isLogEmpty: replica?.Log.LogEndOffset == 0));
+        if (registration.UnverifiedLeader == localId || (replica is not null && comparison.IsNeeded(id, registration)))
             comparison.Add(id);
     }
 }

@@ -34,12 +34,15 @@ internal enum Ineligibility
 /// <param name="Destination">The destination of a move whose copy has caught up, or null.</param>
 internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reasons = Ineligibility.None, Uuid? Destination = null)
 {
+    /// <summary>Whether the log is an empty replacement that may fetch from a leader. It counts as emptied if the partition goes offline first.</summary>
+    public bool AwaitsFirstRecords { get; init; }
+
     public bool Has(Ineligibility reasons) => (Reasons & reasons) != 0;
 
     public ReplicaState With(Ineligibility reasons, bool apply) => this with { Reasons = apply ? Reasons | reasons : Reasons & ~reasons };
 
-    /// <summary>Returns the state without the reasons that the partition's latest metadata ends.</summary>
-    public ReplicaState After(PartitionRegistration registration, int localId)
+    /// <summary>Returns the state after a change of the partition's metadata.</summary>
+    public ReplicaState After(PartitionRegistration registration, int localId, bool isLogEmpty = false)
     {
         var ended = registration.Leader == localId ? Ineligibility.None : Ineligibility.Unreachable;
         // With a leader, the replica can catch up, or an unclean election has accepted the loss.
@@ -47,7 +50,12 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
             ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied;
         if (!registration.HasNoLeaderCandidate)
             ended |= Ineligibility.Behind;
-        return With(ended, false);
+        var state = With(ended, false) with { AwaitsFirstRecords = false };
+        if (!isLogEmpty || registration.Isr.Contains(localId))
+            return state;
+        return registration.HasLeader ? state with { AwaitsFirstRecords = AwaitsFirstRecords || Has(Ineligibility.Emptied) }
+            : AwaitsFirstRecords ? state.With(Ineligibility.Emptied, true)
+            : state;
     }
 
     /// <summary>Returns the state after a move has completed or failed, with the log in the given directory.</summary>

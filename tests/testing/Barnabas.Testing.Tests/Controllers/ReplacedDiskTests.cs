@@ -64,6 +64,27 @@ public sealed class ReplacedDiskTests
         Assert.Equal(1, metric.Value);
     }
 
+    [Theory]
+    [InlineData(WithElr)]
+    [InlineData(WithoutElr)]
+    public void An_unclean_election_avoids_an_emptied_replica_whose_leader_failed_before_its_first_fetch(string release)
+    {
+        var cluster = new DedicatedCluster(3, release: release).Begin();
+        cluster.Produce(5);
+        cluster.Stop(1);
+        cluster.Stop(2);
+        cluster.RunUntil(() => cluster.Partition.Leader == 3);
+        cluster.Network.Cut(cluster[1].Machine, cluster[3].Machine);
+        cluster.ReplaceDisk(1);
+        cluster.Start(1);
+        cluster.Stop(3);
+        cluster.Start(2);
+        cluster.RunFor(ObservationTime);
+        cluster.ElectUncleanly();
+        cluster.RunUntil(() => cluster.Partition is { Leader: 2, Isr.Length: 2 });
+        Assert.Equal(5, cluster.EndOffset(1));
+    }
+
     [Fact]
     public void An_unclean_election_chooses_the_emptied_replica_if_no_other_is_alive()
     {
