@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Three nodes of which one at a time is killed, stopped or cut off, again and again, under transactions and groups of every kind. Ends with 1
 # where a record is lost or comes twice, or a group stands still; BARNABAS_SEED plays the chances of a run again.
-# usage: tests/under-fire.sh [STRIKES]    (50; each takes about five seconds in either test)
+# usage: tests/under-fire.sh [STRIKES]    (50; each takes about five seconds in each test)
 set -uo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.." || exit 1
 case ${1:-50} in *[!0-9]*) sed -n '2,4p' "$0" >&2; exit 2 ;; esac
@@ -14,4 +14,5 @@ export BARNABAS_STRIKES=${1:-50} BARNABAS_EXACTLY_ONCE_KILLS=${1:-50}
 run() { tests/system/Barnabas.Interop.Tests/bin/Release/net10.0/Barnabas.Interop.Tests -noLogo -noColor -parallel none -showLiveOutput "$@"; }
 run -class '*GroupsOfAClusterTests'; groups=$?
 run -method '*ExactlyOnceTests.*'; transactions=$?
-exit $((groups | transactions))
+run -class '*HistoryTests'; history=$?
+exit $((groups | transactions | history))
