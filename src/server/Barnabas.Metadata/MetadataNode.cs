@@ -100,7 +100,7 @@ public sealed class MetadataNode : IAsyncDisposable
             new MetadataLoaderOptions
             {
                 MaxBytesBetweenSnapshots = config.GetLong("metadata.log.max.record.bytes.between.snapshots"),
-                MaxSnapshotInterval = TimeSpan.FromMilliseconds(config.GetLong("metadata.log.max.snapshot.interval.ms")),
+                MaxSnapshotInterval = config.GetInterval("metadata.log.max.snapshot.interval.ms"),
                 SupportedFeatures = config.IsController ? ControllerOptions.SupportedFeaturesOf(config.UnstableFeatureVersionsEnable) : null,
                 OwnThread = ownThreads,
             },

@@ -145,6 +145,8 @@ public sealed class BrokerConfigTests
     [InlineData("CONTROLLER://0.0.0.0:9093", "", "first:19093")]
     [InlineData("CONTROLLER://bound:9093", "", "bound:9093")]
     [InlineData("CONTROLLER://:9093", "advertised.listeners=CONTROLLER://named:9093", "named:9093")]
+    [InlineData("CONTROLLER://:9093", "controller.quorum.voters=1@localhost:9093", ":9093")]
+    [InlineData("CONTROLLER://:9093", "controller.quorum.voters=1@127.0.0.1:9093", ":9093")]
     public void A_controller_on_all_interfaces_advertises_its_voter_address(string listeners, string line, string expected)
     {
         var config = BrokerConfig.Create(

@@ -133,6 +133,10 @@ public sealed partial class BrokerConfig
     /// <summary>Gets the value of a long, int or short key.</summary>
     public long GetLong(string key) => Convert.ToInt64(Required(key), CultureInfo.InvariantCulture);
 
+    /// <summary>Gets an interval or timeout, capped at the 24.8 days that every timer accepts. Users write huge values to mean "never".</summary>
+    internal TimeSpan GetInterval(string key) =>
+        TimeSpan.FromMilliseconds(Math.Min(GetLong(key) * (key.EndsWith(".seconds", StringComparison.Ordinal) ? 1000.0 : 1), int.MaxValue));
+
     /// <summary>Gets the value of a double key.</summary>
     public double GetDouble(string key) => (double)Required(key);
 

@@ -19,6 +19,7 @@ namespace Barnabas.Broker.Node;
 internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeHealth health, CancellationToken cancellation)
 {
     private static readonly TimeSpan ControlledShutdownTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FencingPropagationDelay = TimeSpan.FromMilliseconds(250);
 
     private BrokerConfig Config => core.Config;
 
@@ -248,6 +249,10 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
     {
         if (await Task.WhenAny(lifecycle.ShutDownAsync(ControlledShutdownTimeout), core.Quorum.Failed) == core.Quorum.Failed)
             BrokerLogMessages.MetadataFailed(core.Logger, await core.Quorum.Failed);
+        // Without another controller, brokers can fetch this broker's fencing only from this node. They would list it until it returns.
+        var cluster = core.Metadata.Image.Cluster;
+        if (Config.IsController && cluster.Controllers.Count == 1 && cluster.Brokers.Any(broker => broker.Key != Config.NodeId && !broker.Value.Fenced))
+            await Task.Delay(FencingPropagationDelay, Time);
     }
 
     private NodeMetrics CreateMetrics(BrokerServices services, ListenerSet listeners)

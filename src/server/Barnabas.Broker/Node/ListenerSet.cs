@@ -206,7 +206,7 @@ internal sealed class ListenerSet : IAsyncDisposable
         var options = new ServerOptions
         {
             MaxRequestBytes = config.SocketRequestMaxBytes,
-            MaxIdle = TimeSpan.FromMilliseconds(config.GetLong("connections.max.idle.ms")),
+            MaxIdle = config.GetInterval("connections.max.idle.ms"),
             RequestMemory = isBroker ? _brokerRequestMemory : _controllerRequestMemory,
         };
         var listener = await Listener.ReserveAsync(

@@ -31,7 +31,9 @@ internal static class ScramCredentials
             mechanism.ServerKey(salted),
             ScramMechanism.MinIterations,
             KafkaPrincipal.TryParse(token.Owner)?.Name,
-            DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(token.ExpirationTimestamp, token.MaxTimestamp))
+            DateTimeOffset.FromUnixTimeMilliseconds(
+                Math.Min(Math.Min(token.ExpirationTimestamp, token.MaxTimestamp), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
+            )
         );
     }
 }

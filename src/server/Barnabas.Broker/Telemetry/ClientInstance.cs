@@ -6,8 +6,10 @@ namespace Barnabas.Broker.Telemetry;
 internal sealed class ClientInstance(Uuid id, IReadOnlyDictionary<string, string> attributes)
 {
     private const int MaxSeries = 2_000;
+    private const int MaxMissedPushes = 3;
 
-    private readonly Dictionary<string, (OtlpPoint Point, double Total)> _series = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (OtlpPoint Point, double Total, long Push)> _series = new(StringComparer.Ordinal);
+    private long _pushes;
 
     public Uuid Id { get; } = id;
 
@@ -31,16 +33,22 @@ internal sealed class ClientInstance(Uuid id, IReadOnlyDictionary<string, string
 
     public long? LastPushMs { get; set; }
 
-    /// <summary>Stores pushed data points. Delta values are added to the running total.</summary>
+    /// <summary>Stores pushed data points. Delta values are added to the running total. Series that the client no longer pushes expire.</summary>
     public void RecordPoints(List<OtlpPoint> points)
     {
+        _pushes++;
+        foreach (var (key, series) in _series)
+        {
+            if (_pushes - series.Push > MaxMissedPushes)
+                _series.Remove(key);
+        }
         foreach (var point in points)
         {
             var key = point.Name + string.Concat(point.Labels.Select(l => $"\n{l.Name}\n{l.Value}"));
             var known = _series.TryGetValue(key, out var before);
             if (!known && _series.Count >= MaxSeries)
                 continue;
-            _series[key] = (point, point.IsDelta && known ? before.Total + point.Value : point.Value);
+            _series[key] = (point, point.IsDelta && known ? before.Total + point.Value : point.Value, _pushes);
         }
     }
 

@@ -105,7 +105,7 @@ public sealed partial class QuorumController
     private void StartPeriodicTasks(int epoch)
     {
         var config = _options.Config;
-        var session = TimeSpan.FromMilliseconds(config.GetLong("broker.session.timeout.ms"));
+        var session = config.GetInterval("broker.session.timeout.ms");
         var (lastCheck, wasSkipped) = (_time.GetTimestamp(), false);
         Periodically(epoch, session / 8, () =>
         {
@@ -115,21 +115,21 @@ public sealed partial class QuorumController
             if (!wasSkipped)
                 FenceStaleBroker();
         });
-        var idle = TimeSpan.FromMilliseconds(config.GetLong("metadata.max.idle.interval.ms"));
+        var idle = config.GetInterval("metadata.max.idle.interval.ms");
         if (idle > TimeSpan.Zero)
             Periodically(epoch, idle, () => WriteNoOp(idle));
         if (config.GetBoolean("auto.leader.rebalance.enable"))
         {
-            var interval = TimeSpan.FromSeconds(config.GetLong("leader.imbalance.check.interval.seconds"));
+            var interval = config.GetInterval("leader.imbalance.check.interval.seconds");
             Periodically(epoch, interval, () => ElectInBatches(epoch, _replication.BalanceLeaders));
         }
-        Periodically(epoch, TimeSpan.FromMilliseconds(config.GetLong("delegation.token.expiry.check.interval.ms")), () =>
+        Periodically(epoch, config.GetInterval("delegation.token.expiry.check.interval.ms"), () =>
         {
             var expired = _tokens.Sweep();
             if (expired.Count > 0)
                 Append(expired);
         });
-        var uncleanInterval = TimeSpan.FromMilliseconds(config.GetLong("unclean.leader.election.interval.ms"));
+        var uncleanInterval = config.GetInterval("unclean.leader.election.interval.ms");
         Periodically(epoch, uncleanInterval, () => ElectInBatches(epoch, () => _replication.ElectMissingLeaders(allowUnclean: true)));
         // Apache Kafka and earlier releases do not elect a leader when a replica's directory is corrected.
         _loop.PostDelayed(session / 8, () => Guard(() => ElectInBatches(epoch, () => _replication.ElectMissingLeaders(allowUnclean: false))));

@@ -9,6 +9,7 @@ internal sealed class SnapshotStore(IDisk disk, string directory, BufferPool dec
 {
     private readonly Lock _lock = new();
     private SortedList<OffsetAndEpoch, long> _snapshots = [];
+    private (OffsetAndEpoch Id, long Ms)? _oldestTime;
 
     internal OffsetAndEpoch? Latest
     {
@@ -158,7 +159,10 @@ internal sealed class SnapshotStore(IDisk disk, string directory, BufferPool dec
             return oldest;
         if (options.RetentionMaxMs < 0)
             return null;
-        return nowMs - Read(oldest).LastContainedLogTimeMs > options.RetentionMaxMs ? oldest : null;
+        // Reading a snapshot loads the whole file, and this check runs every minute.
+        if (_oldestTime?.Id != oldest)
+            _oldestTime = (oldest, Read(oldest).LastContainedLogTimeMs);
+        return nowMs - _oldestTime!.Value.Ms > options.RetentionMaxMs ? oldest : null;
     }
 
     internal void Delete(OffsetAndEpoch id)

@@ -203,6 +203,9 @@ internal sealed class WorldTimer(World world, SimulatedProcess? process, TimerCa
 
     public bool Change(TimeSpan dueTime, TimeSpan period)
     {
+        // The same limit as in System.Threading.Timer.
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(dueTime.TotalMilliseconds, uint.MaxValue - 1, nameof(dueTime));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(period.TotalMilliseconds, uint.MaxValue - 1, nameof(period));
         Number = 0;
         _period = period == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : period;
         if (dueTime != Timeout.InfiniteTimeSpan)

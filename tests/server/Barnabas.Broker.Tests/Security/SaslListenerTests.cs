@@ -235,6 +235,25 @@ public sealed class SaslListenerTests
     }
 
     [Fact]
+    public async Task A_delegation_token_that_never_expires_authenticates()
+    {
+        var never = $"{long.MaxValue}";
+        await using var broker = await StartAsync(
+            ("delegation.token.secret.key", "cluster-secret"),
+            ("delegation.token.expiry.time.ms", never),
+            ("delegation.token.max.lifetime.ms", never)
+        );
+        await using var alice = Admin(broker, SaslOptions.ForUser("PLAIN", "alice", "alice-secret"));
+        var token = await alice.CreateDelegationTokenAsync(null, []);
+        using var scram = new ScramClient(ScramMechanism.Find("SCRAM-SHA-256")!, token.TokenId, Convert.ToBase64String(token.Hmac.Span), isToken: true);
+        await using var client = await RawClient.ConnectAsync(broker);
+        await client.CallAsync(new SaslHandshakeRequest { Mechanism = "SCRAM-SHA-256" }, 1);
+        for (var message = await scram.EvaluateAsync(default, default); message is not null; )
+            message = await scram.EvaluateAsync((await client.CallAsync(new SaslAuthenticateRequest { AuthBytes = message }, 2)).AuthBytes.ToArray(), default);
+        Assert.Equal(ErrorCode.None, (await client.CallAsync(new MetadataRequest { Topics = [] }, 12)).ErrorCode);
+    }
+
+    [Fact]
     public async Task The_maximum_session_lifetime_does_not_overflow()
     {
         await using var broker = await StartAsync(("connections.max.reauth.ms", long.MaxValue.ToString()));

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Barnabas.Broker.Telemetry;
 using Barnabas.Broker.Tests.Support;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
@@ -11,6 +12,15 @@ namespace Barnabas.Broker.Tests.Telemetry;
 
 public sealed class ClientTelemetryTests
 {
+    [Fact]
+    public void Series_that_a_client_no_longer_pushes_expire()
+    {
+        var instance = new ClientInstance(Uuid.Zero, new Dictionary<string, string>());
+        for (var partition = 0; partition < 3000; partition++)
+            instance.RecordPoints([new("lag", [("partition", $"{partition}")], partition, IsCounter: false, IsDelta: false)]);
+        Assert.Equal([2996, 2997, 2998, 2999], instance.Series().Select(series => series.Value).Order());
+    }
+
     [Fact]
     public async Task A_client_receives_its_subscription_and_its_pushed_metrics_are_exposed()
     {

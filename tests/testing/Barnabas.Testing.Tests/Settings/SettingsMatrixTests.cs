@@ -1,4 +1,5 @@
 using Barnabas.Configuration;
+using Barnabas.Testing.Tests.Replication;
 using Barnabas.Tests.Support;
 
 namespace Barnabas.Testing.Tests.Settings;
@@ -21,9 +22,7 @@ public sealed class SettingsMatrixTests
     public static TheoryData<string, string> Settings() =>
         [
             .. from table in (string[])["broker", "topic", "group"]
-            from line in File.ReadLines(Path.Combine(Repository.Root, "src/common/Barnabas.Configuration/tables", $"{table}.txt"))
-            let columns = line.Split(" | ")
-            where columns is [_, _, _, _, _, _, "implemented", ..]
+            from columns in ImplementedKeys(table)
             from value in Values(type: columns[1], validValues: columns[3])
             where value != columns[2]
             select (table, $"{columns[0]}={value}"),
@@ -41,6 +40,30 @@ public sealed class SettingsMatrixTests
         void Run() => new MatrixWorkload(broker: In("broker"), topic: In("topic"), group: In("group")).Run();
         string[] In(string name) => table == name ? [setting] : [];
     }
+
+    [Fact]
+    public void A_cluster_works_with_every_long_duration_at_its_maximum()
+    {
+        var scenario = new ReplicationScenario(3, Maxima("broker"));
+        scenario.Create("events", [1, 2, 3], partitions: 1, Maxima("topic"));
+        scenario.Produce("events", 3);
+        scenario.Stop(scenario.Cluster.Nodes[scenario.Cluster.Controller!.Value - 1]);
+        scenario.Produce("events", 3);
+        Assert.Equal(6, scenario.Replica(scenario.Registration("events").Leader, "events")!.Log.HighWatermark);
+        scenario.Delete("events");
+
+        static string[] Maxima(string table) =>
+            [
+                .. from columns in ImplementedKeys(table)
+                where columns[1] == "long" && columns[0].Split('.')[^1] is "ms" or "seconds"
+                select $"{columns[0]}={long.MaxValue}",
+            ];
+    }
+
+    private static IEnumerable<string[]> ImplementedKeys(string table) =>
+        File.ReadLines(Path.Combine(Repository.Root, "src/common/Barnabas.Configuration/tables", $"{table}.txt"))
+            .Select(line => line.Split(" | "))
+            .Where(columns => columns is [_, _, _, _, _, _, "implemented", ..]);
 
     private static string[] Values(string type, string validValues) =>
         type == "boolean" ? ["true", "false"]
