@@ -128,8 +128,9 @@ public sealed class ProducerTests
     {
         await using var broker = await ModelBroker.StartAsync();
         var attempted = new HashSet<int>();
+        // Sequence numbers restart after the epoch bump, so the faults apply only to the first epoch.
         broker.FaultOf = (_, batch) =>
-            batch.BaseSequence == 0 ? Fault.None
+            batch.BaseSequence == 0 || batch.ProducerEpoch > 0 ? Fault.None
             : attempted.Add(batch.BaseSequence) ? new Fault(ErrorCode.NotEnoughReplicasAfterAppend)
             : batch.BaseSequence == 1 ? new Fault(ErrorCode.UnknownServerError)
             : Fault.None;
