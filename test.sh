@@ -26,7 +26,8 @@ for argument in "$@"; do
 done
 [ -n "$all$release" ] || [ ${#patterns[@]} -gt 0 ] || quick=1
 [ -z "$all" ] || [ -n "$allow_missing" ] || strict=1
-job_limit=${BARNABAS_TEST_JOBS:-2}
+# In-process tests mostly wait, and the quick run has no package build beside them.
+job_limit=${BARNABAS_TEST_JOBS:-$((quick ? 3 : 2))}
 [[ $job_limit == [1-9]*([0-9]) ]] || { echo "BARNABAS_TEST_JOBS must be a positive integer." >&2; exit 2; }
 
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_SKIP_FIRST_TIME_EXPERIENCE=1 UseSharedCompilation=true MSBUILDDISABLENODEREUSE=1
