@@ -1,8 +1,14 @@
+using System.Globalization;
+
 namespace Barnabas.Interop.Tests;
 
 /// <summary>A fault injection target: a single node or a three-node cluster.</summary>
 internal abstract class FaultTarget : IAsyncDisposable
 {
+    /// <summary>The number of faults that a test injects: BARNABAS_STRIKES, or 3.</summary>
+    public static int FaultCount =>
+        Environment.GetEnvironmentVariable("BARNABAS_STRIKES") is { Length: > 0 } asked ? int.Parse(asked, CultureInfo.InvariantCulture) : 3;
+
     public abstract string Bootstrap { get; }
 
     /// <summary>Injects a fault into one node, then restores the node.</summary>

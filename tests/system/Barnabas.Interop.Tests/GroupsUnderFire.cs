@@ -9,7 +9,6 @@ namespace Barnabas.Interop.Tests;
 public abstract class GroupsUnderFire
 {
     private const int Groups = 3;
-    private const int DefaultStrikes = 3;
     private const int AcknowledgedBetweenStrikes = 150;
     private const int MaxFaultDelayMs = 100;
     private Task? _run;
@@ -53,10 +52,7 @@ public abstract class GroupsUnderFire
             using var worker = StartWorker(nodes.Bootstrap, folder);
             Lines = worker.Lines;
             await WaitForMembersAsync(worker);
-            var strikes = Environment.GetEnvironmentVariable("BARNABAS_STRIKES") is { Length: > 0 } asked
-                ? int.Parse(asked, CultureInfo.InvariantCulture)
-                : DefaultStrikes;
-            for (var strike = 0; strike < strikes; strike++)
+            for (var strike = 0; strike < FaultTarget.FaultCount; strike++)
             {
                 var acknowledged = 0;
                 await worker.WaitForAsync(line => IsAcknowledged(line) && ++acknowledged == AcknowledgedBetweenStrikes);

@@ -24,7 +24,7 @@ internal sealed class ReplicationServices
         Moves = new ReplicaAlterLogDirsManager(Replicas, fetchers, logs, core.Services.Workers, Assignments, metadata, config, time, logger);
 
         var logEnds = new ReplicaLogEnds(nodeId, brokers, logger);
-        var nominationTimeout = TimeSpan.FromMilliseconds(core.Config.GetInt("barnabas.election.replica.wait.ms"));
+        var nominationTimeout = core.Config.GetInterval("barnabas.election.replica.wait.ms");
         var nominator = new LeaderNominator(nodeId, logs, logEnds, core.Controller, metadata, nominationTimeout, time, logger);
         LogComparison = new ReplicaLogComparison(nodeId, epoch, logs, Assignments, logEnds, nominator, metadata, time, logger);
         Directories = new ReplicaDirectories(nodeId, core.HasOnlyNewDirectories, logs, Replicas, Assignments, Moves, LogComparison, metadata, logger);

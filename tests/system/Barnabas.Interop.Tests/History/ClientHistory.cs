@@ -10,7 +10,7 @@ internal readonly record struct LogEntry(int Partition, long Offset, string Valu
 
 /// <summary>
 /// What the clients observed, and the guarantees that it must satisfy. Each client runs a transactional producer, a consumer group member and a share group
-/// member, and reports one event per line. Times are milliseconds since 1970.
+/// member, and reports one event per line. Times are Unix timestamps in milliseconds.
 /// <list type="bullet">
 /// <item><c>committing NAME</c>, <c>committed NAME</c> and <c>aborted NAME</c>: the progress of a transaction.</item>
 /// <item><c>consumed PARTITION OFFSET VALUE TIME</c>: the consumer group received a record, in a poll that started at TIME.</item>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
@@ -15,7 +14,6 @@ namespace Barnabas.Interop.Tests.History;
 [Collection(Alone.Name)]
 public sealed class HistoryTests
 {
-    private const int DefaultFaults = 3;
     private const int CommitsBetweenFaults = 10;
     private static readonly TimeSpan s_progressTimeout = TimeSpan.FromMinutes(2);
 
@@ -43,9 +41,7 @@ public sealed class HistoryTests
         var (seed, output) = (TestSeeds.First, TestContext.Current.TestOutputHelper!);
         output.WriteLine($"BARNABAS_SEED={seed}");
         var random = new Random(seed);
-        var faults = Environment.GetEnvironmentVariable("BARNABAS_STRIKES") is { Length: > 0 } asked
-            ? int.Parse(asked, CultureInfo.InvariantCulture)
-            : DefaultFaults;
+        var faults = FaultTarget.FaultCount;
         await using var nodes = await FaultTarget.StartThreeAsync(s_settings);
         var servers = nodes.Bootstrap.Split(',');
         await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = servers });
