@@ -1,15 +1,14 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
-using Barnabas.Tests.Support;
 
-namespace Barnabas.Interop.Tests.Security.Tutorial;
+namespace Barnabas.Tests.Support.Processes;
 
 /// <summary>
 /// The cluster of docs/security-tutorial.md: one Bash shell that has run the page's blocks, with free ports in place of the documented ones.
 /// The shell stays open, so tests can call the page's functions. Not thread-safe. Disposing it kills all processes.
 /// </summary>
-internal sealed partial class TutorialCluster : IDisposable
+public sealed partial class TutorialCluster : IDisposable
 {
     private const string Finished = "block finished";
 
