@@ -106,8 +106,8 @@ internal sealed class ShareFetchApi(
         try
         {
             var partitions = manager.Sessions.Fetch(groupId, memberId, request.ShareSessionEpoch, requested, forgotten, hasAcknowledgements, connectionId);
-            if (request.ShareSessionEpoch == ShareSession.InitialEpoch)
-                context.Cancellation.UnsafeRegister(_ => _ = manager.OnConnectionClosedAsync(groupId, memberId, connectionId), null);
+            if (request.ShareSessionEpoch == ShareSession.InitialEpoch && manager.Sessions.AddConnection(connectionId))
+                context.Cancellation.UnsafeRegister(_ => _ = manager.OnConnectionClosedAsync(connectionId), null);
             return partitions;
         }
         catch (KafkaException e) when (e.ErrorCode == ErrorCode.ShareSessionLimitReached)

@@ -17,6 +17,7 @@ internal static class ControllerApis
     internal static IEnumerable<ApiHandler> ForClients(
         BrokerConfig config,
         ControllerChannel controller,
+        VoterEndpointCheck voterEndpoints,
         MetadataCache metadata,
         StandardAuthorizer? authorizer,
         string? tokenSecret,
@@ -37,7 +38,7 @@ internal static class ControllerApis
             new UpdateFeaturesApi(controller),
             new UnregisterBrokerApi(controller),
             new DescribeQuorumApi(controller),
-            new AddRaftVoterApi(controller),
+            new AddRaftVoterApi(controller, voterEndpoints),
             new RemoveRaftVoterApi(controller),
             new DescribeAclsApi(metadata, authorizer),
             new CreateAclsApi(controller, authorizer),
@@ -53,13 +54,18 @@ internal static class ControllerApis
         ];
 
     /// <summary>Creates the handlers for requests from other nodes to a controller.</summary>
-    internal static IEnumerable<ApiHandler> ForNodes(QuorumController controller, RaftDriver quorum, BrokerFailureDetector presence) =>
+    internal static IEnumerable<ApiHandler> ForNodes(
+        QuorumController controller,
+        RaftDriver quorum,
+        BrokerFailureDetector presence,
+        VoterEndpointCheck voterEndpoints
+    ) =>
         [
             new MetadataFetchApi(quorum),
             new FetchSnapshotApi(quorum),
             new VoteApi(quorum),
             new EndQuorumEpochApi(quorum),
-            new UpdateRaftVoterApi(controller),
+            new UpdateRaftVoterApi(controller, voterEndpoints),
             new ControllerRegistrationApi(controller),
             new BrokerRegistrationApi(controller, presence),
             new BrokerHeartbeatApi(controller, presence),

@@ -51,6 +51,14 @@ internal static partial class ClusterLogMessages
     [LoggerMessage(2175, LogLevel.Information, "The node at {Host}:{Port} is reachable again")]
     public static partial void NodeBack(ILogger logger, string host, int port);
 
+    [LoggerMessage(
+        2182,
+        LogLevel.Warning,
+        "Failed to reach controller {NodeId} at {Host}:{Port}: {Reason}. That address is not stored in the voter set. Check the controller's "
+            + "advertised.listeners."
+    )]
+    public static partial void VoterUnreachable(ILogger logger, int nodeId, string host, int port, string reason);
+
     [LoggerMessage(2172, LogLevel.Debug, "Could not change the metadata quorum's voters yet: {Reason}")]
     public static partial void MembershipDelayed(ILogger logger, string reason);
 }

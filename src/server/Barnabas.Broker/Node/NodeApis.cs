@@ -134,6 +134,7 @@ internal static class NodeApis
             ControllerApis.ForClients(
                 core.Config,
                 core.Controller,
+                core.VoterEndpoints,
                 metadata,
                 core.Authorizer,
                 DelegationTokenHmac.SecretOf(config),
@@ -147,7 +148,7 @@ internal static class NodeApis
             apis.Add(new EnvelopeApi(apis, core.NetworkLogger), new BeginQuorumEpochApi(core.Quorum.Raft, core.SecondClusterGuard));
             var presence = new BrokerFailureDetector(config, controller, metadata, core.Environment.Transport, core.Environment.Time);
             core.Quorum.Loader.InstallPublisher(presence);
-            apis.Add(ControllerApis.ForNodes(controller, core.Quorum.Raft, presence));
+            apis.Add(ControllerApis.ForNodes(controller, core.Quorum.Raft, presence, core.VoterEndpoints));
         }
         return apis;
     }

@@ -75,6 +75,7 @@ internal sealed class NodeCore
             DynamicConfig.Changed += redacting.Update;
         DynamicConfig.Altered += network.Reconfigure;
         Controller = new ControllerChannel(quorum, network, Metadata, environment.Time);
+        VoterEndpoints = new VoterEndpointCheck(quorum, network, config.ControllerListenerNames[0], Logger);
         Quotas = new QuotaManagers(DynamicConfig, environment.Time);
         ConnectionQuotas = new ConnectionQuotas(ListenerSet.Limits(config), Quotas.Connections);
         Authorizer = AuthorizerOptions.Read(config) is { } rules
@@ -115,6 +116,8 @@ internal sealed class NodeCore
     public DynamicBrokerConfig DynamicConfig { get; }
 
     public ControllerChannel Controller { get; }
+
+    public VoterEndpointCheck VoterEndpoints { get; }
 
     public QuotaManagers Quotas { get; }
 

@@ -86,22 +86,18 @@ internal sealed class SharePartitionManager(
     public Task ReleaseSessionAsync(string groupId, string memberId) =>
         sessions.Remove(groupId, memberId) is { } session ? ReleaseAsync(session) : Task.CompletedTask;
 
-    /// <summary>Closes the session of a closed connection. If it was the group's last session, the group's state is reloaded on next use.</summary>
-    public async Task OnConnectionClosedAsync(string groupId, string memberId, long connectionId)
+    /// <summary>Closes the sessions of a closed connection. The state of a group without sessions is reloaded on next use.</summary>
+    public async Task OnConnectionClosedAsync(long connectionId)
     {
-        if (sessions.Remove(groupId, memberId, connectionId) is { } session)
-        {
-            SharingLogMessages.SessionLost(_logger, groupId, memberId);
-            await ReleaseAsync(session);
-        }
+        var ended = sessions.RemoveConnection(connectionId);
+        ended.ForEach(session => SharingLogMessages.SessionLost(_logger, session.GroupId, session.MemberId));
+        await Task.WhenAll(ended.Select(ReleaseAsync));
 
-        if (sessions.HasGroup(groupId))
-            return;
-        foreach (var partition in _partitions.Values)
-        {
-            if (partition.Key.GroupId == groupId)
-                Remove(partition);
-        }
+        // A session is opened before its partitions are loaded, so the partitions are listed first.
+        var loaded = _partitions.Values;
+        var active = sessions.Groups();
+        foreach (var partition in loaded.Where(partition => !active.Contains(partition.Key.GroupId)))
+            Remove(partition);
     }
 
     /// <summary>Removes the share partitions of deleted topics. Called by the metadata publisher.</summary>

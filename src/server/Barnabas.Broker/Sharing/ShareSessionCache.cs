@@ -10,6 +10,7 @@ internal sealed class ShareSessionCache(int maxSessions)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<(string GroupId, string MemberId), ShareSession> _sessions = [];
+    private readonly HashSet<long> _connections = [];
 
     public int Count
     {
@@ -77,27 +78,37 @@ internal sealed class ShareSessionCache(int maxSessions)
         }
     }
 
-    /// <summary>Ends a session.</summary>
-    /// <param name="groupId">The group.</param>
-    /// <param name="memberId">The member.</param>
-    /// <param name="connectionId">If not null, the session is removed only if it belongs to this connection.</param>
-    /// <returns>The removed session, or null.</returns>
-    public ShareSession? Remove(string groupId, string memberId, long? connectionId = null)
+    /// <summary>Ends a session and returns it, or returns null if there is none.</summary>
+    public ShareSession? Remove(string groupId, string memberId)
+    {
+        lock (_lock)
+            return _sessions.Remove((groupId, memberId), out var session) ? session : null;
+    }
+
+    /// <summary>Returns true for a connection's first session. The caller must then call <see cref="RemoveConnection"/> when the connection closes.</summary>
+    public bool AddConnection(long connectionId)
+    {
+        lock (_lock)
+            return _connections.Add(connectionId);
+    }
+
+    /// <summary>Ends the sessions of a closed connection and returns them.</summary>
+    public List<ShareSession> RemoveConnection(long connectionId)
     {
         lock (_lock)
         {
-            if (!_sessions.TryGetValue((groupId, memberId), out var session) || (connectionId is { } id && session.ConnectionId != id))
-                return null;
-            _sessions.Remove((groupId, memberId));
-            return session;
+            _connections.Remove(connectionId);
+            var ended = _sessions.Values.Where(session => session.ConnectionId == connectionId).ToList();
+            ended.ForEach(session => _sessions.Remove((session.GroupId, session.MemberId)));
+            return ended;
         }
     }
 
-    /// <summary>Whether any member of the group has a session.</summary>
-    public bool HasGroup(string groupId)
+    /// <summary>Returns the groups that have a session.</summary>
+    public HashSet<string> Groups()
     {
         lock (_lock)
-            return _sessions.Keys.Any(key => key.GroupId == groupId);
+            return [.. _sessions.Keys.Select(key => key.GroupId)];
     }
 
     private ShareSession Get(string groupId, string memberId) =>

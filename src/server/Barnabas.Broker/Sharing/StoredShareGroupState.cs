@@ -55,7 +55,7 @@ internal sealed class StoredShareGroupState(
                             }),
                     ],
                 },
-            response => response.Results.Exists(topic => topic.Partitions.Exists(partition => IsRetriable(partition.ErrorCode)))
+            response => response.Results.SelectMany(topic => topic.Partitions.Select(partition => (topic.TopicId, partition.Partition, partition.ErrorCode)))
         );
 
     public Task<ReadShareGroupStateResponse> ReadAsync(ReadShareGroupStateRequest request) =>
@@ -85,7 +85,7 @@ internal sealed class StoredShareGroupState(
                             }),
                     ],
                 },
-            response => response.Results.Exists(topic => topic.Partitions.Exists(partition => IsRetriable(partition.ErrorCode)))
+            response => response.Results.SelectMany(topic => topic.Partitions.Select(partition => (topic.TopicId, partition.Partition, partition.ErrorCode)))
         );
 
     public Task<WriteShareGroupStateResponse> WriteAsync(WriteShareGroupStateRequest request) =>
@@ -115,7 +115,7 @@ internal sealed class StoredShareGroupState(
                             }),
                     ],
                 },
-            response => response.Results.Exists(topic => topic.Partitions.Exists(partition => IsRetriable(partition.ErrorCode)))
+            response => response.Results.SelectMany(topic => topic.Partitions.Select(partition => (topic.TopicId, partition.Partition, partition.ErrorCode)))
         );
 
     public Task<DeleteShareGroupStateResponse> DeleteAsync(DeleteShareGroupStateRequest request) =>
@@ -145,7 +145,7 @@ internal sealed class StoredShareGroupState(
                             }),
                     ],
                 },
-            response => response.Results.Exists(topic => topic.Partitions.Exists(partition => IsRetriable(partition.ErrorCode)))
+            response => response.Results.SelectMany(topic => topic.Partitions.Select(partition => (topic.TopicId, partition.Partition, partition.ErrorCode)))
         );
 
     public Task<ReadShareGroupStateSummaryResponse> ReadSummaryAsync(ReadShareGroupStateSummaryRequest request) =>
@@ -179,18 +179,20 @@ internal sealed class StoredShareGroupState(
                             }),
                     ],
                 },
-            response => response.Results.Exists(topic => topic.Partitions.Exists(partition => IsRetriable(partition.ErrorCode)))
+            response => response.Results.SelectMany(topic => topic.Partitions.Select(partition => (topic.TopicId, partition.Partition, partition.ErrorCode)))
         );
 
-    private static bool IsRetriable(ErrorCode error) =>
-        error is ErrorCode.CoordinatorLoadInProgress or ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable;
+    /// <summary>A coordinator whose metadata lags may not know a new partition yet (KAFKA-19455).</summary>
+    private bool IsRetriable((Uuid TopicId, int Partition, ErrorCode Error) result) =>
+        result.Error is ErrorCode.CoordinatorLoadInProgress or ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable
+        || (result.Error == ErrorCode.UnknownTopicOrPartition && metadata.Image.Topics.Find(result.TopicId)?.Partition(result.Partition) is not null);
 
     private async Task<TResponse> CallAsync<TRequest, TResponse>(
         TRequest request,
         Func<TRequest, Task<TResponse>> callLocally,
         IEnumerable<(SharePartitionKey Key, TRequest Request)> byPartition,
         Func<IEnumerable<TResponse>, TResponse> merge,
-        Func<TResponse, bool> isRetriable
+        Func<TResponse, IEnumerable<(Uuid, int, ErrorCode)>> resultsOf
     )
         where TRequest : IRequest<TResponse>
         where TResponse : IResponse, new()
@@ -199,17 +201,17 @@ internal sealed class StoredShareGroupState(
             await topics.CreateInternalAsync(TopicNames.ShareGroupState);
         var parts = byPartition.ToList();
         if (parts.TrueForAll(part => CoordinatorOf(part.Key) == localId))
-            return await CallAsync(() => callLocally(request), isRetriable);
-        return merge(await Task.WhenAll(parts.Select(part => CallAsync(() => CallCoordinatorAsync(part.Key, part.Request, callLocally), isRetriable))));
+            return await CallAsync(() => callLocally(request), resultsOf);
+        return merge(await Task.WhenAll(parts.Select(part => CallAsync(() => CallCoordinatorAsync(part.Key, part.Request, callLocally), resultsOf))));
     }
 
-    private async Task<T> CallAsync<T>(Func<Task<T>> call, Func<T, bool> isRetriable)
+    private async Task<T> CallAsync<T>(Func<Task<T>> call, Func<T, IEnumerable<(Uuid, int, ErrorCode)>> resultsOf)
     {
         var backoff = FirstBackoff;
         for (var attempt = 1; ; attempt++)
         {
             var response = await call();
-            if (attempt == MaxAttempts || !isRetriable(response))
+            if (attempt == MaxAttempts || !resultsOf(response).Any(IsRetriable))
                 return response;
             await Task.Delay(backoff, time, CancellationToken.None);
             backoff *= 2;

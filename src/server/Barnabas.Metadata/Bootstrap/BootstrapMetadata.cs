@@ -34,6 +34,25 @@ public sealed class BootstrapMetadata
     /// <exception cref="InvalidDataException">The metadata.version is missing or too old.</exception>
     public static BootstrapMetadata FromRecords(IReadOnlyList<VersionedRecord> records, string source)
     {
+        var bootstrap = FromRecordsOfAnyVersion(records, source);
+        bootstrap.EnsureSupported();
+        return bootstrap;
+    }
+
+    /// <summary>Checks that a new cluster can start with these records. An upgraded cluster ignores them, so they may be older (KAFKA-19192).</summary>
+    /// <exception cref="InvalidDataException">The metadata.version is too old.</exception>
+    internal void EnsureSupported()
+    {
+        if (MetadataVersion < MetadataRules.Minimum)
+        {
+            throw new InvalidDataException(
+                $"Bootstrap metadata.version level {MetadataVersion} is too old: at least {MetadataRules.Minimum} (3.3-IV3) is required."
+            );
+        }
+    }
+
+    private static BootstrapMetadata FromRecordsOfAnyVersion(IReadOnlyList<VersionedRecord> records, string source)
+    {
         short level = 0;
         foreach (var record in records)
         {
@@ -42,10 +61,6 @@ public sealed class BootstrapMetadata
         }
         if (level == 0)
             throw new InvalidDataException("No FeatureLevelRecord for metadata.version was found in the bootstrap metadata from " + source);
-        if (level < MetadataRules.Minimum)
-        {
-            throw new InvalidDataException($"Bootstrap metadata.version level {level} is too old: at least {MetadataRules.Minimum} (3.3-IV3) is required.");
-        }
         return new BootstrapMetadata(records, level, source);
     }
 
@@ -77,7 +92,7 @@ public sealed class BootstrapMetadata
         if (!disk.FileExists(path))
             return Default(Protocol.Features.MetadataVersion.LatestProduction);
         var snapshot = SnapshotReader.Read(disk, path, OffsetAndEpoch.Bootstrap);
-        return FromRecords([.. snapshot.Records.Select(MetadataRecordSerde.Deserialize)], "the binary bootstrap metadata file: " + path);
+        return FromRecordsOfAnyVersion([.. snapshot.Records.Select(MetadataRecordSerde.Deserialize)], "the binary bootstrap metadata file: " + path);
     }
 
     /// <summary>Writes <c>bootstrap.checkpoint</c>.</summary>

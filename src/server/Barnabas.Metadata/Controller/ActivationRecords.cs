@@ -29,6 +29,7 @@ internal static class ActivationRecords
         var records = new RecordList();
         if (isLogEmpty)
         {
+            bootstrap.EnsureSupported();
             var transactions = MetadataRules.Transactions(bootstrap.MetadataVersion);
             if (openTransactionOffset is not null)
             {

@@ -34,6 +34,26 @@ public sealed class ShareApiTests
     }
 
     [Fact]
+    public async Task Closing_a_connection_releases_the_records_of_its_latest_session()
+    {
+        await using var broker = await Brokers.StartAsync();
+        await using var other = await TopicClient.CreateAsync(broker);
+        var topicId = await SubscribeAsync(other);
+        await using (var client = await TopicClient.ConnectAsync(broker))
+        {
+            await FetchAsync(client, topicId, 0, "earlier");
+            await FetchAsync(client, topicId, -1, "earlier");
+            await client.ProduceAsync(Records.Batch("a"));
+            Assert.Single((await FetchAsync(client, topicId, 0, "later", maxWaitMs: 10_000)).Responses[0].Partitions[0].AcquiredRecords);
+            await FetchAsync(other, topicId, 0);
+        }
+
+        var fetched = await FetchAsync(other, topicId, 1, maxWaitMs: 10_000);
+
+        Assert.Equal(2, Assert.Single(fetched.Responses[0].Partitions[0].AcquiredRecords).DeliveryCount);
+    }
+
+    [Fact]
     public async Task Fetched_records_count_towards_the_consumer_quota_and_the_outgoing_bytes()
     {
         await using var broker = await Brokers.StartAsync();

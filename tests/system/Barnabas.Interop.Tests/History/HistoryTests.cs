@@ -35,7 +35,6 @@ public sealed class HistoryTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    [LongScenario]
     public async Task Node_failures_cause_no_anomaly_and_planted_anomalies_are_found()
     {
         var (seed, output) = (TestSeeds.First, TestContext.Current.TestOutputHelper!);

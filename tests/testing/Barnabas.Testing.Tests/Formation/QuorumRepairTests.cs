@@ -1,4 +1,7 @@
 using Barnabas.Client.Admin;
+using Barnabas.Metadata.Bootstrap;
+using Barnabas.Protocol.Features;
+using Barnabas.Protocol.Messages;
 using Barnabas.Raft;
 using Barnabas.Storage;
 using static Barnabas.Testing.Tests.Formation.FormationWorld;
@@ -39,6 +42,62 @@ public sealed class QuorumRepairTests
 
         Assert.False(b.IsVoter);
         Assert.Null(b.Node!.Core.Membership!.NotReady);
+    }
+
+    [Fact]
+    public void Unreachable_advertised_addresses_are_not_stored_so_a_leader_is_elected_after_an_outage()
+    {
+        var (a, b, c) = Grow();
+        foreach (var (host, number) in (ReadOnlySpan<(Host, int)>)[(b, 2), (c, 3)])
+        {
+            host.Kill();
+            host.Configure($"advertised.listeners=PLAINTEXT://node-{number}:9092,CONTROLLER://node-{number}:1");
+            _world.Serve(host);
+            _world.Advance(5);
+        }
+        Assert.NotEqual(0, _world.CountLogged("That address is not stored"));
+
+        foreach (var (host, number) in (ReadOnlySpan<(Host, int)>)[(a, 1), (b, 2), (c, 3)])
+        {
+            host.Kill();
+            host.Configure($"advertised.listeners=PLAINTEXT://node-{number}:9092,CONTROLLER://{ControllerOf(number)}");
+        }
+        _world.Serve(b, c);
+    }
+
+    [Fact]
+    public void A_controller_joins_only_with_a_reachable_address_and_can_change_it()
+    {
+        var a = _world.Add(1, First);
+        var b = _world.Add(2, $"{First}\ncontroller.quorum.auto.join.enable=true\nadvertised.listeners=PLAINTEXT://node-2:9092,CONTROLLER://node-2:1");
+        _world.Serve(a, b);
+        _world.Advance(10);
+        Assert.False(b.IsVoter);
+        Assert.Equal(1, _world.CountLogged("That address is not stored"));
+
+        foreach (var port in (int[])[7000, 7001])
+        {
+            var listeners = $"PLAINTEXT://node-2:9092,CONTROLLER://node-2:{port}";
+            b.Kill();
+            b.Configure($"listeners={listeners}\nadvertised.listeners={listeners}");
+            _world.Serve(b);
+            _world.Until(() => a.Node!.Core.Quorum.Raft.Describe().VoterNodes.Voters.GetValueOrDefault(2)?.Endpoints[0].Port == port);
+        }
+    }
+
+    [Fact]
+    public void A_controller_of_an_upgraded_cluster_ignores_the_unsupported_version_in_its_bootstrap_checkpoint()
+    {
+        var host = _world.Add(1, First);
+        _world.Serve(host);
+        host.Kill();
+        var bootstrap = BootstrapMetadata.Default(MetadataVersion.LatestProduction);
+        ((FeatureLevelRecord)bootstrap.Records[0].Record).FeatureLevel = 4;
+        bootstrap.Write(host.Disk, "/data", host.Process.Time);
+
+        _world.Serve(host);
+
+        Assert.Equal(4, BootstrapMetadata.Read(host.Disk, "/data").MetadataVersion);
     }
 
     [Fact]

@@ -28,12 +28,11 @@ internal sealed class CurrentAssignmentBuilder(
         member.State switch
         {
             MemberState.Stable when member.MemberEpoch == targetEpoch && member.AssignedPartitions.Equals(_target) => member,
-            MemberState.Stable => Advance(member, member.MemberEpoch),
+            MemberState.Stable => Advance(member),
             MemberState.UnrevokedPartitions when StillOwnsAny(member.PartitionsPendingRevocation) => Unsubscribe(member),
-            // Revocation is complete, so the member epoch can advance.
-            MemberState.UnrevokedPartitions => Advance(member, member.MemberEpoch + 1),
-            MemberState.UnreleasedPartitions => Advance(member, member.MemberEpoch) is var next && HasProgressed(member, next) ? next : member,
-            _ when owned is { IsEmpty: true } => Advance(member, targetEpoch),
+            MemberState.UnrevokedPartitions => Advance(member),
+            MemberState.UnreleasedPartitions => Advance(member) is var next && HasProgressed(member, next) ? next : member,
+            _ when owned is { IsEmpty: true } => Advance(member),
             _ => throw new KafkaException(
                 ErrorCode.FencedMemberEpoch,
                 "The consumer group member is in a unknown state. The member must abandon all its partitions and rejoin."
@@ -43,7 +42,8 @@ internal sealed class CurrentAssignmentBuilder(
     private static bool HasProgressed(ConsumerGroupMember member, ConsumerGroupMember next) =>
         next.State != member.State || next.MemberEpoch != member.MemberEpoch || !next.AssignedPartitions.Equals(member.AssignedPartitions);
 
-    private ConsumerGroupMember Advance(ConsumerGroupMember member, int memberEpoch)
+    /// <summary>A member keeps its epoch while it revokes partitions, so that no partition has two owners in one epoch (KAFKA-19974).</summary>
+    private ConsumerGroupMember Advance(ConsumerGroupMember member)
     {
         var next = ImmutableDictionary.CreateBuilder<Uuid, ImmutableSortedSet<int>>();
         var revoked = ImmutableDictionary.CreateBuilder<Uuid, ImmutableSortedSet<int>>();
@@ -63,10 +63,7 @@ internal sealed class CurrentAssignmentBuilder(
         var keptPartitions = Assignment.Of(next);
         var revokedPartitions = Assignment.Of(revoked);
         if (!revokedPartitions.IsEmpty && StillOwnsAny(revokedPartitions))
-            return member.WithMemberEpoch(memberEpoch).WithAssignment(keptPartitions, revokedPartitions, targetEpoch) with
-            {
-                State = MemberState.UnrevokedPartitions,
-            };
+            return member.WithAssignment(keptPartitions, revokedPartitions, targetEpoch) with { State = MemberState.UnrevokedPartitions };
 
         foreach (var (topicId, partitions) in added)
             next[topicId] = next[topicId].Union(partitions);

@@ -187,14 +187,17 @@ internal sealed partial class ShareGroupProtocol
         if (toInitialize.Count == 0)
             return new([], (response, null));
 
+        // The new epoch fences the writes of share partitions that were loaded before this reset (KAFKA-20910).
+        var epoch = group.GroupEpoch + 1;
         return new(
             [
+                ShareGroupRecords.Group(group.GroupId, epoch, group.TopicsHash),
                 ShareGroupRecords.StatePartitions(
                     group.GroupId,
                     (group.StatePartitions ?? ShareStatePartitions.Empty).MarkInitializing(toInitialize.ToImmutable())
                 ),
             ],
-            (response, InitializeRequest(group.GroupId, group.GroupEpoch, offsets))
+            (response, InitializeRequest(group.GroupId, epoch, offsets))
         );
     }
 

@@ -46,6 +46,21 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
+    public void A_member_keeps_its_epoch_between_two_revocations()
+    {
+        var first = new SimulatedConsumer("a", "t");
+        var epoch = first.Beat(_harness).MemberEpoch;
+        new SimulatedConsumer("b", "t").Beat(_harness);
+        first.Beat(_harness);
+        new SimulatedConsumer("c", "t").Beat(_harness);
+
+        first.Beat(_harness);
+
+        Assert.Equal((2, epoch), (first.Owned.Count, first.Epoch));
+        Assert.Equal(epoch + 2, first.Beat(_harness).MemberEpoch);
+    }
+
+    [Fact]
     public void A_new_assignment_waits_for_the_assignment_interval()
     {
         var harness = new ShardHarness(ShardHarness.DefaultConfig with { Consumer = new() { AssignmentIntervalMs = 1_000 } });

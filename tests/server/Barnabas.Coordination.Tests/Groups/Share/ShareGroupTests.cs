@@ -122,6 +122,19 @@ public sealed class ShareGroupTests
     }
 
     [Fact]
+    public void Each_offset_reset_has_a_new_state_epoch()
+    {
+        var request = new AlterShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "t", Partitions = [new() { StartOffset = 7 }] }] };
+        int Reset() => _harness.Run(shard => shard.Share.AlterOffsets(request)).Initialize!.Topics[0].Partitions[0].StateEpoch;
+
+        var first = Reset();
+
+        Assert.Equal(first + 1, Reset());
+        Join("a");
+        Assert.True(Epoch("a") > first + 1);
+    }
+
+    [Fact]
     public void DeleteShareGroupOffsets_can_be_retried_until_the_deletion_completes()
     {
         Join("a");
