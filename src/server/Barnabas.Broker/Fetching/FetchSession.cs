@@ -1,5 +1,6 @@
 using Barnabas.Broker.Purgatory;
 using Barnabas.Broker.Replication;
+using Barnabas.Client.Networking;
 
 namespace Barnabas.Broker.Fetching;
 
@@ -45,8 +46,6 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
         }
     }
 
-    public static int NextEpoch(int epoch) => epoch == int.MaxValue ? 1 : epoch + 1;
-
     /// <summary>Checks and increments the epoch, and applies the changes of an incremental request.</summary>
     /// <returns>False if the epoch is not the expected one.</returns>
     public bool TryUpdate(int epoch, IEnumerable<FetchTarget> changed, IEnumerable<FetchKey> forgotten)
@@ -55,7 +54,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
         {
             if (epoch != Epoch)
                 return false;
-            Epoch = NextEpoch(epoch);
+            Epoch = SessionEpoch.Next(epoch);
             Put(changed);
             foreach (var key in forgotten)
             {

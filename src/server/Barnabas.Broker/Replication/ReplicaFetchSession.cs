@@ -1,3 +1,4 @@
+using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 
@@ -72,10 +73,7 @@ internal sealed class ReplicaFetchSession
     public void Completed(int sessionId)
     {
         _id = sessionId;
-        _epoch =
-            sessionId == 0 ? 0
-            : _epoch == int.MaxValue ? 1
-            : _epoch + 1;
+        _epoch = sessionId == 0 ? 0 : SessionEpoch.Next(_epoch);
     }
 
     /// <summary>Makes the next request a full fetch. Call when the leader's session state is unknown.</summary>

@@ -24,8 +24,6 @@ internal sealed class ShareSession(string groupId, string memberId, long connect
 
     public IReadOnlyCollection<SharedPartition> Partitions => _partitions;
 
-    public static int NextEpoch(int epoch) => epoch == int.MaxValue ? 1 : epoch + 1;
-
     public void Update(IEnumerable<SharedPartition> added, IEnumerable<SharedPartition> forgotten)
     {
         _partitions.UnionWith(added);

@@ -1,3 +1,4 @@
+using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 
 namespace Barnabas.Broker.Sharing;
@@ -119,7 +120,7 @@ internal sealed class ShareSessionCache(int maxSessions)
         var session = Get(groupId, memberId);
         if (session.Epoch != epoch)
             throw Error(ErrorCode.InvalidShareSessionEpoch);
-        session.Epoch = ShareSession.NextEpoch(epoch);
+        session.Epoch = SessionEpoch.Next(epoch);
         return session;
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Networking;
 using Barnabas.Client.Tests.Support;
@@ -12,20 +13,26 @@ namespace Barnabas.Client.Tests.Networking;
 
 public sealed class RequestConnectionTests
 {
-    [Fact]
-    public async Task Pipelined_requests_each_receive_the_matching_response()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(int.MaxValue - 50)]
+    public async Task Pipelined_requests_each_receive_the_matching_response(int firstCorrelationId)
     {
         await using var mock = await MockBroker.StartAsync();
         mock.On<FindCoordinatorRequest>(
             (request, _) => new FindCoordinatorResponse { Coordinators = [new FindCoordinatorResponse.Coordinator { Key = request.CoordinatorKeys[0] }] }
         );
         await using var connection = await ConnectAsync(mock, TimeProvider.System);
+        NextCorrelationId(connection) = firstCorrelationId;
         var answers = await Task.WhenAll(
             Enumerable
                 .Range(0, 100)
                 .Select(number => connection.SendAsync(new FindCoordinatorRequest { CoordinatorKeys = [$"group-{number}"] }, 4, TestTimeout.Token))
         );
         Assert.Equal(Enumerable.Range(0, 100).Select(number => $"group-{number}"), answers.Select(answer => answer.Coordinators[0].Key));
+
+        [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_nextCorrelationId")]
+        static extern ref int NextCorrelationId(RequestConnection connection);
     }
 
     [Fact]

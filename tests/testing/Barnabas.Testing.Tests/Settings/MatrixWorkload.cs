@@ -5,13 +5,14 @@ using Barnabas.Client.Consumer.Sharing;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
+using Barnabas.Streams;
 using Barnabas.Testing.Tests.Replication;
 
 namespace Barnabas.Testing.Tests.Settings;
 
 /// <summary>
-/// Writes idempotently and transactionally, reads with a classic, a consumer and a share group, and compacts a topic. Does so with transaction version 1, and
-/// again with version 2 after a rolling restart.
+/// Writes idempotently and transactionally, reads with a classic, a consumer, a share and a streams group, and compacts a topic. Does so with transaction
+/// version 1, and again with version 2 after a rolling restart.
 /// </summary>
 /// <param name="broker">The brokers' settings as KEY=VALUE.</param>
 /// <param name="topic">The topics' settings.</param>
@@ -65,6 +66,7 @@ internal sealed class MatrixWorkload(string[] broker, string[] topic, string[] g
         _scenario.Run(environment =>
             Task.WhenAll(ReadAsync(GroupProtocol.Classic, environment), ReadAsync(GroupProtocol.Consumer, environment), ShareAsync(environment))
         );
+        _scenario.Run(StreamAsync);
     }
 
     private async Task WriteAsync(string round, ClientEnvironment environment)
@@ -133,6 +135,25 @@ internal sealed class MatrixWorkload(string[] broker, string[] topic, string[] g
             break;
         }
         Assert.Equal(expected.Order(), values.Order());
+    }
+
+    private async Task StreamAsync(ClientEnvironment environment)
+    {
+        var values = new List<string>();
+        var builder = new StreamsBuilder();
+        builder.Stream<string?, string>(Events).ForEach((_, value) => values.Add(value));
+        var options = new StreamsOptions
+        {
+            BootstrapServers = Servers,
+            ApplicationId = "streams",
+            GroupProtocol = StreamsGroupProtocol.Streams,
+            ProcessingGuarantee = ProcessingGuarantee.ExactlyOnceV2,
+        };
+        await using var streams = new KafkaStreams(builder.Build(), options, environment);
+        await streams.StartAsync();
+        while (values.Count < _committed.Count)
+            await await Task.WhenAny(streams.Completion, Task.Delay(TimeSpan.FromMilliseconds(200), environment.Time));
+        Assert.Equal(_committed.Order(), values.Order());
     }
 
     private async Task CheckCompactionAsync(ClientEnvironment environment)

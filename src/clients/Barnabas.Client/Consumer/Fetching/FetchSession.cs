@@ -1,4 +1,5 @@
 using Barnabas.Client.Metadata;
+using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 
@@ -118,7 +119,7 @@ internal sealed class FetchSession
         }
 
         _sessionId = response.SessionId;
-        _epoch = _epoch == int.MaxValue ? 1 : _epoch + 1;
+        _epoch = SessionEpoch.Next(_epoch);
     }
 
     /// <summary>Forces a full fetch, because the broker's session state is lost or unknown.</summary>

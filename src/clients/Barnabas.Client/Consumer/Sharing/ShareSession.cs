@@ -116,9 +116,9 @@ internal sealed class ShareSession(Node node)
     public (Acknowledgements Taken, ShareAcknowledgeRequest Request) Commit(ConsumerOptions options, string member)
     {
         var taken = TakePending();
-        var epoch = InFlight is null ? Epoch : After(Epoch);
+        var epoch = InFlight is null ? Epoch : SessionEpoch.Next(Epoch);
         for (var i = 0; i < Commits.Count; i++)
-            epoch = After(epoch);
+            epoch = SessionEpoch.Next(epoch);
         return (taken, Request(options, member, epoch, taken));
     }
 
@@ -128,8 +128,6 @@ internal sealed class ShareSession(Node node)
         Pending = new Acknowledgements();
         return taken;
     }
-
-    private static int After(int epoch) => epoch == int.MaxValue ? 1 : epoch + 1;
 
     private static ShareAcknowledgeRequest Request(ConsumerOptions options, string member, int epoch, Acknowledgements acknowledgements)
     {
@@ -172,7 +170,7 @@ internal sealed class ShareSession(Node node)
     {
         Sent = new Acknowledgements();
         Failures = 0;
-        Epoch = After(Epoch);
+        Epoch = SessionEpoch.Next(Epoch);
     }
 
     /// <summary>Discards a session that the broker may have lost. The pending acknowledgements remain, so that their failure is reported.</summary>
