@@ -82,7 +82,8 @@ internal sealed class TransactionalWriter(Trial trial, string name) : Actor(tria
                 while (!Trial.IsOver)
                 {
                     await TransactAsync(producer, process, number++);
-                    await Task.Delay(TimeSpan.FromMilliseconds(Trial.Random.Next(200)), process.Time);
+                    // Most transactions begin while the markers of the previous one are pending.
+                    await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(0, Trial.Random.Next(-600, 400))), process.Time);
                 }
             }
             catch (KafkaException e)
