@@ -31,8 +31,8 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
 
     /// <summary>Reads the log without changing it.</summary>
     /// <exception cref="LogDirectoryInUseException">The node is running.</exception>
-    /// <exception cref="IOException">The log is missing or unreadable.</exception>
-    /// <exception cref="InvalidDataException">The log is corrupt.</exception>
+    /// <exception cref="IOException">The log is unreadable.</exception>
+    /// <exception cref="InvalidDataException">The log is missing or corrupt.</exception>
     public QuorumSurvivor Inspect()
     {
         using var held = LogDirectory.Lock(disk, metadataLogDir);
@@ -76,6 +76,8 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
     // Opening a log recovers it, which can change its files.
     private QuorumSurvivor InspectCopy()
     {
+        if (!disk.DirectoryExists(LogPath))
+            throw new InvalidDataException($"{metadataLogDir} has no metadata log. Run the command on a node whose disk has survived.");
         var copy = CopyLog();
         try
         {

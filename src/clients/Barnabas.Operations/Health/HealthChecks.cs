@@ -20,7 +20,8 @@ internal static class HealthChecks
                 Severity.Critical,
                 "no-quorum",
                 "No active controller responds, so the state of the partitions is unknown.",
-                "Start a majority of the controllers, and check the network between the nodes."
+                "Start a majority of the controllers, and check the network between the nodes. If most of their disks are lost, see: "
+                    + "barnabas storage rebuild-quorum --help"
             );
         foreach (var gap in cluster.Gaps)
             yield return new(Severity.Critical, "incomplete-view", gap, "Correct this first: the checks need the current state of every topic.");
@@ -116,7 +117,7 @@ internal static class HealthChecks
                         Severity.Warning,
                         "disk-almost-full",
                         $"{name} has only {Summaries.Megabytes(free)} free.",
-                        "Lower the retention of large topics, or add a disk or a broker."
+                        "Lower the retention.ms of large topics, or add a disk or a broker."
                     )
                     {
                         Nodes = [broker.Id],
@@ -127,7 +128,7 @@ internal static class HealthChecks
 
     private static IEnumerable<Finding?> CheckReplication(ClusterState cluster)
     {
-        const string restoreReplicas = "Start the missing brokers and wait for them to catch up. If they are running, check their logs.";
+        const string restoreReplicas = "Start the missing brokers and wait for them to catch up. If they are running, check their logs and their disk space.";
         var online = cluster.Partitions.Where(cluster.IsOnline).ToList();
         var offline = cluster.Partitions.Where(partition => !cluster.IsOnline(partition)).ToList();
         var electable = offline.SelectMany(partition =>
@@ -139,7 +140,8 @@ internal static class HealthChecks
             "Offline partitions",
             offline,
             $"Restore the brokers that have their records: {Summaries.Of(electable.Distinct().Order())}. "
-                + "If they are running, restore their log directories. An unclean leader election can lose records."
+                + "If they are running, restore their log directories. If they are permanently lost, run: barnabas leader-election --election-type unclean "
+                + "--all-topic-partitions. That loses the records that no available replica has."
         );
         yield return Finding.ForPartitions(
             Severity.Critical,

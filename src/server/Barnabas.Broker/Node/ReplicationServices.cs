@@ -25,8 +25,8 @@ internal sealed class ReplicationServices
 
         var logEnds = new ReplicaLogEnds(nodeId, brokers, logger);
         var nominationTimeout = core.Config.GetInterval("barnabas.election.replica.wait.ms");
-        var nominator = new LeaderNominator(nodeId, logs, logEnds, core.Controller, metadata, nominationTimeout, time, logger);
-        LogComparison = new ReplicaLogComparison(nodeId, epoch, logs, Assignments, logEnds, nominator, metadata, time, logger);
+        var nominator = new LeaderNominator(nodeId, core.Controller, nominationTimeout, time, logger);
+        LogComparison = new ReplicaLogComparison(nodeId, epoch, Replicas, Assignments, logEnds, nominator, metadata, time, logger);
         Directories = new ReplicaDirectories(nodeId, core.HasOnlyNewDirectories, logs, Replicas, Assignments, Moves, LogComparison, metadata, logger);
         Subscribe(core, fetchers, new DiskFullHandler(nodeId, Replicas, context, Assignments, metadata));
     }

@@ -10,16 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>The broker's side of <see cref="Metadata.Controller.LeaderNomination"/>. Runs in the loop of <see cref="ReplicaLogComparison"/>.</summary>
-internal sealed class LeaderNominator(
-    int localId,
-    LogManager logs,
-    ReplicaLogEnds logEnds,
-    ControllerChannel controller,
-    MetadataCache metadata,
-    TimeSpan replicaTimeout,
-    TimeProvider time,
-    ILogger logger
-)
+internal sealed class LeaderNominator(int localId, ControllerChannel controller, TimeSpan replicaTimeout, TimeProvider time, ILogger logger)
 {
     private const int FailuresBeforeWarning = 5;
 
@@ -30,58 +21,34 @@ internal sealed class LeaderNominator(
     private int _nominationFailures;
     private long _warnedAt = time.GetTimestamp();
 
-    /// <summary>
-    /// Whether another replica has records that the last known leader has lost. Extra records at the log end that were never committed do not count.
-    /// </summary>
-    /// <param name="other">The last leader epoch and the end offset of the other replica's log.</param>
-    /// <param name="local">The same for the last known leader.</param>
-    /// <param name="currentEpoch">The partition's leader epoch, which began when the partition lost its leader.</param>
-    public static bool IsAheadOfLastLeader(OffsetAndEpoch other, OffsetAndEpoch local, int currentEpoch)
+    /// <summary>Nominates leaders for partitions whose last known leader is this broker. The cluster image predates the log ends.</summary>
+    public async Task NominateAsync(List<OfflinePartition> partitions, ClusterImage cluster, long brokerEpoch, CancellationToken cancellation)
     {
-        // Apache Kafka reports the current epoch instead of the log's, so its log may have diverged.
-        if (other.Epoch >= currentEpoch)
-            return local.Offset == 0 && other.Offset > 0;
-        return other.Offset > local.Offset ? other.Epoch >= local.Epoch : other.Epoch > local.Epoch && other.Epoch == currentEpoch - 1;
-    }
-
-    /// <summary>
-    /// Returns the end offset and last leader epoch of the local log. The last epoch may be one in which this broker was the leader but appended no records.
-    /// Such an epoch matters because the broker may have committed older records during it.
-    /// </summary>
-    private static OffsetAndEpoch EndOf(UnifiedLog log)
-    {
-        var (offset, epoch) = (log.LogEndOffset, log.LatestEpoch ?? -1);
-        return new(offset, log.CheckpointedEpoch is { } last && last.StartOffset == offset ? Math.Max(epoch, last.Epoch) : epoch);
-    }
-
-    public async Task NominateAsync(
-        List<(TopicIdPartition Id, PartitionRegistration Registration)> partitions,
-        long brokerEpoch,
-        CancellationToken cancellation
-    )
-    {
-        var (cluster, now) = (metadata.Image.Cluster, time.GetTimestamp());
-        partitions.RemoveAll(partition => partition.Registration.UnverifiedLeader != localId || !IsElectable(cluster, partition.Registration, localId));
-        _waitingSince = partitions
-            .Select(partition => (partition.Id, partition.Registration.LeaderEpoch))
-            .ToDictionary(key => key, key => _waitingSince.GetValueOrDefault(key, now));
-        var ends = await logEnds.ReadAsync(partitions, cluster, cancellation);
-        var awaited = partitions.ToLookup(partition => AwaitedReplicas(partition.Id, partition.Registration, cluster, ends).Any());
-        WarnOfWait([.. awaited[true]], cluster, ends);
+        var now = time.GetTimestamp();
+        if (!IsActive(cluster, localId))
+            return;
+        _waitingSince = partitions.Select(KeyOf).ToDictionary(key => key, key => _waitingSince.GetValueOrDefault(key, now));
+        var isWaiting = partitions.ToLookup(partition => AwaitedReplicas(partition, cluster).Any());
+        WarnOfWait([.. isWaiting[true]], cluster);
         var request = new AlterPartitionRequest { BrokerId = localId, BrokerEpoch = brokerEpoch };
-        foreach (var topic in awaited[false].GroupBy(partition => partition.Id.TopicId))
+        foreach (var topic in isWaiting[false].GroupBy(partition => partition.Id.TopicId))
         {
             var nominations = new AlterPartitionRequest.TopicData { TopicId = topic.Key };
-            foreach (var (id, registration) in topic)
+            foreach (var partition in topic)
             {
-                if (ChooseNominee(id, registration, cluster, ends) is not { } nominee)
+                if (partition.Nominee is not { } nominee || !IsElectable(cluster, partition.Registration, nominee))
                     continue;
+                if (nominee != localId)
+                {
+                    var ends = partition.Ends;
+                    ReplicaDirectoriesLogMessages.OtherReplicaNominated(logger, partition.TopicPartition, ends[localId].Offset, nominee, ends[nominee].Offset);
+                }
                 nominations.Partitions.Add(
                     new()
                     {
-                        PartitionIndex = id.Partition,
-                        LeaderEpoch = registration.LeaderEpoch,
-                        PartitionEpoch = registration.PartitionEpoch,
+                        PartitionIndex = partition.Id.Partition,
+                        LeaderEpoch = partition.Registration.LeaderEpoch,
+                        PartitionEpoch = partition.Registration.PartitionEpoch,
                         // The broker epoch invalidates the nomination if the nominee has restarted since the comparison.
                         NewIsrWithEpochs = [new() { BrokerId = nominee, BrokerEpoch = cluster.Broker(nominee)!.Epoch }],
                     }
@@ -94,72 +61,31 @@ internal sealed class LeaderNominator(
             await SendAsync(request, cancellation);
     }
 
+    private static (TopicIdPartition, int) KeyOf(OfflinePartition partition) => (partition.Id, partition.Registration.LeaderEpoch);
+
+    private static bool IsActive(ClusterImage cluster, int brokerId) => cluster.AliveBroker(brokerId) is { InControlledShutdown: false };
+
     private static bool IsElectable(ClusterImage cluster, PartitionRegistration registration, int brokerId) =>
-        cluster.AliveBroker(brokerId) is { InControlledShutdown: false } broker && broker.HasOnlineDirectory(registration.Directory(brokerId));
+        IsActive(cluster, brokerId) && cluster.Broker(brokerId)!.HasOnlineDirectory(registration.Directory(brokerId));
 
     /// <summary>Returns the brokers whose logs may still become available for the comparison, or none after the timeout.</summary>
-    private IEnumerable<int> AwaitedReplicas(
-        TopicIdPartition id,
-        PartitionRegistration registration,
-        ClusterImage cluster,
-        Dictionary<(int, TopicPartition), OffsetAndEpoch> ends
-    ) =>
-        time.GetElapsedTime(_waitingSince[(id, registration.LeaderEpoch)]) >= replicaTimeout
+    private IEnumerable<int> AwaitedReplicas(OfflinePartition partition, ClusterImage cluster) =>
+        time.GetElapsedTime(_waitingSince[KeyOf(partition)]) >= replicaTimeout
             ? []
-            : registration.Replicas.Where(broker =>
-                broker != localId
+            : partition.Registration.Replicas.Where(broker =>
+                !partition.Ends.ContainsKey(broker)
                 && cluster.Broker(broker) is not null
-                // A running broker that reports its replica as lost has nothing to contribute.
-                && (
-                    cluster.AliveBroker(broker) is not { InControlledShutdown: false }
-                    || (IsElectable(cluster, registration, broker) && !ends.ContainsKey((broker, new TopicPartition(id.Topic, id.Partition))))
-                )
+                // A running broker that does not respond and reports its replica as lost has nothing to contribute.
+                && (!IsActive(cluster, broker) || IsElectable(cluster, partition.Registration, broker))
             );
 
-    private void WarnOfWait(
-        List<(TopicIdPartition Id, PartitionRegistration Registration)> waiting,
-        ClusterImage cluster,
-        Dictionary<(int, TopicPartition), OffsetAndEpoch> ends
-    )
+    private void WarnOfWait(List<OfflinePartition> waiting, ClusterImage cluster)
     {
-        if (
-            waiting is not [var (first, registration), ..]
-            || time.GetElapsedTime(Math.Max(_warnedAt, _waitingSince[(first, registration.LeaderEpoch)])) < WarningInterval
-        )
+        if (waiting is not [var first, ..] || time.GetElapsedTime(Math.Max(_warnedAt, _waitingSince[KeyOf(first)])) < WarningInterval)
             return;
         _warnedAt = time.GetTimestamp();
-        var brokers = string.Join(
-            ',',
-            waiting.SelectMany(partition => AwaitedReplicas(partition.Id, partition.Registration, cluster, ends)).Distinct().Order()
-        );
-        ReplicaDirectoriesLogMessages.AwaitingReplicas(
-            logger,
-            waiting.Count,
-            new(first.Topic, first.Partition),
-            brokers,
-            (long)replicaTimeout.TotalMilliseconds
-        );
-    }
-
-    /// <returns>Null if the local log is offline.</returns>
-    private int? ChooseNominee(
-        TopicIdPartition id,
-        PartitionRegistration registration,
-        ClusterImage cluster,
-        Dictionary<(int, TopicPartition), OffsetAndEpoch> ends
-    )
-    {
-        var partition = new TopicPartition(id.Topic, id.Partition);
-        if (logs.GetLog(partition) is not { } log)
-            return null;
-        var others = registration.Replicas.Where(broker => ends.ContainsKey((broker, partition)) && IsElectable(cluster, registration, broker)).ToList();
-        var local = EndOf(log);
-        others.RemoveAll(broker => !IsAheadOfLastLeader(ends[(broker, partition)], local, registration.LeaderEpoch));
-        if (others.Count == 0)
-            return localId;
-        var best = others[ReplicaLogEnds.FindMostComplete(others.ConvertAll(broker => ends[(broker, partition)]), registration.LeaderEpoch)];
-        ReplicaDirectoriesLogMessages.OtherReplicaNominated(logger, partition, local.Offset, best, ends[(best, partition)].Offset);
-        return best;
+        var brokers = string.Join(',', waiting.SelectMany(partition => AwaitedReplicas(partition, cluster)).Distinct().Order());
+        ReplicaDirectoriesLogMessages.AwaitingReplicas(logger, waiting.Count, first.TopicPartition, brokers, (long)replicaTimeout.TotalMilliseconds);
     }
 
     // The next metadata shows the result. A partition that is still offline is compared again.

@@ -192,7 +192,7 @@ internal sealed class ReplicaDirectories(
             return;
         var replica = replicas.Find(new TopicPartition(id.Topic, id.Partition));
         assignments.Update(id, state => state.After(registration, localId, isLogEmpty: replica?.Log.LogEndOffset == 0));
-        if (registration.UnverifiedLeader == localId || (replica is not null && comparison.IsNeeded(id, registration)))
+        if (comparison.IsNeeded(registration))
             comparison.Add(id);
     }
 }

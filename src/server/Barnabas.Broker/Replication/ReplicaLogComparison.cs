@@ -9,15 +9,14 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Compares the logs of all replicas of an offline partition when the metadata does not show which replica can safely lead. If all replicas are empty, a
-/// replica that was withheld from elections becomes electable again. If the partition has no leader candidate, every replica except the most complete one
-/// reports itself as lost, so that the controller elects the most complete replica. Both decisions need a response from every replica. If the partition has a
-/// last known leader, that broker nominates the new leader instead. Thread-safe; runs as one background loop.
+/// Compares the logs of the available replicas of each offline partition. A replica that is behind another one reports itself as lost, so that every
+/// controller elects the most complete log, also in an unclean election. If all replicas are empty, one that was withheld from elections becomes electable
+/// again. Thread-safe; runs as one background loop.
 /// </summary>
 internal sealed class ReplicaLogComparison(
     int localId,
     BrokerEpoch epoch,
-    LogManager logs,
+    ReplicaManager replicas,
     AssignmentsManager assignments,
     ReplicaLogEnds logEnds,
     LeaderNominator nominator,
@@ -35,13 +34,10 @@ internal sealed class ReplicaLogComparison(
     private readonly Signal _wake = new(time);
     private Task _running = Task.CompletedTask;
 
-    public bool IsNeeded(TopicIdPartition id, PartitionRegistration registration) =>
-        !registration.HasLeader
-        && registration.Replicas.Length > 1
-        && registration.Replicas.Contains(localId)
-        && (registration.HasNoLeaderCandidate || assignments.StateOf(id).Has(Ineligibility.Emptied));
+    public bool IsNeeded(PartitionRegistration registration) =>
+        !registration.HasLeader && registration.Replicas.Length > 1 && registration.Replicas.Contains(localId);
 
-    /// <summary>Compares the logs of a partition periodically, for as long as <see cref="IsNeeded"/> is true or this broker must nominate its leader.</summary>
+    /// <summary>Compares the logs of a partition periodically, for as long as <see cref="IsNeeded"/> is true.</summary>
     public void Add(TopicIdPartition id)
     {
         lock (_lock)
@@ -63,10 +59,12 @@ internal sealed class ReplicaLogComparison(
         {
             if (TakeUndecided() is { Count: > 0 } undecided)
             {
-                var needsNomination = undecided.ToLookup(partition => !IsNeeded(partition.Id, partition.Registration));
-                await nominator.NominateAsync([.. needsNomination[true]], epoch.Value, _stopping.Token);
-                await CompareAsync([.. needsNomination[false]]);
-                await Task.Delay(needsNomination.Contains(true) ? NominationInterval : Interval, time, _stopping.Token);
+                var cluster = metadata.Image.Cluster;
+                var partitions = await ReadLogEndsAsync(undecided, cluster);
+                partitions.ForEach(Decide);
+                var own = partitions.FindAll(partition => partition.Registration.UnverifiedLeader == localId);
+                await nominator.NominateAsync(own, cluster, epoch.Value, _stopping.Token);
+                await Task.Delay(own.Exists(partition => partition.Nominee is not null) ? NominationInterval : Interval, time, _stopping.Token);
             }
             else
             {
@@ -84,38 +82,51 @@ internal sealed class ReplicaLogComparison(
         {
             foreach (var id in _partitions.ToArray())
             {
-                if (FindRegistration(id) is { } registration && (IsNeeded(id, registration) || registration.UnverifiedLeader == localId))
+                if (FindRegistration(id) is { } registration && IsNeeded(registration))
+                {
                     undecided.Add((id, registration));
-                else
-                    _partitions.Remove(id);
+                    continue;
+                }
+                _partitions.Remove(id);
+                // The last comparison may have finished after the election.
+                assignments.Update(id, state => state.With(Ineligibility.Behind, false));
             }
         }
         return undecided;
     }
 
-    private async Task CompareAsync(List<(TopicIdPartition Id, PartitionRegistration Registration)> undecided)
+    private async Task<List<OfflinePartition>> ReadLogEndsAsync(List<(TopicIdPartition Id, PartitionRegistration Registration)> undecided, ClusterImage cluster)
     {
-        var cluster = metadata.Image.Cluster;
-        undecided.RemoveAll(partition => partition.Registration.Replicas.Any(broker => cluster.AliveBroker(broker) is null));
-        var ends = await logEnds.ReadAsync(undecided, cluster, _stopping.Token);
+        var remote = await logEnds.ReadAsync(undecided, cluster, _stopping.Token);
+        List<OfflinePartition> partitions = [];
         foreach (var (id, registration) in undecided)
         {
             var topicPartition = new TopicPartition(id.Topic, id.Partition);
-            if (logs.GetLog(topicPartition) is not { } log || FindRegistration(id)?.PartitionEpoch != registration.PartitionEpoch)
+            if (replicas.Find(topicPartition) is not { Log: var log } replica || FindRegistration(id)?.PartitionEpoch != registration.PartitionEpoch)
                 continue;
-            ends[(localId, topicPartition)] = new OffsetAndEpoch(log.LogEndOffset, log.LatestEpoch ?? -1);
-            if (!registration.Replicas.All(broker => ends.ContainsKey((broker, topicPartition))))
-                continue;
-            Decide(id, registration, [.. registration.Replicas.Select(broker => ends[(broker, topicPartition)])]);
+            var ends = registration
+                .Replicas.Where(broker => remote.ContainsKey((broker, topicPartition)))
+                .ToDictionary(broker => broker, broker => remote[(broker, topicPartition)]);
+            var (offset, leaderEpoch) = (log.LogEndOffset, log.LatestEpoch ?? -1);
+            // The last known leader may have committed older records in an epoch in which it appended none.
+            if (registration.UnverifiedLeader == localId && log.CheckpointedEpoch is { } last && last.StartOffset == offset)
+                leaderEpoch = Math.Max(leaderEpoch, last.Epoch);
+            ends[localId] = new(offset, leaderEpoch);
+            partitions.Add(new(id, registration, localId, ends, replica.MinInSyncReplicas, assignments.StateOf(id).Has(Ineligibility.Emptied)));
         }
+        return partitions;
     }
 
-    private void Decide(TopicIdPartition id, PartitionRegistration registration, List<OffsetAndEpoch> ends)
+    private void Decide(OfflinePartition partition)
     {
-        var best = ReplicaLogEnds.FindMostComplete(ends, registration.LeaderEpoch);
-        var mayLead = registration.HasNoLeaderCandidate ? registration.Replicas[best] == localId : ends.TrueForAll(end => end.Offset == 0);
-        if (registration.HasNoLeaderCandidate && mayLead == (registration.Directory(localId) == DirectoryId.Lost))
-            ReplicaDirectoriesLogMessages.MostCompleteLog(logger, new TopicPartition(id.Topic, id.Partition), registration.Replicas[best], ends[best].Offset);
-        assignments.Update(id, state => mayLead ? state.With(Ineligibility.Behind | Ineligibility.Emptied, false) : state.With(Ineligibility.Behind, true));
+        if (partition.IsBehind is not { } isBehind)
+            return;
+        var (registration, best) = (partition.Registration, partition.MostComplete);
+        if (registration.HasNoLeaderCandidate && isBehind != (registration.Directory(localId) == DirectoryId.Lost))
+            ReplicaDirectoriesLogMessages.MostCompleteLog(logger, partition.TopicPartition, best, partition.Ends[best].Offset);
+        var endsWithholding = !isBehind && partition.IsComplete && partition.Ends[best].Offset == 0;
+        assignments.Update(partition.Id, state =>
+            endsWithholding ? state.With(Ineligibility.Behind | Ineligibility.Emptied, false) : state.With(Ineligibility.Behind, isBehind)
+        );
     }
 }

@@ -18,15 +18,6 @@ internal sealed class ReplicaLogEnds(int localId, BrokerNetwork brokers, ILogger
 
     private readonly Dictionary<int, int> _failures = [];
 
-    /// <summary>The index of the log with the highest leader epoch and then the highest end offset; the first one in a tie.</summary>
-    /// <param name="ends">The last leader epoch and the end offset of each log.</param>
-    /// <param name="currentEpoch">The partition's leader epoch. Apache Kafka reports it instead of the log's, so only offsets are comparable then.</param>
-    public static int FindMostComplete(IReadOnlyList<OffsetAndEpoch> ends, int currentEpoch)
-    {
-        var hasEpochs = ends.All(end => end.Epoch < currentEpoch);
-        return Enumerable.Range(0, ends.Count).MaxBy(i => (hasEpochs && ends[i].Offset > 0 ? ends[i].Epoch : -1, ends[i].Offset));
-    }
-
     /// <summary>Reads the log ends of the other replicas on unfenced brokers. The result omits those that fail to respond.</summary>
     public async Task<Dictionary<(int BrokerId, TopicPartition Partition), OffsetAndEpoch>> ReadAsync(
         List<(TopicIdPartition Id, PartitionRegistration Registration)> partitions,

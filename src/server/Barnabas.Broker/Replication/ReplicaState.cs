@@ -18,7 +18,7 @@ internal enum Ineligibility
     /// <summary>The log is empty and may have replaced a log with records. As the leader, it would make the other replicas truncate theirs.</summary>
     Emptied = 4,
 
-    /// <summary>The partition has no leader candidate, and another replica has a more complete log.</summary>
+    /// <summary>The partition has no leader, and another replica has a more complete log.</summary>
     Behind = 8,
 
     /// <summary>The replica's log directory is full, and another ISR member can take over.</summary>
@@ -47,9 +47,7 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
         var ended = registration.Leader == localId ? Ineligibility.None : Ineligibility.Unreachable;
         // With a leader, the replica can catch up, or an unclean election has accepted the loss.
         if (registration.HasLeader)
-            ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied;
-        if (!registration.HasNoLeaderCandidate)
-            ended |= Ineligibility.Behind;
+            ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied | Ineligibility.Behind;
         var state = With(ended, false) with { AwaitsFirstRecords = false };
         if (!isLogEmpty || registration.Isr.Contains(localId))
             return state;

@@ -114,6 +114,65 @@ public sealed class LostRecordsTests
     }
 
     [Fact]
+    public void An_unclean_election_during_the_wait_elects_the_replica_that_is_ahead_of_the_last_known_leader()
+    {
+        var cluster = LoseTailOfLastLeader();
+        cluster.Start(1, 3);
+        cluster.RunFor(ShortWait);
+        cluster.ElectUncleanly();
+        cluster.RunUntil(() => cluster.Partition is { Leader: 3, Isr.Length: 2 }, ShortWait);
+        Assert.Equal(7, cluster.EndOffset(1));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_unclean_election_elects_the_most_complete_live_replica_while_an_ELR_member_is_missing(bool stopsBest)
+    {
+        var cluster = new DedicatedCluster(3).Begin(minIsr: 2);
+        cluster.Produce(2);
+        cluster.Stop(1);
+        cluster.Produce(5);
+        KillInTurn(cluster, 2, 3);
+        cluster.Start(1, 2);
+        cluster.RunFor(TimeSpan.FromSeconds(310));
+        Assert.False(cluster.Partition.HasLeader);
+        if (stopsBest)
+            KillInTurn(cluster, 2);
+
+        cluster.ElectUncleanly();
+
+        cluster.RunUntil(() => cluster.Partition.Isr.Contains(1), ShortWait);
+        Assert.Equal(stopsBest ? 2 : 7, cluster.EndOffset(1));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void An_emptied_last_known_leader_nominates_another_replica_only_if_it_cannot_have_committed_records_alone(int minIsr)
+    {
+        var cluster = new DedicatedCluster(3).Begin(minIsr);
+        cluster.Produce(2);
+        KillInTurn(cluster, 2);
+        cluster.Produce(3);
+        KillInTurn(cluster, 3, 1);
+        cluster.ReplaceDisk(1);
+        cluster.Start(1, 2);
+        cluster.RunFor(TimeSpan.FromSeconds(310));
+        Assert.False(cluster.Partition.HasLeader);
+
+        cluster.Start(3);
+
+        if (minIsr == 1)
+        {
+            cluster.RunFor(ShortWait);
+            Assert.False(cluster.Partition.HasLeader);
+            cluster.ElectUncleanly();
+        }
+        AssertRecovers(cluster, leader: 3, endOffset: 5);
+    }
+
+    [Fact]
     public void The_last_known_leader_is_elected_after_the_configured_wait_if_no_other_broker_restarts()
     {
         var cluster = new DedicatedCluster(3, brokerProperties: ("barnabas.election.replica.wait.ms", "10000")).Begin();
@@ -212,7 +271,7 @@ public sealed class LostRecordsTests
     [InlineData(8, 90, true)] // The last leader wrote these records, so the local tail has diverged.
     [InlineData(9, 200, false)] // Apache Kafka reports the current epoch.
     public void IsAheadOfLastLeader_compares_the_leader_epoch_and_log_end_offset(int epoch, long endOffset, bool expected) =>
-        Assert.Equal(expected, LeaderNominator.IsAheadOfLastLeader(new OffsetAndEpoch(endOffset, epoch), new OffsetAndEpoch(100, 5), currentEpoch: 9));
+        Assert.Equal(expected, OfflinePartition.IsAheadOfLastLeader(new OffsetAndEpoch(endOffset, epoch), new OffsetAndEpoch(100, 5), currentEpoch: 9));
 
     [Theory]
     [InlineData(0, 5, false)]

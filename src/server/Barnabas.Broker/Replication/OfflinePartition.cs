@@ -1,0 +1,82 @@
+using Barnabas.Metadata.Image;
+using Barnabas.Protocol;
+using Barnabas.Storage.Epochs;
+
+namespace Barnabas.Broker.Replication;
+
+/// <summary>A partition without a leader, with the log ends of its available replicas. Ranks the replicas, and performs no I/O.</summary>
+/// <param name="Id">The partition.</param>
+/// <param name="Registration">Its metadata.</param>
+/// <param name="LocalId">This broker.</param>
+/// <param name="Ends">The last leader epoch and the end offset of each log by broker, including the local one.</param>
+/// <param name="MinIsr">The topic's min.insync.replicas.</param>
+/// <param name="IsEmptied">Whether the local log is empty and may have replaced a log with records.</param>
+internal sealed record OfflinePartition(
+    TopicIdPartition Id,
+    PartitionRegistration Registration,
+    int LocalId,
+    IReadOnlyDictionary<int, OffsetAndEpoch> Ends,
+    int MinIsr,
+    bool IsEmptied
+)
+{
+    public TopicPartition TopicPartition => new(Id.Topic, Id.Partition);
+
+    /// <summary>Whether the logs of all replicas are known.</summary>
+    public bool IsComplete => Registration.Replicas.All(Ends.ContainsKey);
+
+    /// <summary>The replica with the most complete log; the first one of the assignment in a tie.</summary>
+    public int MostComplete => MostCompleteOf(Registration.Replicas.Where(Ends.ContainsKey));
+
+    /// <summary>The leader that the last known leader chooses, or null if committed records may be only on the disk that it has lost.</summary>
+    public int? Nominee
+    {
+        get
+        {
+            // Each committed record is on at least MinIsr replicas, so any set with more than the remaining number includes one of them.
+            if (IsEmptied)
+                return Ends.Values.Count(end => end.Offset > 0) > Math.Max(0, Registration.Replicas.Length - MinIsr) ? MostComplete : null;
+            var ahead = Registration.Replicas.Where(broker =>
+                Ends.TryGetValue(broker, out var end) && broker != LocalId && IsAheadOfLastLeader(end, Ends[LocalId], Registration.LeaderEpoch)
+            );
+            return ahead.Any() ? MostCompleteOf(ahead) : LocalId;
+        }
+    }
+
+    /// <summary>Whether the local replica must report itself as lost, so that an election chooses a more complete one. Null if that is not known.</summary>
+    public bool? IsBehind
+    {
+        get
+        {
+            // The controller elects the only replica that is not lost, so this needs all logs and a single winner.
+            if (Registration.HasNoLeaderCandidate)
+                return IsComplete ? MostComplete != LocalId : null;
+            if (Registration.Isr.Contains(LocalId) || Registration.Elr.Contains(LocalId))
+                return false;
+            if (Registration.UnverifiedLeader is { } last && Ends.GetValueOrDefault(last).Offset > 0)
+                return last == LocalId && Nominee != LocalId;
+            return MostCompleteOf(Ends.Keys.OrderByDescending(broker => broker == LocalId)) != LocalId;
+        }
+    }
+
+    /// <summary>
+    /// Whether another replica has records that the last known leader has lost. Extra records at the log end that were never committed do not count.
+    /// </summary>
+    /// <param name="other">The last leader epoch and the end offset of the other replica's log.</param>
+    /// <param name="local">The same for the last known leader.</param>
+    /// <param name="currentEpoch">The partition's leader epoch, which began when the partition lost its leader.</param>
+    public static bool IsAheadOfLastLeader(OffsetAndEpoch other, OffsetAndEpoch local, int currentEpoch)
+    {
+        // Apache Kafka reports the current epoch instead of the log's, so its log may have diverged.
+        if (other.Epoch >= currentEpoch)
+            return local.Offset == 0 && other.Offset > 0;
+        return other.Offset > local.Offset ? other.Epoch >= local.Epoch : other.Epoch > local.Epoch && other.Epoch == currentEpoch - 1;
+    }
+
+    /// <summary>Returns the first broker with the highest leader epoch and then the highest end offset. With Apache Kafka, only offsets are comparable.</summary>
+    private int MostCompleteOf(IEnumerable<int> brokers)
+    {
+        var hasEpochs = brokers.All(broker => Ends[broker].Epoch < Registration.LeaderEpoch);
+        return brokers.MaxBy(broker => (hasEpochs && Ends[broker].Offset > 0 ? Ends[broker].Epoch : -1, Ends[broker].Offset));
+    }
+}
