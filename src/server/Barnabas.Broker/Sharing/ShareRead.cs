@@ -11,8 +11,8 @@ namespace Barnabas.Broker.Sharing;
 /// </summary>
 internal sealed class ShareRead : IDisposable
 {
-    /// <summary>The size limit, in bytes, for combining several reads of a partition into one share fetch result.</summary>
-    private const int MaxJoinedBytes = 1 << 20;
+    /// <summary>The limit for one partition, unless its first batch is larger. A fetch reads all of its partitions, but usually acquires few records.</summary>
+    private const int MaxBytes = 1 << 20;
 
     // Acquisition needs the batches in memory, so they cannot be sent from the file instead.
     private const int MaxBytesWithoutMemory = 64 * 1024;
@@ -44,10 +44,8 @@ internal sealed class ShareRead : IDisposable
 
     public static ShareRead Of(UnifiedLog log, long offset, int maxBytes, FetchIsolation isolation)
     {
-        if (log.IsFetchMemoryExhausted)
-            maxBytes = Math.Min(maxBytes, MaxBytesWithoutMemory);
-        var first = log.Read(offset, maxBytes, isolation, minOneMessage: true);
-        var limit = Math.Min(maxBytes, MaxJoinedBytes);
+        var limit = Math.Min(maxBytes, log.IsFetchMemoryExhausted ? MaxBytesWithoutMemory : MaxBytes);
+        var first = log.Read(offset, limit, isolation, minOneMessage: true);
         var read =
             first.Records.Length == 0 || first.Records.Length >= limit || first.NextOffset >= FetchReader.ReadableEndOffset(log, isolation)
                 ? new ShareRead(first)

@@ -109,8 +109,8 @@ internal sealed partial class CoordinatorContext<TShard>
         Interlocked.Increment(ref _loadFailures);
         // If the leadership has already moved, the resignation follows and cancels the retry.
         var level = exception is KafkaException { ErrorCode: ErrorCode.NotLeaderOrFollower } ? LogLevel.Warning : LogLevel.Error;
-        _environment.Logger.LoadFailed(level, exception, _topicPartition, _epoch, _loadBackoffMs);
         Close(CoordinatorContextState.Failed);
+        _environment.Logger.LoadFailed(level, exception, _topicPartition, _epoch, _loadBackoffMs);
     }
 
     /// <summary>Creates a per-shard random generator seeded from the shared one, because shards run in parallel.</summary>

@@ -43,7 +43,7 @@ internal sealed class CoordinatorLoad(long startOffset, long startedMs)
                 else
                     ReplayRecords(batch, partition.Decompression, environment.Serde, shard);
             }
-            catch (Exception e)
+            catch (Exception e) when (e is not OutOfMemoryException)
             {
                 throw new KafkaException(ErrorCode.CorruptMessage, $"Cannot replay the batch at offset {batch.BaseOffset} of {topicPartition}: {e.Message}", e);
             }

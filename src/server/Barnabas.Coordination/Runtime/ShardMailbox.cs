@@ -30,9 +30,17 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause)
 
     private void Run()
     {
-        for (var i = 0; i < MaxEventsPerRun && _events.TryDequeue(out var shardEvent); i++)
-            shardEvent();
-        onPause();
+        try
+        {
+            for (var i = 0; i < MaxEventsPerRun && _events.TryDequeue(out var shardEvent); i++)
+                shardEvent();
+            onPause();
+        }
+        catch (OutOfMemoryException e)
+        {
+            // Even the event's error handling has failed. The shard can neither continue nor reload, and would block its groups while the node looks healthy.
+            Environment.FailFast("A coordinator ran out of memory. Raise the memory limit (docs/operate.md#memory).", e);
+        }
         Volatile.Write(ref _isScheduled, 0);
         if (!_events.IsEmpty)
             Wake();

@@ -180,8 +180,14 @@ internal sealed partial class ShareGroupProtocol
             var valid = topic.Partitions.FindAll(partition => exists && partition.PartitionIndex >= 0 && partition.PartitionIndex < known.PartitionCount);
             if (valid.Count == 0)
                 continue;
-            toInitialize[known.Id] = new ShareStateTopic(known.Name, [.. valid.Select(partition => partition.PartitionIndex)], context.NowMs);
-            offsets.Add((known.Id, valid.Select(partition => (partition.PartitionIndex, partition.StartOffset))));
+            var startOffsets = valid.ConvertAll(partition => (Index: partition.PartitionIndex, partition.StartOffset));
+            // The other partitions of a topic that is new to the group follow share.auto.offset.reset. Later, they would count as added, and start at 0.
+            if (group.StatePartitions?.Initialized.ContainsKey(known.Id) != true && !toInitialize.ContainsKey(known.Id))
+                startOffsets.AddRange([
+                    .. Enumerable.Range(0, known.PartitionCount).Except(startOffsets.Select(one => one.Index)).Select(index => (index, -1L)),
+                ]);
+            toInitialize[known.Id] = new ShareStateTopic(known.Name, [.. startOffsets.Select(one => one.Index)], context.NowMs);
+            offsets.Add((known.Id, startOffsets));
         }
 
         if (toInitialize.Count == 0)

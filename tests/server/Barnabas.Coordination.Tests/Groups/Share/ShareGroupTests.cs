@@ -122,6 +122,16 @@ public sealed class ShareGroupTests
     }
 
     [Fact]
+    public void Resetting_one_partition_of_a_new_group_leaves_the_others_to_the_reset_policy()
+    {
+        var request = new AlterShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "t", Partitions = [new() { StartOffset = 7 }] }] };
+
+        var initialized = _harness.Run(shard => shard.Share.AlterOffsets(request)).Initialize!.Topics[0].Partitions;
+
+        Assert.Equal([(0, 7), (1, -1), (2, -1)], initialized.Select(partition => (partition.Partition, partition.StartOffset)));
+    }
+
+    [Fact]
     public void Each_offset_reset_has_a_new_state_epoch()
     {
         var request = new AlterShareGroupOffsetsRequest { GroupId = "g", Topics = [new() { TopicName = "t", Partitions = [new() { StartOffset = 7 }] }] };
