@@ -2,19 +2,25 @@ namespace Barnabas.Storage;
 
 /// <summary>
 /// A file that holds disk space for the metadata and the coordinators, in case other files fill the volume. It is released in parts, so that a process that
-/// keeps writing does not take all of it at once. A reserve that cannot be allocated is not an error. Not thread-safe.
+/// keeps writing does not take all of it at once. The last eighth is released only for a write to the metadata log. A reserve that cannot be allocated is not
+/// an error. Thread-safe.
 /// </summary>
 /// <param name="services">The node's storage services.</param>
 /// <param name="directory">The directory of the file.</param>
 /// <param name="maxBytes">The maximum size of all of the node's reserves.</param>
 /// <param name="directoryCount">The number of directories that share that size, because they may be on one volume.</param>
-internal sealed class DiskReserve(LogServices services, string directory, long maxBytes, int directoryCount)
+/// <param name="hasMetadataLog">Whether the directory holds the metadata log.</param>
+internal sealed class DiskReserve(LogServices services, string directory, long maxBytes, int directoryCount, bool hasMetadataLog)
 {
     public const string FileName = ".reserve";
 
     private const long MaxMarginBytes = 64 * 1024 * 1024;
+    private const long MetadataStepBytes = 16 * 1024;
 
+    private readonly Lock _lock = new();
     private readonly string _path = Path.Combine(directory, FileName);
+    private long _metadataBytes;
+    private bool _wasReleasedForStartup;
     private bool _hasFailed;
 
     /// <summary>The size of the file.</summary>
@@ -32,7 +38,8 @@ internal sealed class DiskReserve(LogServices services, string directory, long m
             using (var file = services.Disk.Open(_path, DiskFileMode.OpenExisting))
                 Bytes = file.Length;
             var space = services.Disk.Space(directory);
-            if (space.UsableBytes < MarginOf(space) || Bytes > TargetOf(space))
+            _wasReleasedForStartup = space.UsableBytes < MarginOf(space);
+            if (_wasReleasedForStartup || Bytes > TargetOf(space))
                 Shrink(0);
         });
 
@@ -42,9 +49,13 @@ internal sealed class DiskReserve(LogServices services, string directory, long m
     /// <exception cref="IOException">The volume cannot be queried.</exception>
     public DiskSpace Adjust(bool mayAllocate = true)
     {
+        using var scope = _lock.EnterScope();
         var space = services.Disk.Space(directory);
         var (margin, target) = (MarginOf(space), TargetOf(space));
-        if (Bytes > 0 && space.UsableBytes < margin / 8)
+        _metadataBytes = hasMetadataLog ? target / 8 : 0;
+        if (Interlocked.Exchange(ref _wasReleasedForStartup, false) && space.UsableBytes > 0)
+            Try(() => Allocate(Math.Min(target, space.UsableBytes / 2)));
+        else if (Bytes > 0 && space.UsableBytes < margin / 8)
             Release();
         else if (mayAllocate && Bytes < target && space.UsableBytes - target >= 2 * margin)
             Try(() => Allocate(target));
@@ -53,12 +64,23 @@ internal sealed class DiskReserve(LogServices services, string directory, long m
         return services.Disk.Space(directory);
     }
 
-    /// <summary>Releases half of the reserve, or all of it if little is left.</summary>
+    /// <summary>Releases half of the part that is not kept for the metadata log, or all of that part if little is left.</summary>
     public void Release()
     {
         const long minBytes = 128 * 1024;
-        if (Bytes > 0)
-            Try(() => Shrink(Bytes / 2 < minBytes ? 0 : Bytes / 2));
+        using var scope = _lock.EnterScope();
+        if (Bytes - _metadataBytes is > 0 and var spare)
+            Try(() => Shrink(_metadataBytes + (spare / 2 < minBytes ? 0 : spare / 2)));
+    }
+
+    /// <summary>Releases a few blocks for a write to the metadata log, which the caller retries at once. Returns false if nothing was released.</summary>
+    public bool ReleaseForMetadata()
+    {
+        using var scope = _lock.EnterScope();
+        var before = Bytes;
+        if (before > 0)
+            Try(() => Shrink(Math.Max(0, before - MetadataStepBytes)));
+        return Bytes < before;
     }
 
     private long TargetOf(DiskSpace space) => Math.Min(space.TotalBytes / 100, maxBytes) / directoryCount;

@@ -21,12 +21,12 @@ public sealed partial class LogManager
     /// <summary>Checks the free space of all directories, and applies retention to the full ones.</summary>
     internal void CheckDiskSpace() => ForEachLive(DiskSpaceCheckJob, CheckDiskSpaceAndNotify);
 
-    /// <summary>Maintains the reserve of the metadata directory, unless the disk space check of a broker's log directory does.</summary>
-    internal void StartMetadataReserve(bool isBroker)
+    /// <summary>Maintains the reserve of the metadata directory, unless the disk space check of a broker's log directory does, and returns it.</summary>
+    internal DiskReserve StartMetadataReserve(bool isBroker)
     {
         var path = Path.GetFullPath(_options.MetadataLogDir!);
         if (isBroker && Directories.Any(directory => directory.Path == path))
-            return;
+            return _reserves[path];
         _services.Workers.ScheduleRepeatedly(TimeSpan.Zero, TimeSpan.FromMilliseconds(DiskSpaceCheckIntervalMs), () =>
         {
             try
@@ -38,18 +38,16 @@ public sealed partial class LogManager
                 // The next write reports a disk that cannot be queried.
             }
         });
+        return _reserves[path];
     }
 
     private void OpenReserves()
     {
-        var paths = Directories
-            .Select(directory => directory.Path)
-            .Append(Path.GetFullPath(_options.MetadataLogDir ?? Directories[0].Path))
-            .Distinct()
-            .ToList();
+        var metadataPath = Path.GetFullPath(_options.MetadataLogDir ?? Directories[0].Path);
+        var paths = Directories.Select(directory => directory.Path).Append(metadataPath).Distinct().ToList();
         foreach (var path in paths)
         {
-            _reserves[path] = new DiskReserve(_services, path, _options.MaxReserveBytes, paths.Count);
+            _reserves[path] = new DiskReserve(_services, path, _options.MaxReserveBytes, paths.Count, hasMetadataLog: path == metadataPath);
             if (!Directories.Any(directory => directory.Path == path && directory.State.IsOffline))
                 _reserves[path].Open();
         }

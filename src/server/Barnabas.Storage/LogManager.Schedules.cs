@@ -36,7 +36,9 @@ public sealed partial class LogManager
         Schedule(FlushJob, _options.FlushSchedulerIntervalMs, () => ForEachLog(FlushJob, directory, static log => log.FlushIfDue()));
         Schedule(CheckpointJob, _options.FlushOffsetCheckpointIntervalMs, directory.RecoveryPoints.Write);
         Schedule(CheckpointJob, _options.FlushStartOffsetCheckpointIntervalMs, directory.LogStartOffsets.Write);
-        Schedule(CheckpointJob, _options.HighWatermarkCheckpointIntervalMs, directory.HighWatermarks.Write);
+        // Below min.insync.replicas, a restarted leader cannot advance its high watermark beyond the checkpoint, so the first one is not delayed.
+        var highWatermarkMs = _options.HighWatermarkCheckpointIntervalMs;
+        Schedule(CheckpointJob, highWatermarkMs, directory.HighWatermarks.Write, Math.Min(highWatermarkMs, _options.InitialTaskDelayMs));
         var expirationMs = _options.ProducerIdExpirationCheckIntervalMs;
         Schedule(ExpirationJob, expirationMs, () => ForEachLog(ExpirationJob, directory, static log => log.RemoveExpiredProducers()), expirationMs);
         Schedule(DiskSpaceCheckJob, DiskSpaceCheckIntervalMs, () => CheckDiskSpaceAndNotify(directory), initialDelayMs: 0);

@@ -14,6 +14,9 @@ internal sealed class RetentionPolicy(LogServices services, LocalLog log)
     public (int Count, string Reason) CountExpired(LogConfig config, long logStartOffset, long highWatermark, bool applyLimits)
     {
         var belowStart = Math.Max(0, UnifiedLog.IndexOfFloor(log.Segments, logStartOffset));
+        // On a full disk, the active segment is deleted too once all of its records are.
+        if (log.LogDirectory.IsFull && logStartOffset >= log.LogEndOffset && log.Active.Size > 0)
+            belowStart = log.Segments.Length;
         var count = belowStart;
         if (applyLimits && config.Delete && config.RetentionBytes >= 0)
         {

@@ -90,7 +90,7 @@ internal static partial class StorageLogMessages
         LogLevel.Error,
         "Log directory {Directory} is full ({Reason}). Its partitions reject writes until space is available. "
             + "Reads continue, and leadership moves to other in-sync replicas. "
-            + "To free space, delete topics, lower their retention, or enlarge the volume."
+            + "To free space, delete topics, lower their retention.ms, or enlarge the volume."
     )]
     public static partial void DirectoryFull(ILogger logger, string directory, string reason);
 

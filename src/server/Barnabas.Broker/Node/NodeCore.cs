@@ -160,9 +160,10 @@ internal sealed class NodeCore
         var workers = new StorageWorkers(environment.Time, logger, StorageThreads);
         shutdown.Add(workers);
         var memory = MemoryBudgets.OfProcess;
+        var disk = new ReserveBackedDisk(environment.Disk, LogDirStatus.MetadataLogName);
         var services = new LogServices
         {
-            Disk = environment.Disk,
+            Disk = disk,
             Time = environment.Time,
             Random = environment.NewRandom(),
             Logger = logger,
@@ -177,7 +178,7 @@ internal sealed class NodeCore
         // The log manager holds the directory locks.
         var logs = await NodeLogs.OpenAsync(config, services, cancellation);
         (environment.Disk as MonitoredDisk)?.Watch(logs.Directories.Select(directory => directory.State));
-        logs.StartMetadataReserve(config.IsBroker);
+        disk.Reserve = logs.StartMetadataReserve(config.IsBroker);
         NodeCore? core = null;
         shutdown.Add(() =>
         {

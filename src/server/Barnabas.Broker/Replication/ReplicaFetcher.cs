@@ -28,9 +28,11 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly HashSet<FollowedPartition> _partitions = [];
     private readonly List<ReplicaFetchTarget> _targets = [];
+    private readonly List<ReplicaFetchTarget> _lackingSpace = [];
     private readonly List<FollowedPartition> _responded = [];
     private readonly HashSet<LogDirectoryState> _directories = [];
     private readonly ReplicaFetchSession _session = new();
+    private readonly LogStartOffsetPoller _startOffsets;
     private readonly Signal _wake;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
@@ -55,6 +57,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     public ReplicaFetcher(int leaderId, int id, ReplicaFetcherContext context)
     {
         (_leaderId, _id, _context, _time) = (leaderId, id, context, context.Time);
+        _startOffsets = new(leaderId, id, context);
         _wake = new Signal(_time);
         _running = BackgroundLoop.RunAsync($"replica fetcher {id} for broker {leaderId}", RunAsync, _time, context.Logger, _stopping.Token);
     }
@@ -108,6 +111,8 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
                 var targets = FetchablePartitions(out var nextDue);
                 if (TruncateLogsWithoutEpochs(targets))
                     continue;
+                if (_lackingSpace.Count > 0)
+                    await _startOffsets.PollAsync(_lackingSpace, RequestTimeout(TimeSpan.Zero), _stopping.Token);
                 if (targets.Count > 0)
                     await FetchAsync(targets, isComplete: true, nextDue);
                 else
@@ -156,12 +161,15 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     {
         nextDue = null;
         _targets.Clear();
+        _lackingSpace.Clear();
         _directories.Clear();
         lock (_partitions)
         {
             foreach (var followed in _partitions)
             {
                 _directories.Add(followed.Partition.Log.LogDirectory);
+                if (followed.Partition.LacksDiskSpace && !followed.Partition.Log.LogDirectory.IsOffline)
+                    _lackingSpace.Add(TargetOf(followed));
                 var delay = DelayOf(followed);
                 if (delay <= TimeSpan.Zero)
                     _targets.Add(TargetOf(followed));
@@ -376,19 +384,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
 
     private async Task<long> ListOffsetAsync(ReplicaFetchTarget target, long timestamp)
     {
-        var (topic, index) = target.Partition.TopicPartition;
-        var request = new ListOffsetsRequest { ReplicaId = _context.LocalId };
-        request.Topics.Add(new() { Name = topic });
-        request
-            .Topics[0]
-            .Partitions.Add(
-                new()
-                {
-                    PartitionIndex = index,
-                    CurrentLeaderEpoch = target.LeaderEpoch,
-                    Timestamp = timestamp,
-                }
-            );
+        var request = LogStartOffsetPoller.Request(_context.LocalId, [target], timestamp);
         var response = await _context.Network.SendAsFetcherAsync(_leaderId, _id, request, RequestTimeout(TimeSpan.Zero), _stopping.Token);
         var found = response.Topics[0].Partitions[0];
         return found.ErrorCode == ErrorCode.None ? found.Offset : throw new KafkaException(found.ErrorCode);

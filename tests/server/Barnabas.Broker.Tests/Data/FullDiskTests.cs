@@ -14,6 +14,8 @@ namespace Barnabas.Broker.Tests.Data;
 /// <summary>Other files take the last byte of a node's disk.</summary>
 public sealed class FullDiskTests
 {
+    private const int FullReserveBytes = 1 << 20;
+
     private readonly MemoryDisk _disk = new(TimeProvider.System) { CapacityBytes = 100 << 20 };
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -35,7 +37,7 @@ public sealed class FullDiskTests
         for (var i = 0; i < 5; i++)
             await producer.ProduceAsync(new("old", null, new string('x', 900_000)), Token);
         await producer.ProduceAsync(new("orders", null, "before"), Token);
-        await UntilAsync(() => _disk.FileExists($"/barnabas/{DiskReserve.FileName}"));
+        await UntilAsync(() => ReserveBytes() == FullReserveBytes);
 
         Fill("/other");
         await UntilAsync(() => broker.ReadMetrics().Any(sample => sample.Name.EndsWith("logdirectoryfull", StringComparison.Ordinal) && sample.Value == 1));
@@ -43,6 +45,7 @@ public sealed class FullDiskTests
         {
             Fill("/more");
             await broker.RestartAsync();
+            await UntilAsync(() => ReserveBytes() > 0);
         }
 
         var options = new ConsumerOptions
@@ -74,6 +77,35 @@ public sealed class FullDiskTests
         Assert.Null((await admin.DeleteTopicsAsync(["old"], cancellationToken: Token))["old"].Error);
         await producer.ProduceAsync(new("orders", null, "after"), Token);
     }
+
+    [Fact]
+    public async Task A_topic_can_be_deleted_while_another_process_takes_every_byte_that_is_released()
+    {
+        await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { InMemory = true, Disk = _disk });
+        var environment = ClientEnvironment.ForProgram() with { Transport = broker.Transport };
+        await using var admin = new AdminClient(new() { BootstrapServers = [broker.BootstrapServers] }, environment);
+        await (await TopicClient.CreateAsync(broker, "old")).DisposeAsync();
+        await UntilAsync(() => ReserveBytes() == FullReserveBytes);
+        var files = 0;
+        await UntilAsync(() =>
+        {
+            Fill($"/other-{files++}");
+            return ReserveBytes() <= FullReserveBytes / 8;
+        });
+        Fill("/last");
+
+        // This record does not fit into the last block of the metadata log.
+        var throttled = string.Join(',', Enumerable.Range(0, 3000).Select(partition => $"{partition}:1"));
+        var change = new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>>
+        {
+            [new(ConfigResourceType.Topic, "old")] = [new("leader.replication.throttled.replicas", AlterConfigOperation.Set, throttled)],
+        };
+        Assert.Null((await admin.IncrementalAlterConfigsAsync(change, cancellationToken: Token)).Single().Value.Error);
+        Assert.InRange(ReserveBytes(), 1, (FullReserveBytes / 8) - 1);
+        Assert.Null((await admin.DeleteTopicsAsync(["old"], cancellationToken: Token))["old"].Error);
+    }
+
+    private long ReserveBytes() => _disk.List("/barnabas").FirstOrDefault(file => file.Name == DiskReserve.FileName).Length;
 
     private static async Task UntilAsync(Func<bool> condition)
     {
