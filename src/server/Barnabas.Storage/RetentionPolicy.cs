@@ -29,7 +29,9 @@ internal sealed class RetentionPolicy(LogServices services, LocalLog log)
         if (applyLimits && config.Delete && config.RetentionMs >= 0)
         {
             var nowMs = services.NowMs;
-            while (IsDeletable(count, highWatermark) && nowMs - log.Segments[count].LargestTimestamp > config.RetentionMs)
+            // If the disks of all replicas are full, the last records cannot be committed until space is freed.
+            var limit = log.LogDirectory.IsFull ? long.MaxValue : highWatermark;
+            while (IsDeletable(count, limit) && nowMs - log.Segments[count].LargestTimestamp > config.RetentionMs)
                 count++;
             if (IsDeletable(count, highWatermark))
                 WarnAboutFutureTimestamp(log.Segments[count], nowMs);
@@ -50,7 +52,7 @@ internal sealed class RetentionPolicy(LogServices services, LocalLog log)
         MaintenanceLogMessages.FutureTimestamp(services.Logger, segment.BaseOffset, log.TopicPartition, segment.LargestTimestamp);
     }
 
-    // Never delete uncommitted records or an empty active segment.
+    // A segment is deletable if all of its records are below the high watermark, and it is not an empty active segment.
     private bool IsDeletable(int index, long highWatermark) =>
         index + 1 < log.Segments.Length
             ? log.Segments[index + 1].BaseOffset <= highWatermark

@@ -22,16 +22,8 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
     {
         if (!_brokers.TryGetValue(brokerId, out var contact))
             _brokers[brokerId] = contact = new BrokerContact();
-        var isSilent = contact.IsSilent;
         Touch(brokerId, fenced, contact.MetadataOffset);
-        contact.IsSilent = isSilent;
     }
-
-    /// <summary>Records that a new incarnation of a broker waits for the session of the previous one to expire.</summary>
-    internal void NoteRestart(int brokerId) => Get(brokerId).IsSilent = false;
-
-    /// <summary>Whether an unfenced broker other than the given one has not contacted this controller, and so may be missing after a total outage.</summary>
-    internal bool HasSilentPeer(int brokerId) => _brokers.Any(entry => entry.Key != brokerId && entry.Value is { Fenced: false, IsSilent: true });
 
     internal void Remove(int brokerId) => _brokers.Remove(brokerId);
 
@@ -41,7 +33,7 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
     {
         var contact = Get(brokerId);
         contact.LastContact = time.GetTimestamp();
-        (contact.IsDown, contact.IsSilent) = (false, false);
+        contact.IsDown = false;
         contact.MetadataOffset = metadataOffset;
         contact.Fenced = fenced;
         // A fenced broker has left controlled shutdown: it stops at its next heartbeat.
@@ -68,16 +60,16 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
             contact.ControlledShutdownOffset = offset;
     }
 
-    /// <summary>
-    /// Returns an unfenced broker whose session has expired, or null. After a total outage all sessions expire together. Missing brokers are then fenced first,
-    /// because a partition waits indefinitely for the last members of its ISR.
-    /// </summary>
-    internal int? FindStaleBroker() =>
-        _brokers
-            .Where(entry => !entry.Value.Fenced && !IsFresh(entry.Value))
-            .OrderByDescending(entry => entry.Value.IsSilent)
-            .Select(int? (entry) => entry.Key)
-            .FirstOrDefault();
+    /// <summary>Returns an unfenced broker whose session has expired, or null.</summary>
+    internal int? FindStaleBroker()
+    {
+        foreach (var (id, contact) in _brokers)
+        {
+            if (!contact.Fenced && !IsFresh(contact))
+                return id;
+        }
+        return null;
+    }
 
     /// <summary>Returns a broker's current state and the state to which its heartbeat moves it.</summary>
     internal (BrokerControlState Current, BrokerControlState Next) NextState(
@@ -130,8 +122,6 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
         internal long LastContact { get; set; }
 
         internal bool IsDown { get; set; }
-
-        internal bool IsSilent { get; set; } = true;
 
         internal long MetadataOffset { get; set; } = -1;
 

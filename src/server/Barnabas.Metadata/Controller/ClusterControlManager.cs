@@ -57,7 +57,14 @@ internal sealed class ClusterControlManager(ControllerState state, BrokerHeartbe
         }
         var existing = state.Image.Cluster.Broker(request.BrokerId);
         var sameIncarnation = existing?.IncarnationId == request.IncarnationId;
-        if (existing is { InControlledShutdown: false } && !sameIncarnation && MustAwaitSessionExpiration(existing, request))
+        // The co-located broker holds the lock on its log directories, so its previous incarnation cannot still be running.
+        if (
+            existing is not null
+            && !sameIncarnation
+            && !existing.InControlledShutdown
+            && request.BrokerId != state.Options.NodeId
+            && heartbeats.HasValidSession(request.BrokerId)
+        )
         {
             throw new KafkaException(
                 ErrorCode.DuplicateBrokerRegistration,
@@ -111,18 +118,6 @@ internal sealed class ClusterControlManager(ControllerState state, BrokerHeartbe
         if (!sameIncarnation)
             heartbeats.Remove(request.BrokerId);
         return ControllerResult.Of(records.Records, new BrokerRegistrationResponse { BrokerEpoch = record.BrokerEpoch });
-    }
-
-    private bool MustAwaitSessionExpiration(BrokerRegistration existing, BrokerRegistrationRequest request)
-    {
-        if (!heartbeats.HasValidSession(existing.Id))
-            return false;
-        // A broker with new disks counts as missing, because it has no records.
-        if (existing.Directories.Count == 0 || request.LogDirs.Exists(existing.Directories.Contains))
-            heartbeats.NoteRestart(existing.Id);
-        // The co-located broker holds the lock on its log directories, so its previous incarnation cannot still be running. After a crash it only lets missing
-        // brokers leave the ISR first.
-        return existing.Id != state.Options.NodeId || (existing.Epoch != request.PreviousBrokerEpoch && heartbeats.HasSilentPeer(existing.Id));
     }
 
     internal ControllerResult<ControllerRegistrationResponse> RegisterController(ControllerRegistrationRequest request)
