@@ -43,6 +43,7 @@ internal sealed class VoterEndpointCheck(MetadataNode quorum, NodeNetwork networ
             return;
         try
         {
+            EnsureNotOfAnotherVoter(voterId, endpoint);
             await network.SendAsync(
                 endpoint,
                 new ApiVersionsRequest { ClientSoftwareName = "barnabas", ClientSoftwareVersion = "voter-check" },
@@ -55,6 +56,17 @@ internal sealed class VoterEndpointCheck(MetadataNode quorum, NodeNetwork networ
             if (Interlocked.Exchange(ref _lastLogged, endpoint) != endpoint)
                 ClusterLogMessages.VoterUnreachable(logger, voterId, endpoint.Host, endpoint.Port, e.Message);
             throw new KafkaException(ErrorCode.RequestTimedOut, $"Failed to reach controller {voterId} at {endpoint.Host}:{endpoint.Port}: {e.Message}");
+        }
+    }
+
+    /// <summary>A response does not identify its sender, so the addresses that would reach the wrong controller are rejected first.</summary>
+    private void EnsureNotOfAnotherVoter(int voterId, VoterEndpoint endpoint)
+    {
+        foreach (var (id, voter) in quorum.Raft.Describe().VoterNodes.Voters.Where(voter => voter.Key != voterId))
+        {
+            var isLocal = id == quorum.Raft.Self.Key.Id && endpoint.Host is "localhost" or "127.0.0.1" or "::1";
+            if (voter.Endpoints.Any(other => other.Port == endpoint.Port && (isLocal || other.Host.Equals(endpoint.Host, StringComparison.OrdinalIgnoreCase))))
+                throw new KafkaException(ErrorCode.InvalidRequest, $"That address leads to controller {id}");
         }
     }
 }

@@ -44,14 +44,17 @@ public sealed class QuorumRepairTests
         Assert.Null(b.Node!.Core.Membership!.NotReady);
     }
 
-    [Fact]
-    public void Unreachable_advertised_addresses_are_not_stored_so_a_leader_is_elected_after_an_outage()
+    [Theory]
+    [InlineData("node-2:1")]
+    [InlineData("node-1:9191")]
+    [InlineData("localhost:9191")]
+    public void A_wrong_advertised_address_is_not_stored_so_a_leader_is_elected_after_an_outage(string address)
     {
         var (a, b, c) = Grow();
         foreach (var (host, number) in (ReadOnlySpan<(Host, int)>)[(b, 2), (c, 3)])
         {
             host.Kill();
-            host.Configure($"advertised.listeners=PLAINTEXT://node-{number}:9092,CONTROLLER://node-{number}:1");
+            host.Configure($"advertised.listeners=PLAINTEXT://node-{number}:9092,CONTROLLER://{address}");
             _world.Serve(host);
             _world.Advance(5);
         }
