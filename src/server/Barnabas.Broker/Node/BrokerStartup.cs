@@ -45,6 +45,7 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
         await WaitForQuorumAsync(listeners);
         controllerRegistration?.Start();
 
+        replication.Directories.BeforeRegistration(Loader.Image);
         var lifecycle = await RegisterAsync(epoch, listeners, publisher);
         await LoadLogsAsync(publisher, cachePublisher, listeners);
         await ReportReplicaDirectoriesAsync(replication);

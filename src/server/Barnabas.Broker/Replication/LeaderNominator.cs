@@ -21,14 +21,14 @@ internal sealed class LeaderNominator(int localId, ControllerChannel controller,
     private int _nominationFailures;
     private long _warnedAt = time.GetTimestamp();
 
-    /// <summary>Nominates leaders for partitions whose last known leader is this broker. The cluster image predates the log ends.</summary>
+    /// <summary>Nominates leaders for the partitions that have a nominee and wait for no replica. The cluster image predates the log ends.</summary>
     public async Task NominateAsync(List<OfflinePartition> partitions, ClusterImage cluster, long brokerEpoch, CancellationToken cancellation)
     {
         var now = time.GetTimestamp();
         if (!IsActive(cluster, localId))
             return;
         _waitingSince = partitions.Select(KeyOf).ToDictionary(key => key, key => _waitingSince.GetValueOrDefault(key, now));
-        var isWaiting = partitions.ToLookup(partition => AwaitedReplicas(partition, cluster).Any());
+        var isWaiting = partitions.Where(partition => partition.Nominee is not null).ToLookup(partition => AwaitedReplicas(partition, cluster).Any());
         WarnOfWait([.. isWaiting[true]], cluster);
         var request = new AlterPartitionRequest { BrokerId = localId, BrokerEpoch = brokerEpoch };
         foreach (var topic in isWaiting[false].GroupBy(partition => partition.Id.TopicId))
@@ -38,7 +38,7 @@ internal sealed class LeaderNominator(int localId, ControllerChannel controller,
             {
                 if (partition.Nominee is not { } nominee || !IsElectable(cluster, partition.Registration, nominee))
                     continue;
-                if (nominee != localId)
+                if (nominee != localId && partition.Registration.UnverifiedLeader == localId)
                 {
                     var ends = partition.Ends;
                     ReplicaDirectoriesLogMessages.OtherReplicaNominated(logger, partition.TopicPartition, ends[localId].Offset, nominee, ends[nominee].Offset);

@@ -10,14 +10,14 @@ namespace Barnabas.Broker.Replication;
 /// <param name="LocalId">This broker.</param>
 /// <param name="Ends">The last leader epoch and the end offset of each log by broker, including the local one.</param>
 /// <param name="MinIsr">The topic's min.insync.replicas.</param>
-/// <param name="IsEmptied">Whether the local log is empty and may have replaced a log with records.</param>
+/// <param name="WasEligible">The value of <see cref="ReplicaState.WasEligible"/>.</param>
 internal sealed record OfflinePartition(
     TopicIdPartition Id,
     PartitionRegistration Registration,
     int LocalId,
     IReadOnlyDictionary<int, OffsetAndEpoch> Ends,
     int MinIsr,
-    bool IsEmptied
+    bool WasEligible
 )
 {
     public TopicPartition TopicPartition => new(Id.Topic, Id.Partition);
@@ -26,20 +26,26 @@ internal sealed record OfflinePartition(
     public bool IsComplete => Registration.Replicas.All(Ends.ContainsKey);
 
     /// <summary>The replica with the most complete log; the first one of the assignment in a tie.</summary>
-    public int MostComplete => MostCompleteOf(Registration.Replicas.Where(Ends.ContainsKey));
+    public int MostComplete => MostCompleteOf(Available);
 
-    /// <summary>The leader that the last known leader chooses, or null if committed records may be only on the disk that it has lost.</summary>
+    /// <summary>
+    /// The leader that this broker nominates once no further log can be expected. Null if the last known leader decides, or if committed records may be only
+    /// in a log that is unavailable for another reason than a crash.
+    /// </summary>
     public int? Nominee
     {
         get
         {
+            if (Registration.Isr.Length > 0 || Registration.HasNoLeaderCandidate)
+                return null;
+            if (Registration.UnverifiedLeader is { } last && Ends.TryGetValue(last, out var end) && (end.Offset > 0 || !IsLost(last)))
+                return last == LocalId ? NomineeOfLastLeader : null;
+            // An ELR member has all committed records. It can be replaced only if a replica that was its equal until a crash takes part.
+            if (Registration.Elr.Length > 0 && !WasEligible)
+                return null;
             // Each committed record is on at least MinIsr replicas, so any set with more than the remaining number includes one of them.
-            if (IsEmptied)
-                return Ends.Values.Count(end => end.Offset > 0) > Math.Max(0, Registration.Replicas.Length - MinIsr) ? MostComplete : null;
-            var ahead = Registration.Replicas.Where(broker =>
-                Ends.TryGetValue(broker, out var end) && broker != LocalId && IsAheadOfLastLeader(end, Ends[LocalId], Registration.LeaderEpoch)
-            );
-            return ahead.Any() ? MostCompleteOf(ahead) : LocalId;
+            var intact = Available.Where(IsIntact).ToList();
+            return intact.Count > Math.Max(0, Registration.Replicas.Length - MinIsr) ? MostCompleteOf(intact) : null;
         }
     }
 
@@ -54,10 +60,17 @@ internal sealed record OfflinePartition(
             if (Registration.Isr.Contains(LocalId) || Registration.Elr.Contains(LocalId))
                 return false;
             if (Registration.UnverifiedLeader is { } last && Ends.GetValueOrDefault(last).Offset > 0)
-                return last == LocalId && Nominee != LocalId;
+                return last == LocalId && NomineeOfLastLeader != LocalId;
             return MostCompleteOf(Ends.Keys.OrderByDescending(broker => broker == LocalId)) != LocalId;
         }
     }
+
+    private IEnumerable<int> Available => Registration.Replicas.Where(Ends.ContainsKey);
+
+    private int NomineeOfLastLeader =>
+        Available.Where(broker => broker != LocalId && IsAheadOfLastLeader(Ends[broker], Ends[LocalId], Registration.LeaderEpoch)).ToList() is [_, ..] ahead
+            ? MostCompleteOf(ahead)
+            : LocalId;
 
     /// <summary>
     /// Whether another replica has records that the last known leader has lost. Extra records at the log end that were never committed do not count.
@@ -73,7 +86,13 @@ internal sealed record OfflinePartition(
         return other.Offset > local.Offset ? other.Epoch >= local.Epoch : other.Epoch > local.Epoch && other.Epoch == currentEpoch - 1;
     }
 
-    /// <summary>Returns the first broker with the highest leader epoch and then the highest end offset. With Apache Kafka, only offsets are comparable.</summary>
+    private bool IsLost(int broker) => Registration.Directory(broker) == DirectoryId.Lost;
+
+    /// <summary>An empty log may have replaced one with records, and the log of an Apache Kafka broker may have diverged.</summary>
+    private bool IsIntact(int broker) =>
+        Ends[broker].Offset > 0 ? Ends[broker].Epoch < Registration.LeaderEpoch : !IsLost(broker) && Ends.Values.All(end => end.Offset == 0);
+
+    /// <summary>Returns the first broker with the highest leader epoch and then end offset. With Apache Kafka, only offsets are comparable.</summary>
     private int MostCompleteOf(IEnumerable<int> brokers)
     {
         var hasEpochs = brokers.All(broker => Ends[broker].Epoch < Registration.LeaderEpoch);

@@ -26,6 +26,7 @@ internal sealed class ReplicaDirectories(
 ) : IMetadataPublisher
 {
     private readonly TaskCompletionSource _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private MetadataImage? _beforeRegistration;
     private bool _hasCheckedAll;
 
     /// <summary>Completes when the first metadata image has been processed and the resulting directory assignments are queued.</summary>
@@ -86,6 +87,9 @@ internal sealed class ReplicaDirectories(
             && !files.Any(file => file.Name is RecoveryMarker.RecoveryRequired or RecoveryMarker.CorruptionDetected);
     }
 
+    /// <summary>Notes the ISR and ELR before the registration, which removes this broker from them after a crash.</summary>
+    public void BeforeRegistration(MetadataImage image) => _beforeRegistration = image;
+
     /// <summary>Called when the replica manager has loaded or created a replica.</summary>
     public void OnCreated(Partition partition)
     {
@@ -93,7 +97,12 @@ internal sealed class ReplicaDirectories(
         var assigned = registration.Directory(localId);
         var future = logs.GetFutureLog(partition.TopicPartition);
         var isEmptyReplacement = IsEmptyReplacement(partition, assigned, actual, logs.TakeRemovedLog(partition.TopicPartition));
-        var state = new ReplicaState(actual.Id) { AwaitsFirstRecords = isEmptyReplacement && registration is { HasLeader: true, Replicas.Length: > 1 } };
+        var before = _beforeRegistration?.Topics.Find(partition.Id.TopicId)?.Partition(partition.Id.Partition);
+        var state = new ReplicaState(actual.Id)
+        {
+            AwaitsFirstRecords = isEmptyReplacement && registration is { HasLeader: true, Replicas.Length: > 1 },
+            WasEligible = !isEmptyReplacement && before is not null && (before.Isr.Contains(localId) || before.Elr.Contains(localId)),
+        };
         // An ELR member has shut down cleanly, with all of its logs, since it was last in sync.
         if (isEmptyReplacement && AreDirectoriesTracked(metadata.Image) && !registration.HasLeader && !registration.Elr.Contains(localId))
         {
@@ -126,6 +135,7 @@ internal sealed class ReplicaDirectories(
         }
         finally
         {
+            _beforeRegistration = null;
             _first.TrySetResult();
         }
     }
@@ -191,7 +201,7 @@ internal sealed class ReplicaDirectories(
         if (!registration.Replicas.Contains(localId))
             return;
         var replica = replicas.Find(new TopicPartition(id.Topic, id.Partition));
-        assignments.Update(id, state => state.After(registration, localId, isLogEmpty: replica?.Log.LogEndOffset == 0));
+        assignments.Update(id, state => state.After(registration, localId, replica?.MinInSyncReplicas ?? 1, isLogEmpty: replica?.Log.LogEndOffset == 0));
         if (comparison.IsNeeded(registration))
             comparison.Add(id);
     }

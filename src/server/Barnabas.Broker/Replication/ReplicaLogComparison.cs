@@ -62,9 +62,8 @@ internal sealed class ReplicaLogComparison(
                 var cluster = metadata.Image.Cluster;
                 var partitions = await ReadLogEndsAsync(undecided, cluster);
                 partitions.ForEach(Decide);
-                var own = partitions.FindAll(partition => partition.Registration.UnverifiedLeader == localId);
-                await nominator.NominateAsync(own, cluster, epoch.Value, _stopping.Token);
-                await Task.Delay(own.Exists(partition => partition.Nominee is not null) ? NominationInterval : Interval, time, _stopping.Token);
+                await nominator.NominateAsync(partitions, cluster, epoch.Value, _stopping.Token);
+                await Task.Delay(partitions.Exists(partition => partition.Nominee is not null) ? NominationInterval : Interval, time, _stopping.Token);
             }
             else
             {
@@ -112,7 +111,7 @@ internal sealed class ReplicaLogComparison(
             if (registration.UnverifiedLeader == localId && log.CheckpointedEpoch is { } last && last.StartOffset == offset)
                 leaderEpoch = Math.Max(leaderEpoch, last.Epoch);
             ends[localId] = new(offset, leaderEpoch);
-            partitions.Add(new(id, registration, localId, ends, replica.MinInSyncReplicas, assignments.StateOf(id).Has(Ineligibility.Emptied)));
+            partitions.Add(new(id, registration, localId, ends, replica.MinInSyncReplicas, assignments.StateOf(id).WasEligible));
         }
         return partitions;
     }

@@ -37,18 +37,25 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
     /// <summary>Whether the log is an empty replacement that may fetch from a leader. It counts as emptied if the partition goes offline first.</summary>
     public bool AwaitsFirstRecords { get; init; }
 
+    /// <summary>
+    /// Whether the replica was in the ISR or ELR when its broker started, and nothing can have been committed without it since. It then has all committed
+    /// records, except any that a power failure has cost it. KIP-966 calls this a last known ELR member, but the metadata stores only the last leader.
+    /// </summary>
+    public bool WasEligible { get; init; }
+
     public bool Has(Ineligibility reasons) => (Reasons & reasons) != 0;
 
     public ReplicaState With(Ineligibility reasons, bool apply) => this with { Reasons = apply ? Reasons | reasons : Reasons & ~reasons };
 
     /// <summary>Returns the state after a change of the partition's metadata.</summary>
-    public ReplicaState After(PartitionRegistration registration, int localId, bool isLogEmpty = false)
+    public ReplicaState After(PartitionRegistration registration, int localId, int minIsr, bool isLogEmpty)
     {
         var ended = registration.Leader == localId ? Ineligibility.None : Ineligibility.Unreachable;
         // With a leader, the replica can catch up, or an unclean election has accepted the loss.
         if (registration.HasLeader)
             ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied | Ineligibility.Behind;
-        var state = With(ended, false) with { AwaitsFirstRecords = false };
+        var commitsWithoutIt = !registration.Isr.Contains(localId) && registration.Isr.Length >= Math.Min(minIsr, registration.Replicas.Length);
+        var state = With(ended, false) with { AwaitsFirstRecords = false, WasEligible = WasEligible && !commitsWithoutIt };
         if (!isLogEmpty || registration.Isr.Contains(localId))
             return state;
         return registration.HasLeader ? state with { AwaitsFirstRecords = AwaitsFirstRecords || Has(Ineligibility.Emptied) }

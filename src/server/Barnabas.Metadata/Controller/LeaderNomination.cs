@@ -3,9 +3,9 @@ using Barnabas.Metadata.Image;
 namespace Barnabas.Metadata.Controller;
 
 /// <summary>
-/// An extension of KIP-966 for partitions whose ISR and ELR are empty. If the last known leader has registered with <see cref="Feature"/>, the controller does
-/// not elect it at once. That broker compares the replicas' logs and names the new leader as the only ISR member of an AlterPartition request. Controllers
-/// without this extension ignore the feature. A last known leader that has not registered the feature is elected as in Apache Kafka.
+/// An extension of KIP-966 for offline partitions with an empty ISR. A broker that has registered with <see cref="Feature"/> compares the replicas' logs and
+/// names the new leader as the only ISR member of an AlterPartition request. If the last known leader has the feature, the controller does not elect it at
+/// once. Controllers without this extension ignore the feature. A last known leader that has not registered the feature is elected as in Apache Kafka.
 /// </summary>
 internal static class LeaderNomination
 {

@@ -89,7 +89,7 @@ internal sealed class PartitionChangeBuilder(
     /// <summary>Returns whether a broker supports <see cref="LeaderNomination"/>, in which a partition's last known leader chooses the new leader.</summary>
     internal Func<int, bool> Nominates { get; init; } = static _ => false;
 
-    /// <summary>The replica that the last known leader has nominated.</summary>
+    /// <summary>The replica that a broker has nominated after comparing the logs.</summary>
     internal int? Nominee { get; init; }
 
     /// <summary>The record, or null when nothing changes.</summary>
@@ -248,15 +248,15 @@ internal sealed class PartitionChangeBuilder(
     }
 
     /// <summary>
-    /// Chooses the leader of a partition whose ISR and ELR are empty: the last known leader or the replica that it has nominated. If there is no last known
-    /// leader, the brokers compare their logs and report all replicas except the most complete one as lost. The remaining replica may then lead.
+    /// Chooses the leader of a partition without an available ISR or ELR member: the nominee, or else the last known leader if the ELR is empty. If there is no
+    /// last known leader, the brokers compare their logs and report all replicas except the most complete one as lost. The remaining replica may then lead.
     /// </summary>
     private int? LeaderWithoutIsr()
     {
-        if (_isr.Count > 0 || _elr.Count > 0)
-            return null;
         if (Nominee is { } nominee)
             return acceptableLeader(nominee) ? nominee : null;
+        if (_isr.Count > 0 || _elr.Count > 0)
+            return null;
         var awaitsNomination = partition.LastKnownElr is [var last] && _replicas.Count > 1 && _replicas.Contains(last) && Nominates(last);
         if (awaitsNomination && Election != Election.Unclean)
             return null;

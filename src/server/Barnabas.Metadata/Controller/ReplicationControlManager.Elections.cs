@@ -226,7 +226,11 @@ internal sealed partial class ReplicationControlManager
             return ErrorCode.NotController;
         if (data.LeaderEpoch < partition.LeaderEpoch)
             return ErrorCode.FencedLeaderEpoch;
-        var isNomination = partition.UnverifiedLeader == brokerId && newIsr.Count == 1 && LeaderNomination.IsSupportedBy(state.Image.Cluster.Broker(brokerId));
+        var isNomination =
+            partition is { HasLeader: false, Isr: [] }
+            && partition.Replicas.Contains(brokerId)
+            && newIsr.Count == 1
+            && LeaderNomination.IsSupportedBy(state.Image.Cluster.Broker(brokerId));
         if (brokerId != partition.Leader && !isNomination)
             return ErrorCode.InvalidRequest;
         if (data.PartitionEpoch < partition.PartitionEpoch)

@@ -47,12 +47,24 @@ public sealed class OfflinePartitionTests
         }
     }
 
-    private static OfflinePartition ViewOf(int broker, Dictionary<int, OffsetAndEpoch> ends, int[] elr)
+    [Fact]
+    public void A_missing_ELR_member_is_replaced_only_by_the_best_of_two_logs_of_which_one_was_eligible()
+    {
+        foreach (var ends in AllEnds.Where(ends => ends.ContainsKey(1) && !ends.ContainsKey(3)))
+        {
+            Assert.Null(ViewOf(1, ends, elr: [3]).Nominee);
+            var nominee = ViewOf(1, ends, elr: [3], wasEligible: true).Nominee;
+            Assert.Equal(ends.Values.Count(end => end.Offset > 0) == 2, nominee is not null);
+            Assert.True(nominee is null || ends[nominee.Value] == ends.Values.MaxBy(end => (end.Epoch, end.Offset)));
+        }
+    }
+
+    private static OfflinePartition ViewOf(int broker, Dictionary<int, OffsetAndEpoch> ends, int[] elr, bool wasEligible = false)
     {
         var registration = new PartitionRegistration
         {
             Replicas = [1, 2, 3],
-            Directories = [Uuid.Zero, Uuid.Zero, Uuid.Zero],
+            Directories = [.. Enumerable.Range(1, 3).Select(id => ends.TryGetValue(id, out var end) && end.Offset == 0 ? DirectoryId.Lost : Uuid.Zero)],
             Isr = [],
             Elr = elr,
             LastKnownElr = [1],
@@ -60,6 +72,6 @@ public sealed class OfflinePartitionTests
             LeaderEpoch = 3,
             PartitionEpoch = 9,
         };
-        return new(new(Uuid.One, "orders", 0), registration, broker, ends, MinIsr: 2, IsEmptied: ends[broker].Offset == 0);
+        return new(new(Uuid.One, "orders", 0), registration, broker, ends, MinIsr: 2, WasEligible: wasEligible);
     }
 }

@@ -135,7 +135,7 @@ public sealed class LostRecordsTests
         cluster.Produce(5);
         KillInTurn(cluster, 2, 3);
         cluster.Start(1, 2);
-        cluster.RunFor(TimeSpan.FromSeconds(310));
+        cluster.RunFor(TimeSpan.FromSeconds(60));
         Assert.False(cluster.Partition.HasLeader);
         if (stopsBest)
             KillInTurn(cluster, 2);
@@ -146,10 +146,70 @@ public sealed class LostRecordsTests
         Assert.Equal(stopsBest ? 2 : 7, cluster.EndOffset(1));
     }
 
+    public static MatrixTheoryData<string, int, string> TotalOutages => new(["123", "132", "213", "231", "312", "321"], [1, 2, 3], ["missing", "emptied"]);
+
+    /// <summary>The result must depend neither on the order of fencing nor on the broker that the metadata names as the last leader.</summary>
+    [Theory]
+    [MemberData(nameof(TotalOutages))]
+    public void Two_of_three_replicas_recover_all_committed_records_after_crashes_in_any_order(string order, int third, string fault)
+    {
+        var cluster = new DedicatedCluster(3, brokerProperties: ("barnabas.election.replica.wait.ms", "5000")).Begin(minIsr: 2);
+        int[] ids = [.. order.Select(digit => digit - '0')];
+        cluster.Produce(2);
+        KillInTurn(cluster, ids[0]);
+        cluster.Produce(3);
+        KillInTurn(cluster, ids[1..]);
+        int[] intact = [.. ids.Where(id => id != third)];
+        if (fault == "emptied")
+            cluster.ReplaceDisk(third);
+
+        cluster.Start(fault == "emptied" ? ids : intact);
+
+        cluster.RunUntil(() => cluster.Partition.Isr.Length >= 2, TimeSpan.FromSeconds(10));
+        Assert.All(cluster.Partition.Isr, id => Assert.Equal(5, cluster.EndOffset(id)));
+    }
+
+    [Fact]
+    public void An_ELR_member_is_awaited_indefinitely_if_no_live_replica_was_eligible_when_it_crashed()
+    {
+        var cluster = new DedicatedCluster(3, brokerProperties: ("barnabas.election.replica.wait.ms", "5000")).Begin(minIsr: 2);
+        cluster.Produce(2);
+        KillInTurn(cluster, 3);
+        var stale = cluster[2].Disk.ReadAllBytes(SegmentPath);
+        cluster.Produce(3);
+        KillInTurn(cluster, 2, 1);
+        // Broker 2 has left the ELR, and has only part of the log, as during a disk replacement.
+        cluster.Start(2);
+        KillInTurn(cluster, 2);
+        cluster[2].Disk.WriteAtomically(SegmentPath, stale);
+
+        cluster.Start(2, 3);
+        cluster.RunFor(TimeSpan.FromSeconds(30));
+
+        Assert.False(cluster.Partition.HasLeader);
+        cluster.Start(1);
+        AssertRecovers(cluster, leader: 1, endOffset: 5);
+    }
+
+    [Fact]
+    public void Another_replica_nominates_the_leader_if_the_log_directory_of_the_last_known_leader_fails()
+    {
+        var cluster = new DedicatedCluster(3, brokerProperties: [("log.dirs", "/a,/b"), ("metadata.log.dir", "/data")]).Begin(minIsr: 2);
+        cluster.Produce(5);
+        KillInTurn(cluster, 3, 2, 1);
+        cluster.Start(1, 2);
+        cluster.FailDirectory(1);
+
+        cluster.Start(3);
+
+        cluster.RunUntil(() => cluster.Partition.Isr.Length == 2, TimeSpan.FromSeconds(5));
+        Assert.Equal(5, cluster.EndOffset(2));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void An_emptied_last_known_leader_nominates_another_replica_only_if_it_cannot_have_committed_records_alone(int minIsr)
+    public void An_emptied_last_known_leader_is_replaced_only_if_it_cannot_have_committed_records_alone(int minIsr)
     {
         var cluster = new DedicatedCluster(3).Begin(minIsr);
         cluster.Produce(2);
@@ -237,10 +297,9 @@ public sealed class LostRecordsTests
     }
 
     [Fact]
-    public void AlterPartition_rejects_a_leader_nomination_from_a_broker_other_than_the_last_known_leader()
+    public void AlterPartition_rejects_a_leader_nomination_for_a_partition_that_has_a_leader()
     {
-        var cluster = LoseTailOfLastLeader();
-        cluster.Start(1, 2);
+        var cluster = new DedicatedCluster(2).Begin();
         var (partition, epoch) = (cluster.Partition, cluster.Image.Cluster.Broker(2)!.Epoch);
         var topic = new AlterPartitionRequest.TopicData { TopicId = cluster.Image.Topics.Find("orders")!.Id };
         topic.Partitions.Add(

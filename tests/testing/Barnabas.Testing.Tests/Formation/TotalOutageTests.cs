@@ -8,11 +8,11 @@ public sealed class TotalOutageTests
 {
     private readonly FormationWorld _world = new(seed: 1);
 
-    public static MatrixTheoryData<int, string> Cases => new([1, 2, 3], ["1", "2"]);
+    public static MatrixTheoryData<int, int> Cases => new([1, 2, 3], [0, 3, 15]);
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void All_partitions_get_a_leader_after_the_configured_wait_if_one_node_stays_down(int missing, string minIsr)
+    public void All_partitions_get_a_leader_after_the_configured_wait_if_one_node_stays_down(int missing, int secondsBetweenStarts)
     {
         var voters = string.Join(',', Enumerable.Range(1, 3).Select(id => $"{id}@{ControllerOf(id)}"));
         Host[] hosts = [.. Enumerable.Range(1, 3).Select(id => _world.Add(id, $"controller.quorum.voters={voters}\nbarnabas.election.replica.wait.ms=10000"))];
@@ -22,15 +22,17 @@ public sealed class TotalOutageTests
             Name = "orders",
             PartitionCount = 3,
             ReplicationFactor = 3,
-            Configs = new Dictionary<string, string?> { ["min.insync.replicas"] = minIsr },
+            Configs = new Dictionary<string, string?> { ["min.insync.replicas"] = "2" },
         };
         _world.Administer(hosts[0], admin => admin.CreateTopicsAsync([topic]));
         _world.Advance(5);
         Array.ForEach(hosts, host => host.Kill());
 
         Host[] returning = [.. hosts.Where(host => host.Config.NodeId != missing)];
-        _world.Serve(returning);
-        _world.Advance(15);
+        returning[0].Start();
+        _world.Advance(secondsBetweenStarts);
+        _world.Serve(returning[1]);
+        _world.Advance(25);
 
         Assert.All(returning[0].Image.Topics.Find("orders")!.Partitions, partition => Assert.Equal(2, partition.Value.Isr.Length));
     }
