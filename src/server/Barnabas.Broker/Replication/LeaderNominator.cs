@@ -27,8 +27,9 @@ internal sealed class LeaderNominator(int localId, ControllerChannel controller,
         var now = time.GetTimestamp();
         if (!IsActive(cluster, localId))
             return;
+        partitions = partitions.FindAll(partition => partition.Nominee is not null);
         _waitingSince = partitions.Select(KeyOf).ToDictionary(key => key, key => _waitingSince.GetValueOrDefault(key, now));
-        var isWaiting = partitions.Where(partition => partition.Nominee is not null).ToLookup(partition => AwaitedReplicas(partition, cluster).Any());
+        var isWaiting = partitions.ToLookup(partition => AwaitedReplicas(partition, cluster).Any());
         WarnOfWait([.. isWaiting[true]], cluster);
         var request = new AlterPartitionRequest { BrokerId = localId, BrokerEpoch = brokerEpoch };
         foreach (var topic in isWaiting[false].GroupBy(partition => partition.Id.TopicId))
@@ -72,12 +73,14 @@ internal sealed class LeaderNominator(int localId, ControllerChannel controller,
     private IEnumerable<int> AwaitedReplicas(OfflinePartition partition, ClusterImage cluster) =>
         time.GetElapsedTime(_waitingSince[KeyOf(partition)]) >= replicaTimeout
             ? []
-            : partition.Registration.Replicas.Where(broker =>
-                !partition.Ends.ContainsKey(broker)
-                && cluster.Broker(broker) is not null
-                // A running broker that does not respond and reports its replica as lost has nothing to contribute.
-                && (!IsActive(cluster, broker) || IsElectable(cluster, partition.Registration, broker))
-            );
+            : partition.Registration.Replicas.Where(broker => cluster.Broker(broker) is not null && IsAwaited(partition, cluster, broker));
+
+    private static bool IsAwaited(OfflinePartition partition, ClusterImage cluster, int broker) =>
+        partition.HasLogOfLastLeader
+            // A running broker that does not respond and reports its replica as lost has nothing to contribute.
+            ? !partition.Ends.ContainsKey(broker) && (!IsActive(cluster, broker) || IsElectable(cluster, partition.Registration, broker))
+            // A disk that has failed or is not mounted may have the only flushed copy, and may return.
+            : !partition.IsIntact(broker);
 
     private void WarnOfWait(List<OfflinePartition> waiting, ClusterImage cluster)
     {

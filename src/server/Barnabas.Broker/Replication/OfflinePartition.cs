@@ -28,6 +28,9 @@ internal sealed record OfflinePartition(
     /// <summary>The replica with the most complete log; the first one of the assignment in a tie.</summary>
     public int MostComplete => MostCompleteOf(Available);
 
+    /// <summary>Whether the ISR and ELR are empty, and the last known leader has returned with its log.</summary>
+    public bool HasLogOfLastLeader => Registration.UnverifiedLeader is { } last && Ends.TryGetValue(last, out var end) && (end.Offset > 0 || !IsLost(last));
+
     /// <summary>
     /// The leader that this broker nominates once no further log can be expected. Null if the last known leader decides, or if committed records may be only
     /// in a log that is unavailable for another reason than a crash.
@@ -38,13 +41,13 @@ internal sealed record OfflinePartition(
         {
             if (Registration.Isr.Length > 0 || Registration.HasNoLeaderCandidate)
                 return null;
-            if (Registration.UnverifiedLeader is { } last && Ends.TryGetValue(last, out var end) && (end.Offset > 0 || !IsLost(last)))
-                return last == LocalId ? NomineeOfLastLeader : null;
-            // An ELR member has all committed records. It can be replaced only if a replica that was its equal until a crash takes part.
-            if (Registration.Elr.Length > 0 && !WasEligible)
+            if (HasLogOfLastLeader)
+                return Registration.UnverifiedLeader == LocalId ? NomineeOfLastLeader : null;
+            // Other replicas may be partial copies, and min.insync.replicas or the assignment may have changed since the records were committed.
+            if (!WasEligible)
                 return null;
             // Each committed record is on at least MinIsr replicas, so any set with more than the remaining number includes one of them.
-            var intact = Available.Where(IsIntact).ToList();
+            var intact = Registration.Replicas.Where(IsIntact).ToList();
             return intact.Count > Math.Max(0, Registration.Replicas.Length - MinIsr) ? MostCompleteOf(intact) : null;
         }
     }
@@ -86,11 +89,12 @@ internal sealed record OfflinePartition(
         return other.Offset > local.Offset ? other.Epoch >= local.Epoch : other.Epoch > local.Epoch && other.Epoch == currentEpoch - 1;
     }
 
-    private bool IsLost(int broker) => Registration.Directory(broker) == DirectoryId.Lost;
+    /// <summary>Whether a log is available and trusted. An empty one may have replaced a log with records, and Apache Kafka's may have diverged.</summary>
+    public bool IsIntact(int broker) =>
+        Ends.TryGetValue(broker, out var end)
+        && (end.Offset > 0 ? end.Epoch < Registration.LeaderEpoch : !IsLost(broker) && Ends.Values.All(other => other.Offset == 0));
 
-    /// <summary>An empty log may have replaced one with records, and the log of an Apache Kafka broker may have diverged.</summary>
-    private bool IsIntact(int broker) =>
-        Ends[broker].Offset > 0 ? Ends[broker].Epoch < Registration.LeaderEpoch : !IsLost(broker) && Ends.Values.All(end => end.Offset == 0);
+    private bool IsLost(int broker) => Registration.Directory(broker) == DirectoryId.Lost;
 
     /// <summary>Returns the first broker with the highest leader epoch and then end offset. With Apache Kafka, only offsets are comparable.</summary>
     private int MostCompleteOf(IEnumerable<int> brokers)

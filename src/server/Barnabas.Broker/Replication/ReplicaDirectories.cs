@@ -255,8 +255,9 @@ internal static partial class ReplicaDirectoriesLogMessages
     [LoggerMessage(
         3460,
         LogLevel.Warning,
-        "{Count} partitions, such as {Partition}, are offline until brokers {BrokerIds} return, for up to {TimeoutMs} ms (barnabas.election.replica.wait.ms), "
-            + "because those brokers may have records that this one has lost. To accept that loss now, run kafka-leader-election.sh --election-type unclean."
+        "{Count} partitions, such as {Partition}, are offline until brokers {BrokerIds} return with their logs, for up to {TimeoutMs} ms "
+            + "(barnabas.election.replica.wait.ms), because those brokers may have records that this one has lost. To accept that loss now, run "
+            + "kafka-leader-election.sh --election-type unclean."
     )]
     public static partial void AwaitingReplicas(ILogger logger, int count, TopicPartition partition, string brokerIds, long timeoutMs);
 

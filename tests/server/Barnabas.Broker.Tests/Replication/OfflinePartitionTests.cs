@@ -37,11 +37,12 @@ public sealed class OfflinePartitionTests
     }
 
     [Fact]
-    public void An_emptied_last_leader_nominates_only_if_both_other_replicas_have_records()
+    public void An_emptied_last_leader_is_replaced_only_by_the_best_of_two_logs_of_which_one_was_eligible()
     {
-        foreach (var ends in AllEnds.Where(ends => ends.TryGetValue(1, out var end) && end.Offset == 0))
+        foreach (var ends in AllEnds.Where(ends => ends.ContainsKey(2) && ends.TryGetValue(1, out var end) && end.Offset == 0))
         {
-            var nominee = ViewOf(1, ends, elr: []).Nominee;
+            Assert.All(ends.Keys, broker => Assert.Null(ViewOf(broker, ends, elr: []).Nominee));
+            var nominee = ViewOf(2, ends, elr: [], wasEligible: true).Nominee;
             Assert.Equal(ends.Values.Count(end => end.Offset > 0) == 2, nominee is not null);
             Assert.True(nominee is null || ends[nominee.Value] == ends.Values.MaxBy(end => (end.Epoch, end.Offset)));
         }

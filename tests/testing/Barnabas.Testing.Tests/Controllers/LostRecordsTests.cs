@@ -202,8 +202,33 @@ public sealed class LostRecordsTests
 
         cluster.Start(3);
 
-        cluster.RunUntil(() => cluster.Partition.Isr.Length == 2, TimeSpan.FromSeconds(5));
+        cluster.RunFor(TimeSpan.FromSeconds(290));
+        Assert.False(cluster.Partition.HasLeader);
+        cluster.RunUntil(() => cluster.Partition.Isr.Length == 2, TimeSpan.FromSeconds(15));
         Assert.Equal(5, cluster.EndOffset(2));
+    }
+
+    [Fact]
+    public void Replicas_that_were_not_eligible_never_replace_the_last_known_leader_even_after_the_minimum_ISR_is_raised()
+    {
+        var cluster = new DedicatedCluster(3, brokerProperties: ("barnabas.election.replica.wait.ms", "1000")).Begin(minIsr: 1);
+        cluster.Produce(2);
+        KillInTurn(cluster, 3, 2);
+        cluster.Produce(3);
+        var change = new IncrementalAlterConfigsRequest.AlterConfigsResource { ResourceType = 2, ResourceName = "orders" };
+        change.Configs.Add(new() { Name = "min.insync.replicas", Value = "2" });
+        Assert.Equal(ErrorCode.None, cluster.Send(new IncrementalAlterConfigsRequest { Resources = [change] }).Responses[0].ErrorCode);
+        KillInTurn(cluster, 1);
+        var disk = cluster.ReplaceDisk(1);
+
+        cluster.Start(1, 2, 3);
+        cluster.RunFor(TimeSpan.FromSeconds(30));
+
+        Assert.False(cluster.Partition.HasLeader);
+        cluster.Stop(1);
+        cluster[1].Disk = disk;
+        cluster.Start(1);
+        AssertRecovers(cluster, leader: 1, endOffset: 5);
     }
 
     [Theory]
@@ -223,12 +248,12 @@ public sealed class LostRecordsTests
 
         cluster.Start(3);
 
+        cluster.RunFor(TimeSpan.FromSeconds(290));
+        Assert.False(cluster.Partition.HasLeader);
+        cluster.RunFor(TimeSpan.FromSeconds(15));
+        Assert.Equal(minIsr == 2, cluster.Partition.HasLeader);
         if (minIsr == 1)
-        {
-            cluster.RunFor(ShortWait);
-            Assert.False(cluster.Partition.HasLeader);
             cluster.ElectUncleanly();
-        }
         AssertRecovers(cluster, leader: 3, endOffset: 5);
     }
 
