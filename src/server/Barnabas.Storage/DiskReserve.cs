@@ -53,7 +53,9 @@ internal sealed class DiskReserve(LogServices services, string directory, long m
         var space = services.Disk.Space(directory);
         var (margin, target) = (MarginOf(space), TargetOf(space));
         _metadataBytes = hasMetadataLog ? target / 8 : 0;
-        if (Interlocked.Exchange(ref _wasReleasedForStartup, false) && space.UsableBytes > 0)
+        var restores = _wasReleasedForStartup && space.UsableBytes > 0;
+        _wasReleasedForStartup = false;
+        if (restores)
             Try(() => Allocate(Math.Min(target, space.UsableBytes / 2)));
         else if (Bytes > 0 && space.UsableBytes < margin / 8)
             Release();

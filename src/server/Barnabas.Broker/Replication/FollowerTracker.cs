@@ -83,7 +83,7 @@ internal sealed class FollowerTracker
     /// <param name="mayJoin">Whether a broker with the given epoch is eligible for the ISR.</param>
     public long? CommittedOffset(long ownEndOffset, int minInSyncReplicas, long maxLagMs, long nowMs, Func<int, long, bool> mayJoin)
     {
-        if (_registration.Isr.Length < Math.Min(minInSyncReplicas, _registration.Replicas.Length))
+        if (_registration.Isr.Length < _registration.EffectiveMinIsr(minInSyncReplicas))
             return null;
         var committed = ownEndOffset;
         foreach (var (id, follower) in _followers)

@@ -21,13 +21,12 @@ internal sealed class LeaderNominator(int localId, ControllerChannel controller,
     private int _nominationFailures;
     private long _warnedAt = time.GetTimestamp();
 
-    /// <summary>Nominates leaders for the partitions that have a nominee and wait for no replica. The cluster image predates the log ends.</summary>
+    /// <summary>Sends the nominees of the given partitions, unless a replica is still awaited. The cluster image predates the log ends.</summary>
     public async Task NominateAsync(List<OfflinePartition> partitions, ClusterImage cluster, long brokerEpoch, CancellationToken cancellation)
     {
         var now = time.GetTimestamp();
         if (!IsActive(cluster, localId))
             return;
-        partitions = partitions.FindAll(partition => partition.Nominee is not null);
         _waitingSince = partitions.Select(KeyOf).ToDictionary(key => key, key => _waitingSince.GetValueOrDefault(key, now));
         var isWaiting = partitions.ToLookup(partition => AwaitedReplicas(partition, cluster).Any());
         WarnOfWait([.. isWaiting[true]], cluster);

@@ -1,5 +1,4 @@
 using Barnabas.Protocol;
-using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
 
 namespace Barnabas.Broker.Replication;
@@ -21,7 +20,11 @@ internal sealed class LogStartOffsetPoller(int leaderId, int fetcherId, ReplicaF
         if (context.Time.GetElapsedTime(_polledAt) < Interval)
             return;
         _polledAt = context.Time.GetTimestamp();
-        var request = Request(context.LocalId, targets, UnifiedLog.EarliestTimestamp);
+        var request = ListOffsetsRequests.Create(
+            context.LocalId,
+            targets.Select(target => (target.Partition.Id, target.LeaderEpoch)),
+            UnifiedLog.EarliestTimestamp
+        );
         var response = await context.Network.SendAsFetcherAsync(leaderId, fetcherId, request, timeout, cancellation);
         var byPartition = targets.ToDictionary(target => target.Partition.TopicPartition);
         foreach (var topic in response.Topics)
@@ -32,23 +35,6 @@ internal sealed class LogStartOffsetPoller(int leaderId, int fetcherId, ReplicaF
                     Advance(target, found.Offset);
             }
         }
-    }
-
-    /// <summary>Creates a follower's request for the offsets at one timestamp.</summary>
-    public static ListOffsetsRequest Request(int localId, IEnumerable<ReplicaFetchTarget> targets, long timestamp)
-    {
-        var request = new ListOffsetsRequest { ReplicaId = localId };
-        foreach (var topic in targets.GroupBy(target => target.Partition.TopicPartition.Topic))
-        {
-            var partitions = topic.Select(target => new ListOffsetsRequest.ListOffsetsPartition
-            {
-                PartitionIndex = target.Partition.TopicPartition.Partition,
-                CurrentLeaderEpoch = target.LeaderEpoch,
-                Timestamp = timestamp,
-            });
-            request.Topics.Add(new() { Name = topic.Key, Partitions = [.. partitions] });
-        }
-        return request;
     }
 
     private static void Advance(ReplicaFetchTarget target, long leaderStartOffset)

@@ -168,7 +168,7 @@ internal sealed partial class Partition
         if (_isRemoved || _isResigning || registration.Leader != _context.LocalId || (leaderEpoch >= 0 && leaderEpoch != registration.LeaderEpoch))
             throw new KafkaException(ErrorCode.NotLeaderOrFollower, $"Leader not local for partition {TopicPartition} on broker {_context.LocalId}");
         // min.insync.replicas is capped at the replication factor.
-        var required = Math.Min(minInSyncReplicas, registration.Replicas.Length);
+        var required = registration.EffectiveMinIsr(minInSyncReplicas);
         if (registration.Isr.Length < required)
         {
             throw new KafkaException(
@@ -223,7 +223,7 @@ internal sealed partial class Partition
                 throw new KafkaException(ErrorCode.NotLeaderOrFollower, $"Broker {_context.LocalId} is no longer the leader of {TopicPartition}");
         }
         var registration = _registration;
-        if (registration.Isr.Length < Math.Min(minInSyncReplicas, registration.Replicas.Length))
+        if (registration.Isr.Length < registration.EffectiveMinIsr(minInSyncReplicas))
             throw new KafkaException(ErrorCode.NotEnoughReplicasAfterAppend);
     }
 

@@ -384,7 +384,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
 
     private async Task<long> ListOffsetAsync(ReplicaFetchTarget target, long timestamp)
     {
-        var request = LogStartOffsetPoller.Request(_context.LocalId, [target], timestamp);
+        var request = ListOffsetsRequests.Create(_context.LocalId, [(target.Partition.Id, target.LeaderEpoch)], timestamp);
         var response = await _context.Network.SendAsFetcherAsync(_leaderId, _id, request, RequestTimeout(TimeSpan.Zero), _stopping.Token);
         var found = response.Topics[0].Partitions[0];
         return found.ErrorCode == ErrorCode.None ? found.Offset : throw new KafkaException(found.ErrorCode);

@@ -62,8 +62,9 @@ internal sealed class ReplicaLogComparison(
                 var cluster = metadata.Image.Cluster;
                 var partitions = await ReadLogEndsAsync(undecided, cluster);
                 partitions.ForEach(Decide);
-                await nominator.NominateAsync(partitions, cluster, epoch.Value, _stopping.Token);
-                await Task.Delay(partitions.Exists(partition => partition.Nominee is not null) ? NominationInterval : Interval, time, _stopping.Token);
+                var withNominee = partitions.FindAll(partition => partition.Nominee is not null);
+                await nominator.NominateAsync(withNominee, cluster, epoch.Value, _stopping.Token);
+                await Task.Delay(withNominee.Count > 0 ? NominationInterval : Interval, time, _stopping.Token);
             }
             else
             {

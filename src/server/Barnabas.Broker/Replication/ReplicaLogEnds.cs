@@ -1,7 +1,6 @@
 using Barnabas.Broker.Cluster;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
 using Barnabas.Storage.Epochs;
 using Microsoft.Extensions.Logging;
@@ -42,21 +41,7 @@ internal sealed class ReplicaLogEnds(int localId, BrokerNetwork brokers, ILogger
         CancellationToken cancellation
     )
     {
-        var request = new ListOffsetsRequest { ReplicaId = DebuggingReplicaId };
-        foreach (var topic in partitions.GroupBy(partition => partition.Id.Topic))
-        {
-            var requested = new ListOffsetsRequest.ListOffsetsTopic { Name = topic.Key };
-            foreach (var (id, leaderEpoch) in topic)
-                requested.Partitions.Add(
-                    new()
-                    {
-                        PartitionIndex = id.Partition,
-                        CurrentLeaderEpoch = leaderEpoch,
-                        Timestamp = UnifiedLog.LatestTimestamp,
-                    }
-                );
-            request.Topics.Add(requested);
-        }
+        var request = ListOffsetsRequests.Create(DebuggingReplicaId, partitions, UnifiedLog.LatestTimestamp);
         string? failure = null;
         try
         {

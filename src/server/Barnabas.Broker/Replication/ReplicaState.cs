@@ -54,7 +54,7 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
         // With a leader, the replica can catch up, or an unclean election has accepted the loss.
         if (registration.HasLeader)
             ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied | Ineligibility.Behind;
-        var commitsWithoutIt = !registration.Isr.Contains(localId) && registration.Isr.Length >= Math.Min(minIsr, registration.Replicas.Length);
+        var commitsWithoutIt = !registration.Isr.Contains(localId) && registration.Isr.Length >= registration.EffectiveMinIsr(minIsr);
         var state = With(ended, false) with { AwaitsFirstRecords = false, WasEligible = WasEligible && !commitsWithoutIt };
         if (!isLogEmpty || registration.Isr.Contains(localId))
             return state;

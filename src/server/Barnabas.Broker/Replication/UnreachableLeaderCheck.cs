@@ -49,7 +49,7 @@ internal sealed class UnreachableLeaderCheck(
             }
             else if (
                 !silent.Intersect(partition.Registration.Isr).Any()
-                && partition.Registration.Isr.Length >= Math.Min(partition.MinInSyncReplicas, partition.Registration.Replicas.Length)
+                && partition.Registration.Isr.Length >= partition.Registration.EffectiveMinIsr(partition.MinInSyncReplicas)
             )
             {
                 // The ISR has shrunk, and is still large enough for acks=all writes.

@@ -128,5 +128,5 @@ internal sealed class BrokerMetrics(
         partition.Registration is var registration && registration.Isr.Length < ReplicationFactor(registration);
 
     private static int InSyncBeyondMinimum(Partition partition) =>
-        partition.Registration.Isr.Length - Math.Min(partition.MinInSyncReplicas, partition.Registration.Replicas.Length);
+        partition.Registration.Isr.Length - partition.Registration.EffectiveMinIsr(partition.MinInSyncReplicas);
 }

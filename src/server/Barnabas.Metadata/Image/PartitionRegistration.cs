@@ -68,6 +68,9 @@ public sealed class PartitionRegistration
     internal int? UnverifiedLeader =>
         !HasLeader && Isr.Length == 0 && Elr.Length == 0 && Replicas.Length > 1 && LastKnownElr is [var last] && Replicas.Contains(last) ? last : null;
 
+    /// <summary>Returns the ISR size that a commit requires: min.insync.replicas, but at most the number of replicas.</summary>
+    internal int EffectiveMinIsr(int minInSyncReplicas) => Math.Min(minInSyncReplicas, Replicas.Length);
+
     /// <summary>Whether the preferred (first) replica is the leader.</summary>
     public bool HasPreferredLeader => Replicas.Length > 0 && Leader == Replicas[0];
 

@@ -45,7 +45,7 @@ public sealed class FullFollowerTests
         Assert.Equal(14, follower.LogEndOffset);
     }
 
-    /// <summary>The directory reports no free space and fails the test write, but has room for its checkpoints.</summary>
+    /// <summary>The directory reports no free space and fails the test write, but has space for its checkpoints.</summary>
     private static void Fill(ReplicationScenario scenario, int id) =>
         scenario.Cluster.Nodes[id - 1].Disk.IsFullAt = path => path == "/data" || path.EndsWith(".room.tmp", StringComparison.Ordinal);
 }
