@@ -16,7 +16,15 @@ internal sealed partial class Partition
             AdvanceHighWatermark(offset, TakeUncommittedBytes());
     }
 
-    private void AdvanceHighWatermark(long offset, int bytes) => OnCommitted(offset, bytes, Log.MaybeIncrementHighWatermark(offset));
+    private void AdvanceHighWatermark(long offset, int bytes)
+    {
+        var log = _log;
+        var hasAdvanced = log.MaybeIncrementHighWatermark(offset);
+        // The replica may have moved to another directory while this waited for the append lock.
+        if (_log is var current && !ReferenceEquals(current, log))
+            hasAdvanced |= current.MaybeIncrementHighWatermark(offset);
+        OnCommitted(offset, bytes, hasAdvanced);
+    }
 
     /// <summary>
     /// Advances the high watermark from a thread that also serves other partitions and must not stall. If a slow write holds the append lock, the update is
