@@ -21,6 +21,7 @@ internal sealed class QuorumMembership : IAsyncDisposable
 
     private readonly MetadataNode _quorum;
     private readonly ControllerChannel _controller;
+    private readonly VoterEndpointCheck _endpoints;
     private readonly string _clusterId;
     private readonly bool _joins;
     private readonly bool _isBroker;
@@ -36,10 +37,19 @@ internal sealed class QuorumMembership : IAsyncDisposable
     private volatile bool _isReplacing;
     private bool _hasWarned;
 
-    public QuorumMembership(BrokerConfig config, string clusterId, MetadataNode quorum, ControllerChannel controller, TimeProvider time, ILogger logger)
+    public QuorumMembership(
+        BrokerConfig config,
+        string clusterId,
+        MetadataNode quorum,
+        ControllerChannel controller,
+        VoterEndpointCheck endpoints,
+        TimeProvider time,
+        ILogger logger
+    )
     {
         _quorum = quorum;
         _controller = controller;
+        _endpoints = endpoints;
         _clusterId = clusterId;
         _joins = config.GetBoolean("controller.quorum.auto.join.enable");
         _isBroker = config.IsBroker;
@@ -214,6 +224,8 @@ internal sealed class QuorumMembership : IAsyncDisposable
                     Port = (ushort)endpoint.Port,
                 }
             );
+        // The active controller's own request bypasses the API handler, which checks those of the other voters.
+        await _endpoints.CheckAsync(request, _stopping.Token);
         var response = await _controller.SendAsync(request, _stopping.Token);
         if (response.ErrorCode != ErrorCode.None)
             throw new KafkaException(response.ErrorCode);

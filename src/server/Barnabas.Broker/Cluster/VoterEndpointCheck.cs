@@ -29,7 +29,7 @@ internal sealed class VoterEndpointCheck(MetadataNode quorum, NodeNetwork networ
     /// <exception cref="KafkaException">REQUEST_TIMED_OUT: the endpoint is unreachable.</exception>
     public Task CheckAsync(UpdateRaftVoterRequest request, CancellationToken cancellation) =>
         quorum.Raft.Describe().VoterNodes is var voters
-        && request.VoterId != quorum.Raft.Self.Key.Id
+        && voters.Voters.Count > 1
         && voters.IsVoter(new ReplicaKey(request.VoterId, request.VoterDirectoryId))
         && request.Listeners.Find(listener => listener.Name == listenerName) is { } listener
         && new VoterEndpoint(listenerName, listener.Host, listener.Port) is var endpoint

@@ -204,7 +204,7 @@ internal sealed class NodeCore
     }
 
     /// <summary>Starts maintaining this controller's entry in the voter set.</summary>
-    public QuorumMembership StartMembership() => Membership = new(Config, Identity.ClusterId, Quorum, Controller, Environment.Time, Logger);
+    public QuorumMembership StartMembership() => Membership = new(Config, Identity.ClusterId, Quorum, Controller, VoterEndpoints, Environment.Time, Logger);
 
     /// <summary>Creates the request dispatcher for one kind of listener.</summary>
     public RequestDispatcher CreateDispatcher(ApiRegistry apis, ListenerKind kind) =>

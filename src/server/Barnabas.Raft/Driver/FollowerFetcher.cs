@@ -62,11 +62,14 @@ internal sealed class FollowerFetcher(
         if ((bootstrapServer ?? leader) is not { } server)
             return;
         _isFetching = true;
-        var (round, epoch) = (++_fetchRound, node.Epoch);
+        var (round, epoch, leaderId) = (++_fetchRound, node.Epoch, node.LeaderId);
         sender.Send(server, BuildFetchRequest(epoch), options.RequestTimeout, OnResponse);
 
         void OnResponse(FetchResponse? response, KafkaException? error)
         {
+            // A wrong address may fail only after the fetch timeout has ended this round.
+            var isFromLeader = response?.Responses is [{ Partitions: [{ ErrorCode: ErrorCode.None }] }];
+            var hasOtherEndpoint = !isFromLeader && bootstrapServer is null && peers.OnFetchFailed(leaderId!.Value, server, isUnreachable: response is null);
             if (round != _fetchRound)
                 return;
             if (response is not null && TryStartComparison(server, response, epoch, OnResponse))
@@ -78,7 +81,7 @@ internal sealed class FollowerFetcher(
             _hasLeaderFailed = !succeeded && bootstrapServer is null;
             if (!succeeded)
             {
-                RetryAfterBackoff(error, bootstrapServer is null ? epoch : null);
+                RetryAfterBackoff(error, _hasLeaderFailed && !hasOtherEndpoint ? epoch : null);
                 return;
             }
             _isFetching = false;

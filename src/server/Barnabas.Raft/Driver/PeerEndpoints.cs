@@ -13,6 +13,9 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
 {
     // Endpoints learned from peers, for replicas that are missing from the voter set or have a different address there.
     private readonly ConcurrentDictionary<int, VoterEndpoint> _endpoints = new();
+
+    // Leaders whose reported endpoint has failed, so that the one in the voter set is used instead.
+    private readonly ConcurrentDictionary<int, VoterEndpoint> _failedEndpoints = new();
     private int _nextBootstrapServer;
     private bool _isAddressConflictLogged;
     private int _leaderWithoutAddress = -1;
@@ -24,11 +27,23 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
         if (ConfiguredOnlyVoter(nodeId) is { } configured)
             return configured;
         // A former leader may have moved since it announced its address; the voter set then has the new one.
-        if (_endpoints.TryGetValue(nodeId, out var reported) && nodeId == status.Leader.LeaderId)
+        if (_endpoints.TryGetValue(nodeId, out var reported) && nodeId == status.Leader.LeaderId && _failedEndpoints.GetValueOrDefault(nodeId) != reported)
             return reported;
-        if (!history.Latest.Voters.TryGetValue(nodeId, out var voter) || voter.Endpoints.Count == 0)
-            return reported;
-        return voter.Endpoints.FirstOrDefault(endpoint => options.Endpoints.Any(own => own.Listener == endpoint.Listener)) ?? voter.Endpoints[0];
+        return StoredEndpointOf(nodeId) ?? reported;
+    }
+
+    /// <summary>Selects the other of a leader's reported and stored endpoints after a failed fetch, because either one may be wrong.</summary>
+    /// <returns>Whether the stored endpoint remains to be tried.</returns>
+    internal bool OnFetchFailed(int leaderId, VoterEndpoint used, bool isUnreachable)
+    {
+        if (used == _endpoints.GetValueOrDefault(leaderId) && StoredEndpointOf(leaderId) is { } stored && (stored.Host, stored.Port) != (used.Host, used.Port))
+        {
+            _failedEndpoints[leaderId] = used;
+            return true;
+        }
+        if (isUnreachable)
+            _failedEndpoints.TryRemove(leaderId, out _);
+        return false;
     }
 
     /// <summary>Returns the leader's endpoint to include in a response on the given listener, if there is one.</summary>
@@ -69,8 +84,8 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
         if (nodeId == options.NodeId || host.Length == 0 || (_endpoints.TryGetValue(nodeId, out var known) && known == reported))
             return;
         _endpoints[nodeId] = reported;
-        // Nodes on one machine must have distinct ports, so this address points to this node.
-        if (host is "localhost" or "127.0.0.1" && options.Endpoints.Any(own => own.Port == port))
+        // Nodes on one machine must have distinct ports, so this address points to this node, unless this node's own address is the wrong one.
+        if (host is "localhost" or "127.0.0.1" && (StoredEndpointOf(options.NodeId)?.Port ?? port) == port && options.Endpoints.Any(own => own.Port == port))
             RaftDriverLogMessages.AdvertisedHere(logger, nodeId, host, port);
     }
 
@@ -104,6 +119,11 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
         _nextBootstrapServer = index + 1;
         return servers[index];
     }
+
+    private VoterEndpoint? StoredEndpointOf(int nodeId) =>
+        history.Latest.Voters.TryGetValue(nodeId, out var voter) && voter.Endpoints is [var first, ..]
+            ? voter.Endpoints.FirstOrDefault(endpoint => options.Endpoints.Any(own => own.Listener == endpoint.Listener)) ?? first
+            : null;
 
     /// <summary>
     /// Returns a node's address from controller.quorum.voters if that node is the only voter; otherwise null. The configured address is used even after an

@@ -68,6 +68,31 @@ public sealed class QuorumRepairTests
         _world.Serve(b, c);
     }
 
+    [Theory]
+    [InlineData("node-1:9093")]
+    [InlineData("node-9:9093")]
+    public void Failover_succeeds_if_the_remaining_controllers_advertise_a_wrong_address(string address)
+    {
+        var (a, b, c) = Grow();
+        foreach (var (host, number) in (ReadOnlySpan<(Host, int)>)[(b, 2), (c, 3)])
+        {
+            host.Kill();
+            host.Configure($"advertised.listeners=PLAINTEXT://node-{number}:9092,CONTROLLER://{address}");
+            _world.Serve(host);
+            _world.Advance(5);
+        }
+
+        a.Kill();
+
+        _world.Until(() => b.Image.Cluster.AliveBroker(1) is null);
+        _world.Advance(15);
+        var raft = b.Node!.Core.Quorum.Raft;
+        var elected = raft.LeaderAndEpoch;
+        _world.Advance(30);
+        Assert.Equal(elected, raft.LeaderAndEpoch);
+        Assert.All(raft.Describe().VoterNodes.Voters, voter => Assert.Equal($"node-{voter.Key}", voter.Value.Endpoints[0].Host));
+    }
+
     [Fact]
     public void A_controller_joins_only_with_a_reachable_address_and_can_change_it()
     {
