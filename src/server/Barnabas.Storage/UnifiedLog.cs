@@ -45,6 +45,7 @@ public sealed partial class UnifiedLog : IDisposable
         _groupCommit = new GroupCommit(services, _local, _flusher);
         _retention = new RetentionPolicy(services, _local);
         TopicId = loaded.TopicId;
+        HadSegments = loaded.HadSegments;
         _config = config;
         _epochs = loaded.Epochs;
         _producers = loaded.Producers;
@@ -55,6 +56,9 @@ public sealed partial class UnifiedLog : IDisposable
         AppendGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.AppendGate);
         UpdateFirstUnstableOffset();
     }
+
+    /// <summary>Whether the directory had a segment, even an empty one, when the log was opened.</summary>
+    internal bool HadSegments { get; }
 
     /// <summary>The partition.</summary>
     public TopicPartition TopicPartition => _local.TopicPartition;

@@ -26,8 +26,9 @@ internal sealed class ReplicationServices
         var logEnds = new ReplicaLogEnds(nodeId, brokers, logger);
         var nominationTimeout = core.Config.GetInterval("barnabas.election.replica.wait.ms");
         var nominator = new LeaderNominator(nodeId, core.Controller, nominationTimeout, time, logger);
-        LogComparison = new ReplicaLogComparison(nodeId, epoch, Replicas, Assignments, logEnds, nominator, metadata, time, logger);
-        Directories = new ReplicaDirectories(nodeId, core.HasOnlyNewDirectories, logs, Replicas, Assignments, Moves, LogComparison, metadata, logger);
+        var eligible = new EligibleReplicaCheckpoint(core.Environment.Disk, Path.GetFullPath(core.Config.MetadataLogDir), logger);
+        LogComparison = new ReplicaLogComparison(nodeId, epoch, Replicas, Assignments, logEnds, nominator, eligible, metadata, time, logger);
+        Directories = new ReplicaDirectories(nodeId, core.HasOnlyNewDirectories, logs, Replicas, Assignments, Moves, LogComparison, eligible, metadata, logger);
         Subscribe(core, fetchers, new DiskFullHandler(nodeId, Replicas, context, Assignments, metadata));
     }
 

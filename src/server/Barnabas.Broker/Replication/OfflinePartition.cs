@@ -10,14 +10,14 @@ namespace Barnabas.Broker.Replication;
 /// <param name="LocalId">This broker.</param>
 /// <param name="Ends">The last leader epoch and the end offset of each log by broker, including the local one.</param>
 /// <param name="MinIsr">The topic's min.insync.replicas.</param>
-/// <param name="WasEligible">The value of <see cref="ReplicaState.WasEligible"/>.</param>
+/// <param name="Local">The state of the local replica.</param>
 internal sealed record OfflinePartition(
     TopicIdPartition Id,
     PartitionRegistration Registration,
     int LocalId,
     IReadOnlyDictionary<int, OffsetAndEpoch> Ends,
     int MinIsr,
-    bool WasEligible
+    ReplicaState Local
 )
 {
     public TopicPartition TopicPartition => new(Id.Topic, Id.Partition);
@@ -29,7 +29,10 @@ internal sealed record OfflinePartition(
     public int MostComplete => MostCompleteOf(Available);
 
     /// <summary>Whether the ISR and ELR are empty, and the last known leader has returned with its log.</summary>
-    public bool HasLogOfLastLeader => Registration.UnverifiedLeader is { } last && Ends.TryGetValue(last, out var end) && (end.Offset > 0 || !IsLost(last));
+    public bool HasLogOfLastLeader =>
+        Registration.UnverifiedLeader is { } last
+        && Ends.TryGetValue(last, out var end)
+        && (end.Offset > 0 || !IsLost(last) || (last == LocalId && Local.IsTruncated));
 
     /// <summary>
     /// The leader that this broker nominates once no further log can be expected. Null if the last known leader decides, or if committed records may be only
@@ -44,7 +47,7 @@ internal sealed record OfflinePartition(
             if (HasLogOfLastLeader)
                 return Registration.UnverifiedLeader == LocalId ? NomineeOfLastLeader : null;
             // Other replicas may be partial copies, and min.insync.replicas or the assignment may have changed since the records were committed.
-            if (!WasEligible)
+            if (!Local.WasEligible)
                 return null;
             // Each committed record is on at least MinIsr replicas, so any set with more than the remaining number includes one of them.
             var intact = Registration.Replicas.Where(IsIntact).ToList();

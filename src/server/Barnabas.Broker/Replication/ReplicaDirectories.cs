@@ -21,6 +21,7 @@ internal sealed class ReplicaDirectories(
     AssignmentsManager assignments,
     ReplicaAlterLogDirsManager moves,
     ReplicaLogComparison comparison,
+    EligibleReplicaCheckpoint eligible,
     MetadataCache metadata,
     ILogger logger
 ) : IMetadataPublisher
@@ -98,10 +99,12 @@ internal sealed class ReplicaDirectories(
         var future = logs.GetFutureLog(partition.TopicPartition);
         var isEmptyReplacement = IsEmptyReplacement(partition, assigned, actual, logs.TakeRemovedLog(partition.TopicPartition));
         var before = _beforeRegistration?.Topics.Find(partition.Id.TopicId)?.Partition(partition.Id.Partition);
+        var wasListed = before is not null && (before.Isr.Contains(localId) || before.Elr.Contains(localId));
         var state = new ReplicaState(actual.Id)
         {
             AwaitsFirstRecords = isEmptyReplacement && registration is { HasLeader: true, Replicas.Length: > 1 },
-            WasEligible = !isEmptyReplacement && before is not null && (before.Isr.Contains(localId) || before.Elr.Contains(localId)),
+            WasEligible = !isEmptyReplacement && (wasListed || eligible.Contains(partition.Id, registration, partition.Log.LogEndOffset)),
+            IsTruncated = isEmptyReplacement && assigned == actual.Id && partition.Log.HadSegments,
         };
         // An ELR member has shut down cleanly, with all of its logs, since it was last in sync.
         if (isEmptyReplacement && AreDirectoriesTracked(metadata.Image) && !registration.HasLeader && !registration.Elr.Contains(localId))
@@ -260,6 +263,9 @@ internal static partial class ReplicaDirectoriesLogMessages
             + "kafka-leader-election.sh --election-type unclean."
     )]
     public static partial void AwaitingReplicas(ILogger logger, int count, TopicPartition partition, string brokerIds, long timeoutMs);
+
+    [LoggerMessage(3461, LogLevel.Warning, "Failed to access {Path}: {Reason}. Offline partitions may wait for all of their replicas after a restart.")]
+    public static partial void EligibleReplicaCheckpointFailed(ILogger logger, string path, string reason);
 
     [LoggerMessage(3458, LogLevel.Warning, "Failed to nominate leaders for offline partitions: {Reason}. Retrying.")]
     public static partial void NominationFailed(ILogger logger, string reason);

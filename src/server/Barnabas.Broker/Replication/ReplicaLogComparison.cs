@@ -20,6 +20,7 @@ internal sealed class ReplicaLogComparison(
     AssignmentsManager assignments,
     ReplicaLogEnds logEnds,
     LeaderNominator nominator,
+    EligibleReplicaCheckpoint eligible,
     MetadataCache metadata,
     TimeProvider time,
     ILogger logger
@@ -55,6 +56,7 @@ internal sealed class ReplicaLogComparison(
 
     private async Task RunAsync()
     {
+        var hasCompared = false;
         while (!_stopping.IsCancellationRequested)
         {
             if (TakeUndecided() is { Count: > 0 } undecided)
@@ -62,12 +64,16 @@ internal sealed class ReplicaLogComparison(
                 var cluster = metadata.Image.Cluster;
                 var partitions = await ReadLogEndsAsync(undecided, cluster);
                 partitions.ForEach(Decide);
+                eligible.Store(partitions);
+                hasCompared = true;
                 var withNominee = partitions.FindAll(partition => partition.Nominee is not null);
                 await nominator.NominateAsync(withNominee, cluster, epoch.Value, _stopping.Token);
                 await Task.Delay(withNominee.Count > 0 ? NominationInterval : Interval, time, _stopping.Token);
             }
             else
             {
+                if (hasCompared)
+                    eligible.Store([]);
                 await _wake.PauseAsync(Timeout.InfiniteTimeSpan, _stopping.Token);
             }
         }
@@ -112,7 +118,7 @@ internal sealed class ReplicaLogComparison(
             if (registration.UnverifiedLeader == localId && log.CheckpointedEpoch is { } last && last.StartOffset == offset)
                 leaderEpoch = Math.Max(leaderEpoch, last.Epoch);
             ends[localId] = new(offset, leaderEpoch);
-            partitions.Add(new(id, registration, localId, ends, replica.MinInSyncReplicas, assignments.StateOf(id).WasEligible));
+            partitions.Add(new(id, registration, localId, ends, replica.MinInSyncReplicas, assignments.StateOf(id)));
         }
         return partitions;
     }

@@ -43,6 +43,9 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
     /// </summary>
     public bool WasEligible { get; init; }
 
+    /// <summary>Whether the log lost all of its records although its files are in place, as after a power failure. No other disk can bring them back.</summary>
+    public bool IsTruncated { get; init; }
+
     public bool Has(Ineligibility reasons) => (Reasons & reasons) != 0;
 
     public ReplicaState With(Ineligibility reasons, bool apply) => this with { Reasons = apply ? Reasons | reasons : Reasons & ~reasons };
@@ -55,7 +58,12 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
         if (registration.HasLeader)
             ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied | Ineligibility.Behind;
         var commitsWithoutIt = !registration.Isr.Contains(localId) && registration.Isr.Length >= registration.EffectiveMinIsr(minIsr);
-        var state = With(ended, false) with { AwaitsFirstRecords = false, WasEligible = WasEligible && !commitsWithoutIt };
+        var state = With(ended, false) with
+        {
+            AwaitsFirstRecords = false,
+            WasEligible = WasEligible && !commitsWithoutIt,
+            IsTruncated = IsTruncated && isLogEmpty && !registration.Isr.Contains(localId),
+        };
         if (!isLogEmpty || registration.Isr.Contains(localId))
             return state;
         return registration.HasLeader ? state with { AwaitsFirstRecords = AwaitsFirstRecords || Has(Ineligibility.Emptied) }

@@ -15,5 +15,6 @@ internal sealed record LoadedLog(
     long LogStartOffset,
     long LogEndOffset,
     long RecoveryPoint,
-    bool HasOffsetGaps
+    bool HasOffsetGaps,
+    bool HadSegments
 );

@@ -47,6 +47,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         var id = OpenDirectory();
         TemporaryFiles.Resolve(_disk, directory, config);
         ListSegments();
+        var hadSegments = _segments.Count > 0;
         ReadMarkers();
         LoadEpochs();
         _producers = new ProducerStateManager(partition, services.Time, () => services.Producers, OpenSnapshots());
@@ -66,7 +67,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
             _isRepair ? FinishRepair()
             : _options.HadCleanShutdown ? end
             : Math.Min(_options.RecoveryPoint, Math.Min(end, _checkedFrom));
-        return new LoadedLog(partition, id, [.. _segments], _epochs, _producers, start, end, recoveryPoint, recovery.FoundOffsetGaps);
+        return new LoadedLog(partition, id, [.. _segments], _epochs, _producers, start, end, recoveryPoint, recovery.FoundOffsetGaps, hadSegments);
     }
 
     /// <summary>Verifies the whole log if an earlier process found it corrupt or an operator has asked for a repair.</summary>

@@ -73,6 +73,6 @@ public sealed class OfflinePartitionTests
             LeaderEpoch = 3,
             PartitionEpoch = 9,
         };
-        return new(new(Uuid.One, "orders", 0), registration, broker, ends, MinIsr: 2, WasEligible: wasEligible);
+        return new(new(Uuid.One, "orders", 0), registration, broker, ends, MinIsr: 2, new(Uuid.Zero) { WasEligible = wasEligible });
     }
 }

@@ -257,6 +257,24 @@ public sealed class LostRecordsTests
         AssertRecovers(cluster, leader: 3, endOffset: 5);
     }
 
+    [Theory]
+    [InlineData(1, new[] { 1 })]
+    [InlineData(2, new[] { 1, 2 })]
+    public void The_most_complete_replica_is_elected_if_a_power_failure_empties_the_other_logs(int minIsr, int[] emptied)
+    {
+        var cluster = new DedicatedCluster(3).Begin(minIsr);
+        cluster.Produce(5);
+        // The high watermark is checkpointed.
+        cluster.RunFor(TimeSpan.FromSeconds(10));
+        KillInTurn(cluster, 3, 2, 1);
+        foreach (var id in emptied)
+            cluster[id].Disk.WriteAtomically(SegmentPath, "");
+
+        cluster.Start(1, 2, 3);
+
+        AssertRecovers(cluster, leader: emptied.Length + 1, endOffset: 5);
+    }
+
     [Fact]
     public void The_last_known_leader_is_elected_after_the_configured_wait_if_no_other_broker_restarts()
     {

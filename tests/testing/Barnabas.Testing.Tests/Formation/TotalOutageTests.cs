@@ -8,11 +8,16 @@ public sealed class TotalOutageTests
 {
     private readonly FormationWorld _world = new(seed: 1);
 
-    public static MatrixTheoryData<int, int> Cases => new([1, 2, 3], [0, 3, 15]);
+    public static TheoryData<int, int, bool> Cases =>
+        [
+            .. from missing in (int[])[1, 2, 3]
+            from start in ((int Seconds, bool Restarts)[])[(0, false), (3, false), (15, false), (0, true)]
+            select (missing, start.Seconds, start.Restarts),
+        ];
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void All_partitions_get_a_leader_after_the_configured_wait_if_one_node_stays_down(int missing, int secondsBetweenStarts)
+    public void All_partitions_get_a_leader_after_the_configured_wait_if_one_node_stays_down(int missing, int secondsBetweenStarts, bool restartsAgain)
     {
         var voters = string.Join(',', Enumerable.Range(1, 3).Select(id => $"{id}@{ControllerOf(id)}"));
         Host[] hosts = [.. Enumerable.Range(1, 3).Select(id => _world.Add(id, $"controller.quorum.voters={voters}\nbarnabas.election.replica.wait.ms=10000"))];
@@ -32,6 +37,12 @@ public sealed class TotalOutageTests
         returning[0].Start();
         _world.Advance(secondsBetweenStarts);
         _world.Serve(returning[1]);
+        if (restartsAgain)
+        {
+            _world.Advance(5);
+            Array.ForEach(returning, host => host.Kill());
+            _world.Serve(returning);
+        }
         _world.Advance(25);
 
         Assert.All(returning[0].Image.Topics.Find("orders")!.Partitions, partition => Assert.Equal(2, partition.Value.Isr.Length));
