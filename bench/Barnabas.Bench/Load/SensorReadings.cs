@@ -22,6 +22,21 @@ internal static class SensorReadings
     public static async Task<string> CreateTopicAsync(IBrokers broker, int partitions, int records, CancellationToken cancellationToken)
     {
         var topic = await Topics.CreateAsync(broker, partitions, cancellationToken);
+        var random = new Random(1);
+        await ProduceAsync(broker, topic, partitions, Enumerable.Range(0, records).Select(Reading), cancellationToken);
+        await Topics.VerifyAsync(broker, topic, partitions, records, cancellationToken);
+        return topic;
+
+        string Reading(int i) =>
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $$"""{"sensor_id":"sensor_{{i % Sensors}}","temperature":{{random.Next(15, 45)}}.{{random.Next(1, 100)}},"timestamp":{{FirstTimestamp + i}}}"""
+            );
+    }
+
+    /// <summary>Spreads values evenly over a topic's partitions.</summary>
+    public static async Task ProduceAsync(IBrokers broker, string topic, int partitions, IEnumerable<string> values, CancellationToken cancellationToken)
+    {
         var options = ProducerOptions.Parse(
             new Dictionary<string, string>
             {
@@ -32,14 +47,8 @@ internal static class SensorReadings
         );
         await using var producer = new Producer<byte[]?, byte[]?>(options, Serializers.ByteArray, Serializers.ByteArray, ClientEnvironment.ForProgram());
         var failures = new JdbcRows.Failures();
-        var random = new Random(1);
-        for (var i = 0; i < records; i++)
+        foreach (var (i, json) in values.Index())
         {
-            var (degrees, fraction) = (random.Next(15, 45), random.Next(1, 100));
-            var json = string.Create(
-                CultureInfo.InvariantCulture,
-                $$"""{"sensor_id":"sensor_{{i % Sensors}}","temperature":{{degrees}}.{{fraction}},"timestamp":{{FirstTimestamp + i}}}"""
-            );
             var record = new ProducerRecord<byte[]?, byte[]?>(topic, null, Encoding.UTF8.GetBytes(json)) { Partition = i % partitions };
             await producer.EnqueueAsync(record, failures, null, cancellationToken);
         }
@@ -47,7 +56,5 @@ internal static class SensorReadings
         await producer.FlushAsync(cancellationToken);
         if (failures.First is { } failure)
             throw new BenchException($"failed to produce the readings: {failure.Message}");
-        await Topics.VerifyAsync(broker, topic, partitions, records, cancellationToken);
-        return topic;
     }
 }

@@ -10,6 +10,7 @@ internal sealed class ParquetRow : IRow
     private const string Throughput = "records, worker : Spark";
     private const string Memory = "peak memory, worker : Spark";
     private const string Cpu = "CPU, worker : Spark";
+    private const string Size = "file size, worker : pyarrow";
     private const int Partitions = 2;
     private const int FilesPerPartition = 3;
     private static readonly TimeSpan SparkTimeout = TimeSpan.FromMinutes(10);
@@ -17,7 +18,7 @@ internal sealed class ParquetRow : IRow
     public string Name => "connect/parquet";
 
     public IReadOnlyList<Figure> Figures { get; } =
-    [new(Throughput, "records/s", Goal.Min(2)), new(Memory, "MB", Goal.Max(0.25)), new(Cpu, "s/million records")];
+    [new(Throughput, "records/s", Goal.Min(2)), new(Memory, "MB", Goal.Max(0.25)), new(Cpu, "s/million records"), new(Size, "MB", Goal.Max(1.2))];
 
     public bool RunsOn(Side side) => side == Side.Barnabas;
 
@@ -32,6 +33,17 @@ internal sealed class ParquetRow : IRow
         var worker = await MeasureWorkerAsync(context, scratch, new ParquetSink(topic, Partitions, recordsPerFile, FilesPerPartition * Partitions));
         await ParquetSink.VerifyAsync(python, scratch.PathOf("worker"), records, context.Cancellation);
         Report(Side.Barnabas, worker);
+        var rewritten = await Command.RunAsync(
+            python,
+            [Path.Combine(AppContext.BaseDirectory, "Clients", "parquet_size.py"), scratch.PathOf("worker")],
+            context.Cancellation
+        );
+        context.Report(
+            Side.Barnabas,
+            Size,
+            new DirectoryInfo(scratch.PathOf("worker")).EnumerateFiles("*.parquet", SearchOption.AllDirectories).Sum(file => file.Length) / 1e6
+        );
+        context.Report(Side.Kafka, Size, double.Parse(rewritten.Output, CultureInfo.InvariantCulture) / 1e6);
 
         string[] command =
         [

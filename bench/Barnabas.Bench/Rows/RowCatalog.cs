@@ -65,6 +65,8 @@ internal static class RowCatalog
         yield return new JdbcSourceRow();
         yield return new ParquetRow();
         yield return new ParquetBackfillRow();
+        yield return new S3CommitRow();
+        yield return new WideRecordsRow();
         yield return new DatabaseSinkRow("connect/mongodb-sink", scratch => new MongoSinkDatabase(scratch));
         yield return new DatabaseSinkRow("connect/mysql-sink", scratch => new MySqlSinkDatabase(scratch));
         yield return new IdleConnectorsRow();

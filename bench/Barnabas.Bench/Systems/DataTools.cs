@@ -8,6 +8,8 @@ internal static class DataTools
 
     public static string Mongod => FromCondaForge("servers/bin/mongod");
 
+    public static string Minio => FromCondaForge("servers/bin/minio");
+
     public static string Mariadbd => Require("/usr/sbin/mariadbd", "install Debian's package mariadb-server-core");
 
     /// <summary>The directory with the classes and jars of Spark's Kafka source.</summary>

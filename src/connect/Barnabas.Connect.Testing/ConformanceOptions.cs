@@ -19,6 +19,18 @@ public abstract class ConformanceOptions
     /// </summary>
     public Func<IPEndPoint, IReadOnlyDictionary<string, string>>? UnresponsiveConfig { get; init; }
 
+    /// <summary>
+    /// Whether to check the failure model with <c>errors.tolerance=all</c>: while the endpoint of <see cref="UnresponsiveConfig"/> refuses connections, the
+    /// connector must report the reason and skip no record.
+    /// </summary>
+    public bool ChecksOutage { get; init; }
+
+    /// <summary>
+    /// Takes away something that the connector needs, such as a table or a permission, and returns the function that restores it. The same rules apply as
+    /// for <see cref="ChecksOutage"/>.
+    /// </summary>
+    public Func<Task<Func<Task>>>? Disrupt { get; init; }
+
     /// <summary>How long a running connector may take to deliver a record before the record counts as lost.</summary>
     public TimeSpan DeliveryTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
@@ -43,6 +55,12 @@ public sealed class SinkConformanceOptions : ConformanceOptions
 {
     /// <summary>Builds the record value for an ID, such as <c>record-0001</c>, in the format of the value converter. The default is the ID itself.</summary>
     public Func<string, string> Value { get; init; } = id => id;
+
+    /// <summary>
+    /// A record value that the sink cannot store, or null. The sink must fail by default, and with <c>errors.tolerance=all</c> send only that record to the
+    /// dead letter topic.
+    /// </summary>
+    public string? InvalidValue { get; init; }
 
     /// <summary>
     /// A callback that returns the current contents of the external system as text, such as rows or files. Any format works if it contains the ID of each

@@ -252,6 +252,13 @@ public sealed class ConnectorHarness : IAsyncDisposable
             await _worker.DisposeAsync();
     }
 
+    /// <summary>Resumes a connector that may be unable to create its tasks.</summary>
+    internal async Task ResumeWithoutWaitingAsync()
+    {
+        await ManageAsync("resume the connector", (herder, token) => herder.SetTargetAsync(_options.Name, TargetState.Started, token));
+        _target = RunState.Running;
+    }
+
     /// <summary>Adds the settings that the harness supplies.</summary>
     internal Dictionary<string, string> Complete(IReadOnlyDictionary<string, string> config)
     {

@@ -18,6 +18,7 @@ public sealed class MySqlConformanceTests(MySqlServer server)
                 Config = database.Config("topics=t", "value.converter=org.apache.kafka.connect.storage.StringConverter"),
                 Read = async () => await database.QueryAsync("select * from t"),
                 UnresponsiveConfig = Unresponsive,
+                ChecksOutage = true,
             }
         );
     }
@@ -34,6 +35,7 @@ public sealed class MySqlConformanceTests(MySqlServer server)
                 Topic = "pt",
                 Write = ids => database.QueryAsync($"insert into t (name) values {string.Join(',', ids.Select(id => $"('{id}')"))}"),
                 UnresponsiveConfig = Unresponsive,
+                ChecksOutage = true,
             }
         );
     }

@@ -109,7 +109,12 @@ public sealed class ChangeStreamReaderTests(MongoServer server)
 
         var error = await Assert.ThrowsAsync<ConnectException>(() => ReadAsync(new ChangeStreamReader(connection, config, token, NullLogger.Instance), 1));
         Assert.Contains(reason, error.Message);
-        var tolerant = new ChangeStreamReader(connection, new SourceConfig(server.SourceConfig(database, "errors.tolerance=all")), token, NullLogger.Instance);
+        var tolerant = new ChangeStreamReader(
+            connection,
+            new SourceConfig(server.SourceConfig(database, "mongo.errors.tolerance=all")),
+            token,
+            NullLogger.Instance
+        );
         Assert.Equal(1, Assert.Single(await ReadAsync(tolerant, 1))["documentKey"]["_id"].AsInt32);
     }
 

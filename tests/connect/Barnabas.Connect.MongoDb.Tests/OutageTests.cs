@@ -101,17 +101,17 @@ public sealed class OutageTests(MongoServer server)
     public async Task A_resume_token_that_left_the_oplog_fails_the_task_with_instructions()
     {
         var database = await server.NewDatabaseAsync();
-        await using var connect = await server.StartSourceAsync(database);
+        await using var connect = await server.StartSourceAsync(database, "errors.tolerance=all");
         await server.WhileFailingAsync(database, "failCommands: ['getMore'], errorCode: 286", async () =>
             Assert.Contains("no longer in the oplog", await connect.FailureAsync())
         );
     }
 
     [Fact]
-    public async Task A_resume_token_that_left_the_oplog_is_logged_as_an_error_if_errors_are_tolerated()
+    public async Task A_resume_token_that_left_the_oplog_is_logged_as_an_error_if_the_loss_is_accepted()
     {
         var database = await server.NewDatabaseAsync();
-        await using var connect = await server.StartSourceAsync(database, "publish.full.document.only=true|errors.tolerance=all");
+        await using var connect = await server.StartSourceAsync(database, "publish.full.document.only=true|mongo.errors.tolerance=all");
         await server.WhileFailingAsync(database, "failCommands: ['getMore'], errorCode: 286", () =>
             connect.WaitUntilAsync("the loss is logged", () => connect.Log.Contains("Changes since the stored offset are lost", StringComparison.Ordinal))
         );

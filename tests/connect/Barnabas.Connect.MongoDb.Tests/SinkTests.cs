@@ -17,7 +17,9 @@ public sealed class SinkTests(MongoServer server)
             new()
             {
                 Config = server.SinkConfig(database),
-                UnresponsiveConfig = address => server.SinkConfig(database, $"connection.uri=mongodb://{address}"),
+                UnresponsiveConfig = address => server.SinkConfig(database, $"connection.uri=mongodb://{address}/?serverSelectionTimeoutMS=500"),
+                ChecksOutage = true,
+                InvalidValue = "not json",
                 Value = id => $"{{\"name\": \"{id}\"}}",
                 Read = async () => (await database.ReadAsync()).Select(JsonOf),
             }

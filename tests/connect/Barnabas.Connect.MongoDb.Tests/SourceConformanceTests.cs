@@ -15,7 +15,8 @@ public sealed class SourceConformanceTests(MongoServer server)
             new()
             {
                 Config = server.SourceConfig(database, $"startup.mode=timestamp|{SourceKeys.StartTime}={now}"),
-                UnresponsiveConfig = address => server.SourceConfig(database, $"connection.uri=mongodb://{address}"),
+                UnresponsiveConfig = address => server.SourceConfig(database, $"connection.uri=mongodb://{address}/?serverSelectionTimeoutMS=500"),
+                ChecksOutage = true,
                 Harness = new() { ExactlyOnce = true },
                 Topic = $"{database.Name}.t",
                 Write = ids => database.InsertAsync(ids.Select(id => $"{{name: '{id}'}}")),

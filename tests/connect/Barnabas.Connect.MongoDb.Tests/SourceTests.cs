@@ -48,9 +48,9 @@ public sealed class SourceTests(MongoServer server)
     }
 
     [Theory]
-    [InlineData("offset.partition.name=stable", 1)]
-    [InlineData("", 2)]
-    public async Task Changing_the_hosts_loses_the_offset_and_logs_the_new_source_partition_unless_a_partition_name_is_configured(string settings, int firstId)
+    [InlineData("offset.partition.name=stable", false)]
+    [InlineData("", true)]
+    public async Task Changing_the_hosts_keeps_the_offset(string settings, bool warns)
     {
         var database = await server.NewDatabaseAsync();
         await using var connect = await server.StartSourceAsync(database, settings);
@@ -60,8 +60,8 @@ public sealed class SourceTests(MongoServer server)
         await connect.ConfigureAsync(server.SourceConfig(database, settings, otherHost, "publish.full.document.only=true"));
         await connect.ResumeAsync();
         await database.InsertAsync("{_id: 2}");
-        Assert.Equal($"{{\"_id\": {firstId}}}", (await connect.ReadValuesAsync($"{database.Name}.t", 1))[0]);
-        Assert.Equal(firstId == 2, connect.Log.Contains($"mongodb://localhost:{server.Port}/{database.Name}.t", StringComparison.Ordinal));
+        Assert.Equal("{\"_id\": 1}", (await connect.ReadValuesAsync($"{database.Name}.t", 1))[0]);
+        Assert.Equal(warns, connect.Log.Contains($"mongodb://localhost:{server.Port}/{database.Name}.t", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -84,7 +84,7 @@ public sealed class RegistryConverterTests() : ConverterTest("AvroConverter", Sc
         Assert.Equal(await WriteAsync(Order), await WriteAsync(Order, NoRegistration));
         Assert.IsNotType<DataException>(await Assert.ThrowsAnyAsync<ConnectException>(() => WriteAsync(Order, NoRegistration, "use.schema.id=9")));
         await Assert.ThrowsAsync<DataException>(() => WriteAsync(other, NoRegistration));
-        await Assert.ThrowsAsync<DataException>(() => WriteAsync(other));
+        await Assert.ThrowsAsync<DependencyException>(() => WriteAsync(other));
         await Assert.ThrowsAsync<DataException>(() => ReadAsync([0, 0, 0, 0, 9, 2]));
         Assert.Contains("JsonConverter", (await Assert.ThrowsAsync<DataException>(() => ReadAsync("{}"u8.ToArray()))).Message);
     }
@@ -112,5 +112,22 @@ public sealed class RegistryConverterTests() : ConverterTest("AvroConverter", Sc
         };
         var headers = ConnectHeaders.Empty.Add("__value_schema_id", new(Schema.Bytes, (byte[])[1, .. guid.ToByteArray(bigEndian: true)]));
         Assert.Equal(3, (await Create().ToConnectDataAsync("t", headers, [6], default)).Value);
+    }
+
+    [Fact]
+    public async Task A_source_whose_schema_follows_its_values_stays_compatible_with_the_subject()
+    {
+        await using var registry = await Barnabas.Testing.TestSchemaRegistry.StartAsync();
+        var url = $"schema.registry.url={registry.Url}";
+        await WriteAsync(Row("r", ("price", Schema.OptionalFloat64, 9.5)), url);
+
+        Assert.Equal("Struct{price=10.0}", await RoundTripAsync(("price", Schema.OptionalInt32, 10)));
+        Assert.Equal("Struct{}", await RoundTripAsync(("price", Schema.OptionalString, null)));
+        Assert.Equal("Struct{price=1.5,added=2}", await RoundTripAsync(("price", Schema.OptionalFloat64, 1.5), ("added", Schema.Int32, 2)));
+        await Assert.ThrowsAsync<DataException>(() => RoundTripAsync(("price", Schema.OptionalInt64, long.MaxValue)));
+        await Assert.ThrowsAsync<DependencyException>(() => RoundTripAsync(("price", Schema.OptionalString, "free")));
+
+        async Task<string> RoundTripAsync(params (string, Schema, object?)[] fields) =>
+            (await ReadRowAsync(await WriteAsync(Row("r", fields), url), url)).ToString();
     }
 }

@@ -89,14 +89,12 @@ public sealed class RegistryOutageTests() : ConverterTest("AvroConverter", Schem
     }
 
     [Fact]
-    public async Task A_source_warns_when_it_skips_records_with_an_incompatible_schema()
+    public async Task An_incompatible_schema_fails_a_tolerant_source_instead_of_skipping_every_record()
     {
         await System.IO.File.WriteAllLinesAsync(_file, ["a"]);
         await using var harness = await StartAsync(() => new FileStreamSourceConnector(), 409, "topic=t");
-        await harness.WaitUntilAsync("the warning is logged", () => harness.Log.Contains("is skipping records"));
-        Assert.Contains("AvroConverter (1 skipped so far)", harness.Log);
-        await harness.RestartAsync();
-        Assert.Contains("Records skipped in converters and transforms: 1", harness.Log);
+        await harness.WaitUntilAsync("the task has failed", () => harness.Status?.Tasks.GetValueOrDefault(0)?.Trace?.Contains("subject t-value") == true);
+        Assert.DoesNotContain("skipped", harness.Log);
     }
 
     private static async Task<bool> IssueTokenAsync(HttpContext context)

@@ -1,5 +1,6 @@
 using Barnabas.Connect.Storage.Settings;
 using Barnabas.Connect.Storage.Tests.Support;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Tests;
 
@@ -26,16 +27,23 @@ public sealed class CommitProtocolTests
         Zombie,
     }
 
+    public enum StoreKind
+    {
+        FileSystem,
+        ObjectStore,
+        ObjectStoreWithoutDelete,
+    }
+
+    public static MatrixTheoryData<Fault, StoreKind> Faults => new(Enum.GetValues<Fault>(), Enum.GetValues<StoreKind>());
+
     [Theory]
-    [InlineData(Fault.Outage)]
-    [InlineData(Fault.Crash)]
-    [InlineData(Fault.Zombie)]
-    public async Task A_fault_at_any_step_stores_each_record_once(Fault fault)
+    [MemberData(nameof(Faults))]
+    public async Task A_fault_at_any_step_stores_each_record_once(Fault fault, StoreKind kind)
     {
         for (var failingStep = 0; ; failingStep++)
         {
-            var (store, clock, steps, group) = (new MemoryStore(), new ManualClock(), 0, new Group());
-            var view = new MemoryStore(store.Files);
+            var (store, clock, steps, group) = (Create(kind), new ManualClock(), 0, new Group());
+            var view = ViewOf(store);
             view.Step = async () =>
             {
                 var step = steps++;
@@ -78,17 +86,55 @@ public sealed class CommitProtocolTests
     }
 
     [Fact]
-    public async Task Concurrent_tasks_for_one_partition_store_each_record_once_under_random_failures()
+    public async Task An_object_store_completes_a_commit_that_the_first_release_staged_as_objects()
+    {
+        for (var failingStep = 0; ; failingStep++)
+        {
+            var (store, clock, steps, group) = (new SimulatedObjectStore(), new ManualClock(), 0, new Group());
+            await RunAsync(
+                new MemoryStore(store.Files) { Step = () => steps++ >= failingStep ? throw new IOException("injected") : Task.CompletedTask },
+                clock,
+                group,
+                polls: 30
+            );
+            await RunAsync(store, clock, group, polls: 100);
+            AssertExactlyOnce(store, $"step {failingStep}");
+            if (steps <= failingStep)
+                return;
+        }
+    }
+
+    [Fact]
+    public async Task The_records_of_a_committed_upload_that_a_lifecycle_rule_has_aborted_are_written_again()
+    {
+        for (var failingStep = 0; ; failingStep++)
+        {
+            var (store, steps) = (new SimulatedObjectStore(), 0);
+            var view = new SimulatedObjectStore(store) { Step = () => steps++ >= failingStep ? throw new IOException("injected") : Task.CompletedTask };
+            var isComplete = await (await TaskDriver.StartAsync(view, ["flush.size=2"])).TryPollAsync(2);
+            store.Uploads.Clear();
+            Assert.True(await (await TaskDriver.StartAsync(store, ["flush.size=1"])).TryPollAsync(3));
+            Assert.Equal(Values.Take(3), store.Lines.Order(StringComparer.Ordinal));
+            if (isComplete)
+                return;
+        }
+    }
+
+    [Theory]
+    [InlineData(StoreKind.FileSystem)]
+    [InlineData(StoreKind.ObjectStore)]
+    [InlineData(StoreKind.ObjectStoreWithoutDelete)]
+    public async Task Concurrent_tasks_for_one_partition_store_each_record_once_under_random_failures(StoreKind kind)
     {
         for (var seed = 0; seed < 100; seed++)
         {
-            var (store, clock, group, random) = (new MemoryStore(), new ManualClock(), new Group(), new Random(seed));
+            var (store, clock, group, random) = (Create(kind), new ManualClock(), new Group(), new Random(seed));
             List<TaskCompletionSource> suspended = [];
 
             // Without a synchronization context, continuations run inline and the seed determines the schedule.
             await Task.Run(() =>
             {
-                var owners = Enumerable.Range(0, 3).Select(_ => RunAsync(new MemoryStore(store.Files) { Step = Suspend }, clock, group, 12)).ToList();
+                var owners = Enumerable.Range(0, 3).Select(_ => RunAsync(ViewOf(store, Suspend), clock, group, 12)).ToList();
                 while (suspended.Count > 0)
                 {
                     // Mostly the latest operation, so that the other owners stall for several commits.
@@ -104,7 +150,10 @@ public sealed class CommitProtocolTests
             });
             await RunAsync(store, clock, group, polls: 100);
             AssertExactlyOnce(store, $"seed {seed}");
-            Assert.True(store.Files.Count == store.DataFiles.Count + 2, $"seed {seed} left more than one log entry and generation, or staged files");
+            Assert.True(
+                kind != StoreKind.FileSystem || store.Files.Count == store.DataFiles.Count + 2,
+                $"seed {seed} left more than one log entry and generation, or staged files"
+            );
 
             Task Suspend()
             {
@@ -243,7 +292,17 @@ public sealed class CommitProtocolTests
         }
     }
 
-    private static async Task RunAsync(MemoryStore store, ManualClock clock, Group group, int polls)
+    private static SimulatedFileStore Create(StoreKind kind) =>
+        kind == StoreKind.FileSystem ? new MemoryStore() : new SimulatedObjectStore { MayDelete = kind == StoreKind.ObjectStore };
+
+    private static SimulatedFileStore ViewOf(SimulatedFileStore store, Func<Task>? step = null)
+    {
+        SimulatedFileStore view = store is SimulatedObjectStore objects ? new SimulatedObjectStore(objects) : new MemoryStore(store.Files);
+        view.Step = step ?? view.Step;
+        return view;
+    }
+
+    private static async Task RunAsync(SimulatedFileStore store, ManualClock clock, Group group, int polls)
     {
         var task = await TaskDriver.StartAsync(store, WallClock, clock: clock);
         task.Position = group.Offset;
@@ -260,7 +319,7 @@ public sealed class CommitProtocolTests
         }
     }
 
-    private static void AssertExactlyOnce(MemoryStore store, string scenario) =>
+    private static void AssertExactlyOnce(SimulatedFileStore store, string scenario) =>
         Assert.True(store.Lines.Order().SequenceEqual(Values.Order()), $"{scenario}: {string.Join(' ', store.Lines)}");
 
     private sealed class Group

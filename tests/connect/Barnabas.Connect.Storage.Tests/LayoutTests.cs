@@ -219,7 +219,8 @@ public sealed class LayoutTests
     }
 
     [Theory]
-    [InlineData("hive.integration=true")]
+    [InlineData("format.class=JsonFormat", "hive.integration=true")]
+    [InlineData("hive.metastore.uris=", "hive.integration=true", "format.class=AvroFormat")]
     [InlineData("hdfs.authentication.kerberos=true")]
     [InlineData("store.kafka.keys=true")]
     [InlineData("s3.credentials.provider.class=com.example.Provider")]
@@ -240,16 +241,6 @@ public sealed class LayoutTests
         var error = Assert.Single(new StorageSinkConnector(SinkFlavor.S3, TimeProvider.System).ValidateTogether(TaskDriver.Config(settings)));
         Assert.Equal(settings[0].Split('=')[0], error.Key);
         Assert.DoesNotContain("secret", error.Value);
-    }
-
-    [Fact]
-    public async Task Settings_without_an_effect_are_logged()
-    {
-        var task = await TaskDriver.StartAsync(
-            _store,
-            ["s3.part.size=1", "flush.sise=1", "confluent.license=", "hive.integration=false", "tasks.max=1", "value.converter.schemas.enable=false"]
-        );
-        Assert.EndsWith(": flush.sise, s3.part.size.", Assert.Single(task.Warnings));
     }
 
     [Fact]

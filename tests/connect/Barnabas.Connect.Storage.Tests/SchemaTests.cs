@@ -171,4 +171,14 @@ public sealed class SchemaTests : IDisposable
         await task.PutJsonAsync("""{"n":1,"other":2}""");
         Assert.Contains("Field 'other' is not in value.schema", Assert.Single(task.DeadLetters));
     }
+
+    [Fact]
+    public async Task A_numeric_column_accepts_a_quoted_number_only_if_it_keeps_its_digits()
+    {
+        var task = await TaskDriver.StartAsync(_store, ["format.class=AvroFormat"], isTolerant: true);
+        await task.PutJsonAsync("""{"n":1}""", """{"n":"2.5"}""", """{"n":"-0.25"}""");
+        Assert.Empty(task.DeadLetters);
+        await task.PutJsonAsync("""{"n":"007"}""", """{"n":"9007199254740993"}""", """{"n":"n/a"}""");
+        Assert.Equal(3, task.DeadLetters.Count);
+    }
 }

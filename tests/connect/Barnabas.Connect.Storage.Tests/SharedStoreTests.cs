@@ -1,6 +1,7 @@
 using Barnabas.Connect.Storage.Commits;
 using Barnabas.Connect.Storage.Settings;
 using Barnabas.Connect.Storage.Tests.Support;
+using Barnabas.ObjectStores;
 using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Storage.Tests;
@@ -298,7 +299,7 @@ public sealed class SharedStoreTests
     public async Task Inferred_schemas_are_per_dataset_and_a_mismatch_error_includes_the_schema_path()
     {
         await (await TaskDriver.StartAsync(_store, Parquet)).PutJsonAsync("""{"zip":1}""");
-        var schema = Stores.StorePaths.Parent(_store.Files.Keys.Single(path => path.Contains("/schemas/", StringComparison.Ordinal)));
+        var schema = StorePaths.Parent(_store.Files.Keys.Single(path => path.Contains("/schemas/", StringComparison.Ordinal)));
         await (await TaskDriver.StartAsync(_store, [.. Parquet, .. OwnPath, "name=own"])).PutJsonAsync("""{"zip":"1"}""");
         Assert.Equal(2, _store.DataFiles.Count);
 

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Storage.Commits;
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
 using Barnabas.Connect.Storage.Tests.Support;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

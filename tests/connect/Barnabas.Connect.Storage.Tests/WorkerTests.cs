@@ -22,6 +22,7 @@ public sealed class WorkerTests : IDisposable
                 Config = TaskDriver.Config($"store.url={_datasets.Url}", "topics=t", "rotate.schedule.interval.ms=200"),
                 Read = () => Task.FromResult(_datasets.Lines("topics/t")),
                 UnresponsiveConfig = endpoint => new Dictionary<string, string> { ["store.url"] = $"webhdfs://{endpoint}" },
+                ChecksOutage = true,
             }
         );
 

@@ -238,6 +238,8 @@ public sealed class AsyncConverterTests
 
         public RecordStep Step { get; } = new(ErrorStage.ValueConverter, "Avro");
 
+        public string? Advice => null;
+
         public Action<string?> WaitsFor => Reasons.Enqueue;
 
         public ValueTask<string?> ResumeAsync(CancellationToken cancellationToken) => resume();

@@ -114,7 +114,7 @@ public sealed class HerderStateMachineTests
         _machine.Connectors.OnStopped(connector);
         _machine.Tasks.OnStopped(task);
         Assert.Equal(2, Step().Count(action => action is StartConnector or StartTask));
-        _machine.Connectors.OnFailed(connector, "late");
+        _machine.Connectors.OnFailed(connector, "late", Policy, _now);
         _machine.Tasks.OnFailed(task, "late", Policy, _now);
         Assert.Empty(Step());
     }

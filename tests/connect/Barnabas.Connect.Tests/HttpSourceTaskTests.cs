@@ -327,6 +327,7 @@ public sealed class HttpSourceTaskTests : IOffsetReader, IAsyncDisposable
             ConnectorName = "c",
             TaskNumber = 0,
             Offsets = this,
+            Partitions = new() { Paused = (_, reason) => _waits.Add(reason) },
             Time = TimeProvider.System,
             Logger = NullLogger.Instance,
         };

@@ -137,7 +137,6 @@ public sealed class HttpSourceTests
     }
 
     [Theory]
-    [InlineData("401 {}", "the response was 401 Unauthorized")]
     [InlineData("200 no json", "the response is not JSON")]
     [InlineData("200 {\"a\":[]}", "no value at http.response.data.json.pointer")]
     [InlineData("200 {\"data\":[111111111111111111111111111111111111111111111111111111111]}", "larger than http.response.max.bytes=64 bytes")]

@@ -14,9 +14,8 @@ public sealed class JdbcSinkKeyTests(PostgreSql server)
         ("citext", Schema.String, "A", "a"),
         ("char(3)", Schema.String, "a", "a  "),
         ("numeric", Schema.String, "1.0", "1"),
-        ("numeric(5,1)", Schema.String, "1.01", "1.02"),
+        ("numeric(5,1)", Schema.String, "1.10", "1.1"),
         ("text collate hidden.plain", Schema.String, "A", "a"),
-        ("timestamptz(0)", LogicalTypes.TimestampSchema, Second.AddMilliseconds(100), Second.AddMilliseconds(200)),
         ("double precision", Schema.Float64, 0.0, -0.0),
         ("inet", Schema.String, "::1", "0::1"),
     ];
@@ -37,13 +36,25 @@ public sealed class JdbcSinkKeyTests(PostgreSql server)
             var (type, schema, first, second) = Equal[i];
             await PostgreSql.ExecuteAsync(database, $"create table t{i}(k {type} primary key, n int)");
             if (mode == "update")
-                await PostgreSql.ExecuteAsync(database, $"insert into t{i} values('{(first is DateTime ? "2024-07-04 12:00:00+00" : first)}', 0)");
+                await PostgreSql.ExecuteAsync(database, $"insert into t{i} values('{first}', 0)");
             await sink.PutAsync($"t{i}", Row(schema, first, 1), Row(schema, second, 2), Row(schema, first, 3));
             Assert.Equal($"{type}: 3", await PostgreSql.QueryAsync(database, $"select '{type}: ' || n from t{i}"));
             Assert.Equal(1L, await PostgreSql.QueryAsync(database, $"select count(*) from t{i}"));
         }
 
         Assert.Empty(sink.Rejected);
+    }
+
+    [Fact]
+    public async Task A_key_that_its_column_would_round_is_rejected_instead_of_replacing_another_row()
+    {
+        var (url, database) = await server.CreateDatabaseAsync();
+        await PostgreSql.ExecuteAsync(database, "create table t(k timestamptz(0) primary key, n int); create table d(k numeric(5,1) primary key, n int)");
+        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true, ("insert.mode", "upsert"), ("pk.mode", "record_value"), ("pk.fields", "k"));
+        await sink.PutAsync("t", Row(LogicalTypes.TimestampSchema, Second, 1), Row(LogicalTypes.TimestampSchema, Second.AddMilliseconds(200), 2));
+        await sink.PutAsync("d", Row(Schema.String, "1.0", 1), Row(Schema.String, "1.02", 2));
+        Assert.Equal("1,1", await PostgreSql.QueryAsync(database, "select t.n || ',' || d.n from t, d"));
+        Assert.Equal([1L, 3], sink.Rejected.Select(row => row.Offset));
     }
 
     [Fact]
@@ -89,12 +100,12 @@ public sealed class JdbcSinkKeyTests(PostgreSql server)
     }
 
     [Fact]
-    public async Task Upsert_without_a_unique_index_fails_with_an_explanation()
+    public async Task Upsert_without_a_unique_index_waits_with_an_explanation()
     {
         var (url, database) = await server.CreateDatabaseAsync();
         await PostgreSql.ExecuteAsync(database, "create table t(k text, n int)");
         await using var sink = await JdbcSink.StartAsync(url, isTolerant: false, ("insert.mode", "upsert"), ("pk.mode", "record_value"), ("pk.fields", "k"));
-        var error = await Assert.ThrowsAsync<ConnectException>(() => sink.PutAsync("t", Row(Schema.String, "a", 1)));
+        var error = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync("t", Row(Schema.String, "a", 1)));
         Assert.Contains("needs a primary key or a unique index", error.Message, StringComparison.Ordinal);
     }
 

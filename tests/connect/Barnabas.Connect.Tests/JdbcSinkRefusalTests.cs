@@ -150,22 +150,20 @@ public sealed class JdbcSinkRefusalTests(PostgreSql server)
     }
 
     [Fact]
-    public async Task Unsupported_records_are_reported_with_the_setting_to_change()
+    public async Task A_tombstone_is_rejected_but_a_missing_table_or_column_is_retried()
     {
         var (url, database) = await server.CreateDatabaseAsync();
         await PostgreSql.ExecuteAsync(database, "create table t(id int, name text)");
-        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true);
-        await sink.PutAsync([
-            sink.Record("t", Row(1, "a")),
-            sink.Record("t", null),
-            sink.Record("missing", Row(1, "a")),
-            sink.Record("t", JdbcSink.Row(("id", Schema.Int32, 1), ("more", Schema.OptionalInt32, 1))),
-        ]);
+        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true, ("max.retries", "2"));
+        await sink.PutAsync([sink.Record("t", Row(1, "a")), sink.Record("t", null)]);
+        var table = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync("missing", Row(1, "a")));
+        var column = await Assert.ThrowsAsync<RetriableException>(() =>
+            sink.PutAsync("t", JdbcSink.Row(("id", Schema.Int32, 1), ("more", Schema.OptionalInt32, 1)))
+        );
         Assert.Equal(1L, await PostgreSql.QueryAsync(database, "select count(*) from t"));
-        Assert.Equal([1L, 2, 3], sink.Rejected.Select(row => row.Offset));
-        Assert.Contains("delete.enabled=true", sink.Rejected[0].Reason, StringComparison.Ordinal);
-        Assert.Contains("Table missing is missing and auto-creation is disabled", sink.Rejected[1].Reason, StringComparison.Ordinal);
-        Assert.Contains("Table t is missing fields (more) and auto-evolution is disabled", sink.Rejected[2].Reason, StringComparison.Ordinal);
+        Assert.Contains("delete.enabled=true", Assert.Single(sink.Rejected).Reason, StringComparison.Ordinal);
+        Assert.Contains("Table missing is missing and auto-creation is disabled", table.Message, StringComparison.Ordinal);
+        Assert.Contains("Table t is missing fields (more) and auto-evolution is disabled", column.Message, StringComparison.Ordinal);
     }
 
     [Fact]

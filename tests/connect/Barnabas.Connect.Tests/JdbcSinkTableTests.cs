@@ -29,7 +29,7 @@ public sealed class JdbcSinkTableTests(PostgreSql server)
     {
         var (url, database) = await server.CreateDatabaseAsync();
         await using var sink = await JdbcSink.StartAsync(url, isTolerant: false, ("auto.create", creates));
-        var error = await Assert.ThrowsAsync<ConnectException>(() => sink.PutAsync("plant.line1", Row(1, "a")));
+        var error = await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync("plant.line1", Row(1, "a")));
         Assert.Contains("set table.name.format to \"${topic}\" with the quotes", error.Message, StringComparison.Ordinal);
         await using var quoting = await JdbcSink.StartAsync(url, isTolerant: false, ("auto.create", "true"), ("table.name.format", "\"${topic}\""));
         await quoting.PutAsync("plant.line1", Row(1, "a"));

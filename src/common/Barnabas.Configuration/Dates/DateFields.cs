@@ -4,7 +4,7 @@ namespace Barnabas.Configuration.Dates;
 /// The fields parsed from one date string, and the order in which they were set. As in Java's Calendar, if several combinations of fields specify the day, the
 /// last complete combination is used. Out-of-range values carry into the next field.
 /// </summary>
-internal sealed class DateFields
+internal sealed class DateFields(bool isProleptic)
 {
     private const string Names = "GyYMwWDdFEaHKmsS";
 
@@ -73,22 +73,22 @@ internal sealed class DateFields
         // No field combination is complete, so use a week or weekday on its own.
         if (best.Order == 0)
             best = new (char By, int Order)[] { ('W', Order('W')), ('F', Math.Max(Order('F'), weekday)), ('w', Order('w')) }.MaxBy(way => way.Order);
-        var first = JavaDate.ToDays(year, month, 1);
+        var first = JavaDate.ToDays(year, month, 1, isProleptic);
         return best switch
         {
             (_, 0) => first,
-            ('D', _) => JavaDate.ToDays(year, 1, 1) + Get('D') - 1,
+            ('D', _) => JavaDate.ToDays(year, 1, 1, isProleptic) + Get('D') - 1,
             ('w', _) => WeekDate(year, Get('w'), Get('E')),
             ('W', _) => first - JavaDate.WeekdayOf(first) + ((Get('W') - 1) * 7L) + Get('E'),
             ('F', _) => first + ((Get('E') - JavaDate.WeekdayOf(first) + 7) % 7) + (((Has('F') ? Get('F') : 1) - 1) * 7L),
-            _ => JavaDate.ToDays(year, month, Get('d')),
+            _ => JavaDate.ToDays(year, month, Get('d'), isProleptic),
         };
     }
 
     // Weeks start on Sunday, and week 1 contains 1 January.
-    private static long WeekDate(long year, int week, int weekday)
+    private long WeekDate(long year, int week, int weekday)
     {
-        var first = JavaDate.ToDays(year, 1, 1);
+        var first = JavaDate.ToDays(year, 1, 1, isProleptic);
         return first - JavaDate.WeekdayOf(first) + ((week - 1) * 7L) + weekday;
     }
 

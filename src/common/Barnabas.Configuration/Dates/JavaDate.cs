@@ -8,7 +8,8 @@ namespace Barnabas.Configuration.Dates;
 /// <param name="Year">The year; 0 is 1 BC.</param>
 /// <param name="Month">The month, from 1.</param>
 /// <param name="Day">The day of the month, from 1.</param>
-internal readonly record struct JavaDate(long Days, int Year, int Month, int Day)
+/// <param name="IsProleptic">Whether the calendar is Gregorian before 1582 too, as in SQL.</param>
+internal readonly record struct JavaDate(long Days, int Year, int Month, int Day, bool IsProleptic)
 {
     private const long FirstGregorian = -141_427;
 
@@ -23,20 +24,20 @@ internal readonly record struct JavaDate(long Days, int Year, int Month, int Day
     /// <summary>The day of the week, starting at 0 for Sunday.</summary>
     public int DayOfWeek => WeekdayOf(Days);
 
-    public int DayOfYear => (int)(Days - ToDays(Year, 1, 1)) + 1;
+    public int DayOfYear => (int)(Days - ToDays(Year, 1, 1, IsProleptic)) + 1;
 
     public int WeekYear => IsInNextYearsFirstWeek ? Year + 1 : Year;
 
-    public int WeekOfYear => IsInNextYearsFirstWeek ? 1 : Week(Days, ToDays(Year, 1, 1));
+    public int WeekOfYear => IsInNextYearsFirstWeek ? 1 : Week(Days, ToDays(Year, 1, 1, IsProleptic));
 
-    public int WeekOfMonth => Week(Days, ToDays(Year, Month, 1));
+    public int WeekOfMonth => Week(Days, ToDays(Year, Month, 1, IsProleptic));
 
-    private bool IsInNextYearsFirstWeek => Days - DayOfWeek + 6 >= ToDays(Year + 1, 1, 1);
+    private bool IsInNextYearsFirstWeek => Days - DayOfWeek + 6 >= ToDays(Year + 1, 1, 1, IsProleptic);
 
-    public static JavaDate OfDays(long days)
+    public static JavaDate OfDays(long days, bool isProleptic)
     {
         // Years that begin in March have their leap day at the end.
-        var isJulian = days < FirstGregorian;
+        var isJulian = days < FirstGregorian && !isProleptic;
         var since = days + (isJulian ? JulianEpoch : GregorianEpoch);
         long year = 0;
         if (!isJulian)
@@ -55,21 +56,21 @@ internal readonly record struct JavaDate(long Days, int Year, int Month, int Day
         year += (four * 4) + one;
         var month = ((5 * dayOfYear) + 2) / 153;
         var day = dayOfYear - (((153 * month) + 2) / 5) + 1;
-        return month < 10 ? new JavaDate(days, (int)year, month + 3, day) : new JavaDate(days, (int)year + 1, month - 9, day);
+        return month < 10 ? new JavaDate(days, (int)year, month + 3, day, isProleptic) : new JavaDate(days, (int)year + 1, month - 9, day, isProleptic);
     }
 
     /// <summary>Converts a date to days since the epoch. Out-of-range months and days carry over.</summary>
-    public static long ToDays(long year, long month, long day)
+    public static long ToDays(long year, long month, long day, bool isProleptic)
     {
-        var gregorian = ToDays(year, month, day, isJulian: false);
-        return gregorian >= FirstGregorian ? gregorian : ToDays(year, month, day, isJulian: true);
+        var gregorian = CountDays(year, month, day, isJulian: false);
+        return gregorian >= FirstGregorian || isProleptic ? gregorian : CountDays(year, month, day, isJulian: true);
     }
 
     public static int WeekdayOf(long days) => (int)(((days % 7) + 11) % 7);
 
     private static int Week(long days, long first) => (int)((days - first + WeekdayOf(first)) / 7) + 1;
 
-    private static long ToDays(long year, long month, long day, bool isJulian)
+    private static long CountDays(long year, long month, long day, bool isJulian)
     {
         var months = (year * 12) + month - 3;
         var marchYear = FloorDiv(months, 12);

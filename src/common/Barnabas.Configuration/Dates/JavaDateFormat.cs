@@ -22,6 +22,9 @@ public sealed class JavaDateFormat
         _reader = new JavaDateReader(_tokens, zone, time.GetUtcNow());
     }
 
+    /// <summary>Whether dates before October 1582 are Gregorian, as in SQL, instead of Julian, as in Java.</summary>
+    internal bool IsProleptic { get; init; }
+
     /// <summary>Formats an instant.</summary>
     public string Format(DateTimeOffset instant)
     {
@@ -30,7 +33,7 @@ public sealed class JavaDateFormat
         var (days, ticks) = Math.DivRem(local, TimeSpan.TicksPerDay);
         if (ticks < 0)
             (days, ticks) = (days - 1, ticks + TimeSpan.TicksPerDay);
-        var date = JavaDate.OfDays(days);
+        var date = JavaDate.OfDays(days, IsProleptic);
         var text = new StringBuilder();
         foreach (var token in _tokens)
         {
@@ -47,7 +50,7 @@ public sealed class JavaDateFormat
 
     /// <summary>Parses a date leniently, as Java does: out-of-range fields carry over, and trailing text is ignored.</summary>
     /// <returns>False if the text does not match the pattern or is outside the years 1 to 9999.</returns>
-    public bool TryRead(string text, out DateTime utc) => _reader.TryRead(text, out utc);
+    public bool TryRead(string text, out DateTime utc) => _reader.TryRead(text, IsProleptic, out utc);
 
     private static void Append(StringBuilder text, DateToken token, JavaDate date, TimeSpan time)
     {

@@ -16,10 +16,10 @@ internal sealed class JavaDateReader
         _centuryStart = now.AddYears(-80);
     }
 
-    public bool TryRead(string text, out DateTime utc)
+    public bool TryRead(string text, bool isProleptic, out DateTime utc)
     {
         utc = default;
-        var fields = new DateFields();
+        var fields = new DateFields(isProleptic);
         var at = 0;
         for (var i = 0; i < _tokens.Count; i++)
         {

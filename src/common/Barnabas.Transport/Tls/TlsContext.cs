@@ -35,6 +35,8 @@ public sealed class TlsContext
 
     internal TimeProvider Time => _time;
 
+    internal CertificateValidator Validator => Current().Validator;
+
     /// <summary>Applies new settings. Existing connections are unaffected.</summary>
     /// <exception cref="TlsException">A store cannot be read; the settings stay as they were.</exception>
     public void Change(TlsSettings settings)

@@ -263,7 +263,7 @@ public static class ConnectorKeys
                     ErrorHandling,
                     1,
                     "Retry Timeout for Errors",
-                    "How long to retry a failed operation, in milliseconds. -1 retries indefinitely."
+                    "How long a converter or transform retries an outage before the task fails, in milliseconds. If unset or -1, it retries indefinitely."
                 ) with
                 {
                     Importance = ConfigImportance.Medium,
@@ -331,7 +331,7 @@ public static class ConnectorKeys
                     ErrorHandling,
                     20,
                     "Restart failed tasks",
-                    "Whether to restart a failed task automatically after a backoff."
+                    "Whether to restart a failed connector or task automatically after a backoff."
                 )
             )
             .Define(

@@ -24,13 +24,13 @@ public interface IConverter
 
     /// <summary>The method that the worker calls to serialize. Calls <see cref="FromConnectData"/> by default.</summary>
     /// <remarks>The token is cancelled when the task stops. The record is then neither skipped nor committed.</remarks>
-    /// <exception cref="Errors.RetriableException">A temporary failure, which the worker retries for <c>errors.retry.timeout</c>.</exception>
+    /// <exception cref="Errors.RetriableException">An outage. The worker retries the call, and never skips the record.</exception>
     ValueTask<byte[]?> FromConnectDataAsync(string topic, ConnectHeaders headers, Schema? schema, object? value, CancellationToken cancellationToken) =>
         new(FromConnectData(topic, headers, schema, value));
 
     /// <summary>The method that the worker calls to deserialize. Calls <see cref="ToConnectData"/> by default.</summary>
     /// <remarks>The token is cancelled when the task stops. The record is then neither skipped nor committed.</remarks>
-    /// <exception cref="Errors.RetriableException">A temporary failure, which the worker retries for <c>errors.retry.timeout</c>.</exception>
+    /// <exception cref="Errors.RetriableException">An outage. The worker retries the call, and never skips the record.</exception>
     ValueTask<SchemaAndValue> ToConnectDataAsync(string topic, ConnectHeaders headers, byte[]? bytes, CancellationToken cancellationToken) =>
         new(ToConnectData(topic, headers, bytes));
 }

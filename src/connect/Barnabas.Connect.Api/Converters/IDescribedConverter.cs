@@ -2,8 +2,14 @@ using Barnabas.Connect.Config;
 
 namespace Barnabas.Connect.Converters;
 
-/// <summary>A converter that describes its settings to the REST API.</summary>
+/// <summary>A converter that uses a schema registry, and describes its settings to the worker.</summary>
 internal interface IDescribedConverter
 {
     ConfigDef Config { get; }
+
+    /// <summary>A warning if the configured converter would change the values of a source; otherwise null.</summary>
+    string? SourceWarning { get; }
+
+    /// <summary>Receives a warning when the converter first changes a value that it reads.</summary>
+    Action<string> Warn { get; set; }
 }

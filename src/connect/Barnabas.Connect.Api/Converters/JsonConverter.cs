@@ -107,7 +107,8 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
         _cacheSize = values.GetInt("schemas.cache.size");
         _values = new JsonValues(
             values.GetString("decimal.format").Equals("NUMERIC", StringComparison.OrdinalIgnoreCase),
-            values.GetBoolean("replace.null.with.default")
+            values.GetBoolean("replace.null.with.default"),
+            roundsNumbers: false
         );
         _configuredSchema = _hasSchemas && values.FindString("schema.content") is { Length: > 0 } content ? ParseSchema(content) : null;
     }

@@ -9,13 +9,14 @@ namespace Barnabas.Connect.Converters;
 /// <summary>Reads and writes values for the JSON converter, with or without a schema.</summary>
 /// <param name="isDecimalNumeric">Whether decimals are numbers rather than base64 of their bytes.</param>
 /// <param name="replacesNull">Whether a null becomes its schema's default.</param>
-internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull)
+/// <param name="roundsNumbers">Whether a schemaless number with too many digits for a double is rounded instead of read as a decimal.</param>
+internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool roundsNumbers = true)
 {
     // An element's raw text may use any syntax that its document allowed.
     private static readonly JsonReaderOptions AlreadyParsed = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
 
     private readonly FieldNames _names = new();
-    private readonly SchemalessJson _schemaless = new();
+    private readonly SchemalessJson _schemaless = new(roundsNumbers);
 
     /// <exception cref="DataException">The value does not match the schema.</exception>
     public void Write(JsonText json, Schema? schema, object? value)
@@ -126,6 +127,9 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull)
                 break;
             case float number:
                 json.Text(JavaDouble.ToText(number));
+                break;
+            case BigDecimal number:
+                json.Raw(System.Text.Encoding.ASCII.GetBytes(number.ToString()));
                 break;
             case byte[] bytes:
                 json.Base64(bytes);
@@ -305,8 +309,9 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull)
 
     private Struct ReadFieldsByName(Struct structure, JsonElement json)
     {
+        var members = JsonMembers.ByField(structure.Schema, json, out _);
         foreach (var field in structure.Schema.Fields)
-            structure.Put(field, ReadField(field, json.TryGetProperty(field.Name, out var value) ? value : default));
+            structure.Put(field, ReadField(field, members[field.Index]));
         return structure;
     }
 }

@@ -1,13 +1,18 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Barnabas.Connect.Data;
 
 namespace Barnabas.Connect.Converters;
 
 /// <summary>Reads JSON without a schema in one pass: objects become maps, arrays become lists, and numbers become longs or doubles. Thread-safe.</summary>
-internal sealed class SchemalessJson
+/// <param name="roundsNumbers">Whether a number that neither type holds becomes the nearest double. Otherwise it becomes a <see cref="BigDecimal"/>.</param>
+internal sealed class SchemalessJson(bool roundsNumbers)
 {
     private const int MaxCachedNameLength = 128;
 
+    private const int ExactDoubleDigits = 15;
+    private const int MaxDoubleDigits = 17;
     private static readonly object True = true;
     private static readonly object False = false;
 
@@ -37,7 +42,7 @@ internal sealed class SchemalessJson
             case JsonTokenType.False:
                 return False;
             case JsonTokenType.Number:
-                return reader.TryGetInt64(out var integer) ? (object)integer : reader.GetDouble();
+                return reader.TryGetInt64(out var integer) ? integer : ReadNumber(ref reader);
             case JsonTokenType.String:
                 return reader.GetString();
             case JsonTokenType.StartArray:
@@ -59,6 +64,32 @@ internal sealed class SchemalessJson
                 return map;
             default:
                 return null;
+        }
+    }
+
+    private object ReadNumber(ref Utf8JsonReader reader)
+    {
+        var nearest = reader.GetDouble();
+        var text = reader.ValueSpan;
+        if (roundsNumbers)
+            return nearest;
+        var mantissa = text.IndexOfAny("eE"u8) is >= 0 and var mark ? text[..mark] : text;
+        var significant = mantissa.Trim("-0."u8);
+        var digits = significant.Length - significant.Count((byte)'.');
+        // JSON libraries disagree on the last digit when they print the same double, but none prints a fraction for an exact integer.
+        var isInteger = !text.ContainsAny(".eE"u8);
+        if (digits == 0 || (double.IsNormal(nearest) && digits <= (isInteger ? ExactDoubleDigits : MaxDoubleDigits)))
+            return nearest;
+        try
+        {
+            var exact = BigDecimal.Parse(Encoding.ASCII.GetString(text));
+            return double.IsFinite(nearest) && (PrintsAs("R") || (!isInteger && PrintsAs($"G{digits}"))) ? nearest : exact;
+
+            bool PrintsAs(string format) => BigDecimal.Parse(nearest.ToString(format, CultureInfo.InvariantCulture)).HasValueOf(exact);
+        }
+        catch (Exception error) when (error is FormatException or OverflowException)
+        {
+            throw new DataException($"A JSON number is out of range: {error.Message}", error);
         }
     }
 

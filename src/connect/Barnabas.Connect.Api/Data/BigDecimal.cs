@@ -12,7 +12,7 @@ public readonly record struct BigDecimal(BigInteger Unscaled, int Scale)
     public const int MaxScale = 16_383;
 
     /// <summary>Reads plain or scientific notation, such as <c>-12.50</c> or <c>1E+3</c>, keeping the scale.</summary>
-    /// <exception cref="FormatException">The text is not a number, or its scale exceeds <see cref="MaxScale"/>.</exception>
+    /// <exception cref="FormatException">The text is not a number, or it has too many digits, or its scale exceeds <see cref="MaxScale"/>.</exception>
     public static BigDecimal Parse(ReadOnlySpan<char> text)
     {
         var exponent = 0;
@@ -26,6 +26,8 @@ public readonly record struct BigDecimal(BigInteger Unscaled, int Scale)
         var point = text.IndexOf('.');
         var digits = point < 0 ? text.ToString() : string.Concat(text[..point], text[(point + 1)..]);
         var scale = (long)(point < 0 ? 0 : text.Length - point - 1) - exponent;
+        if (digits.Length > ConverterLimits.MaxDecimalDigits)
+            throw new FormatException($"The number has more than {ConverterLimits.MaxDecimalDigits} digits");
         if (Math.Abs(scale) > MaxScale)
             throw new FormatException($"Scale {scale} exceeds the limit of {MaxScale}");
         return new BigDecimal(BigInteger.Parse(digits, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture), (int)scale);
@@ -42,6 +44,9 @@ public readonly record struct BigDecimal(BigInteger Unscaled, int Scale)
         var quotient = BigInteger.DivRem(Unscaled, BigInteger.Pow(10, Scale - scale), out var rest);
         return rest.IsZero ? new BigDecimal(quotient, scale) : throw new DataException($"{this} does not fit a scale of {scale} without rounding");
     }
+
+    /// <summary>Whether two numbers have the same value, whatever their scales.</summary>
+    internal bool HasValueOf(BigDecimal other) => Math.Max(Scale, other.Scale) is var scale && WithScale(scale) == other.WithScale(scale);
 
     /// <summary>Converts to the nearest double.</summary>
     public double ToDouble() => double.Parse(ToString(), NumberStyles.Float, CultureInfo.InvariantCulture);

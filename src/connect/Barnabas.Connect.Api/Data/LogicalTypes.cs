@@ -21,6 +21,8 @@ public static class LogicalTypes
     /// <summary>The schema name of Timestamp, which is encoded as Unix epoch milliseconds.</summary>
     public const string Timestamp = "org.apache.kafka.connect.data.Timestamp";
 
+    internal const string PrecisionParameter = "connect.decimal.precision";
+
     private const string ScaleParameter = "scale";
 
     /// <summary>The schema of a date.</summary>
@@ -56,6 +58,17 @@ public static class LogicalTypes
             : throw new DataException("Invalid scale parameter found in Decimal schema: " + text);
     }
 
+    /// <summary>The precision that a decimal's source has declared. Null if it is unknown, or Avro's placeholder.</summary>
+    internal static int? PrecisionOf(Schema schema) =>
+        (int.TryParse(schema.Parameters.GetValueOrDefault(PrecisionParameter), CultureInfo.InvariantCulture, out var given) ? given : schema.Precision)
+            is > 0
+                and not 64
+                and var precision
+        && ScaleOf(schema) is >= 0 and var scale
+        && scale <= precision
+            ? precision
+            : null;
+
     internal static bool IsLogical(Schema schema) => schema.Name is Decimal or Date or Time or Timestamp;
 
     internal static byte[] ToBytes(BigDecimal value, Schema schema) =>
@@ -65,7 +78,11 @@ public static class LogicalTypes
                 $"Decimal value has mismatching scale for given Decimal schema. Schema has scale {ScaleOf(schema)}, value has scale {value.Scale}."
             );
 
-    internal static BigDecimal FromBytes(ReadOnlySpan<byte> bytes, Schema schema) => new(new BigInteger(bytes, isBigEndian: true), ScaleOf(schema));
+    internal static BigDecimal FromBytes(ReadOnlySpan<byte> bytes, Schema schema)
+    {
+        ConverterLimits.CheckDecimal(bytes.Length);
+        return new(new BigInteger(bytes, isBigEndian: true), ScaleOf(schema));
+    }
 
     internal static int ToDays(DateTime value) =>
         value.TimeOfDay == TimeSpan.Zero

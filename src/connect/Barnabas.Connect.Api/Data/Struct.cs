@@ -5,7 +5,10 @@ namespace Barnabas.Connect.Data;
 /// <summary>The field values of a struct. Not thread-safe while it is being populated.</summary>
 public sealed class Struct : IEquatable<Struct>
 {
-    private readonly object?[] _values;
+    // The struct of a union has one value but may have many fields, so its array is created only if needed.
+    private readonly int _branch;
+    private readonly object? _branchValue;
+    private object?[]? _values;
 
     /// <summary>Creates a struct with all fields unset.</summary>
     /// <exception cref="DataException">The schema is not a struct schema.</exception>
@@ -20,6 +23,9 @@ public sealed class Struct : IEquatable<Struct>
     /// <summary>Takes ownership of values that are known to match the schema's fields.</summary>
     internal Struct(Schema schema, object?[] values) => (Schema, _values) = (schema, values);
 
+    /// <summary>Creates the struct of a union, whose value is known to match its field.</summary>
+    internal Struct(Schema schema, int branch, object? value) => (Schema, _branch, _branchValue) = (schema, branch, value);
+
     /// <summary>The struct's schema.</summary>
     public Schema Schema { get; }
 
@@ -28,10 +34,10 @@ public sealed class Struct : IEquatable<Struct>
     public object? Get(string name) => Get(Lookup(name));
 
     /// <summary>Gets a field's value, or its default if the field is unset.</summary>
-    public object? Get(Field field) => _values[field.Index] ?? field.Schema.DefaultValue;
+    public object? Get(Field field) => At(field.Index) ?? field.Schema.DefaultValue;
 
     /// <summary>Gets a field's value, or null if the field is unset.</summary>
-    public object? GetWithoutDefault(Field field) => _values[field.Index];
+    public object? GetWithoutDefault(Field field) => At(field.Index);
 
     /// <summary>Sets a field.</summary>
     /// <exception cref="DataException">The field does not exist, or the value does not match its schema.</exception>
@@ -42,7 +48,7 @@ public sealed class Struct : IEquatable<Struct>
     public Struct Put(Field field, object? value)
     {
         ConnectValues.Validate(field.Schema, value, field.Name);
-        _values[field.Index] = value;
+        (_values ??= ToArray())[field.Index] = value;
         return this;
     }
 
@@ -52,7 +58,7 @@ public sealed class Struct : IEquatable<Struct>
     {
         foreach (var field in Schema.Fields)
         {
-            if (_values[field.Index] is null && !field.Schema.IsOptional && field.Schema.DefaultValue is null)
+            if (At(field.Index) is null && !field.Schema.IsOptional && field.Schema.DefaultValue is null)
                 throw new DataException(
                     $"Invalid value: null used for required field: \"{field.Name}\", schema type: {SchemaTypes.NameOf(field.Schema.Type).ToUpperInvariant()}"
                 );
@@ -61,13 +67,13 @@ public sealed class Struct : IEquatable<Struct>
 
     /// <inheritdoc/>
     public bool Equals(Struct? other) =>
-        other is not null && Schema.Equals(other.Schema) && _values.AsSpan().SequenceEqual(other._values, ConnectValueComparer.Instance);
+        other is not null && Schema.Equals(other.Schema) && ToArray().AsSpan().SequenceEqual(other.ToArray(), ConnectValueComparer.Instance);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as Struct);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(Schema, _values.Length == 0 ? 0 : ConnectValueComparer.Instance.GetHashCode(_values[0]));
+    public override int GetHashCode() => HashCode.Combine(Schema, Schema.Fields.Count == 0 ? 0 : ConnectValueComparer.Instance.GetHashCode(At(0)));
 
     /// <summary>Formats the struct like Kafka Connect, omitting unset fields: <c>Struct{id=1,name=a}</c>.</summary>
     public override string ToString()
@@ -76,7 +82,7 @@ public sealed class Struct : IEquatable<Struct>
         var isFirst = true;
         foreach (var field in Schema.Fields)
         {
-            if (_values[field.Index] is not { } value)
+            if (At(field.Index) is not { } value)
                 continue;
             if (!isFirst)
                 text.Append(',');
@@ -86,6 +92,13 @@ public sealed class Struct : IEquatable<Struct>
 
         return text.Append('}').ToString();
     }
+
+    private object? At(int index) =>
+        _values is { } values ? values[index]
+        : index == _branch ? _branchValue
+        : null;
+
+    private object?[] ToArray() => _values ?? [.. Schema.Fields.Select(field => At(field.Index))];
 
     private Field Lookup(string name) => Schema.Field(name) ?? throw new DataException(name + " is not a valid field name");
 }

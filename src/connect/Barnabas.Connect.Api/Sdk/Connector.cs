@@ -15,6 +15,9 @@ public abstract class Connector
     /// <summary>The connector-specific configuration keys, in addition to the common keys.</summary>
     public abstract ConfigDef Config { get; }
 
+    /// <summary>Whether the connector reads a key that <see cref="Config"/> does not define. The worker warns about other keys.</summary>
+    public virtual bool UsesUndefinedKey(string key) => false;
+
     /// <summary>Creates an unstarted task.</summary>
     public abstract ConnectTask NewTask();
 

@@ -100,8 +100,14 @@ public sealed record SourceTaskContext
     /// </summary>
     public Action<string?> WaitsFor { get; init; } = _ => { };
 
+    /// <summary>Pauses a source partition that cannot proceed while the others continue.</summary>
+    public SourcePartitions Partitions { get; init; } = new();
+
     /// <summary>Shows a problem that does not stop the task as the <c>trace</c> of its status; null clears it. It is not logged. Thread-safe.</summary>
     internal Action<string?> Warns { get; init; } = _ => { };
+
+    /// <summary>Whether the value converter registers schemas, so that a registry would reject a record whose field has another type.</summary>
+    internal bool RegistersSchemas { get; init; }
 
     /// <summary>Whether the worker writes the task's records in transactions.</summary>
     internal bool IsExactlyOnce { get; init; }
@@ -121,4 +127,8 @@ public interface IOffsetReader
         IReadOnlyList<IReadOnlyDictionary<string, object?>> partitions,
         CancellationToken cancellationToken
     );
+
+    /// <summary>The source partitions of the connector that have an offset.</summary>
+    internal Task<IReadOnlyList<IReadOnlyDictionary<string, object?>>> ListAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<IReadOnlyList<IReadOnlyDictionary<string, object?>>>([]);
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Barnabas.Connect.Tasks;
 
@@ -33,6 +35,7 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
         await CheckAsync("a change of tasks.max", () => ConfigureAsync(config));
         if (_delivered[_written[0]] > copiesOfFirst)
             throw harness.Failure($"{_written[0]} was delivered again long after its offset was committed. A task must resume from its committed offsets.");
+        await CheckFailureModelAsync(config);
         if (options.UnresponsiveConfig is null)
         {
             await harness.DeleteAsync();
@@ -60,6 +63,9 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
     /// <summary>Counts the copies of each ID in the connector's output.</summary>
     protected abstract Task<Dictionary<string, int>> ReadAsync();
 
+    /// <summary>Checks the handling of a bad record, and leaves the connector running.</summary>
+    protected virtual Task CheckBadRecordAsync(Dictionary<string, string> config) => Task.CompletedTask;
+
     /// <summary>Triggers a connection attempt in a connector that connects only on demand.</summary>
     protected virtual Task ProvokeConnectionAsync() => Task.CompletedTask;
 
@@ -78,7 +84,45 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
     [GeneratedRegex("record-[0-9]{4}")]
     private static partial Regex Id();
 
-    private async Task ConfigureAsync(Dictionary<string, string> config)
+    private async Task CheckFailureModelAsync(Dictionary<string, string> config)
+    {
+        var tolerant = new Dictionary<string, string>(config) { ["errors.tolerance"] = "all" };
+        if (options.ChecksOutage)
+        {
+            var redirect = options.UnresponsiveConfig ?? throw new ArgumentException("ChecksOutage needs UnresponsiveConfig.", nameof(config));
+            // Connections to a port that is bound but not listening are refused.
+            using var port = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            port.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+            var refused = new Dictionary<string, string>(tolerant);
+            foreach (var (key, value) in redirect((IPEndPoint)port.LocalEndPoint!))
+                refused[key] = value;
+            await harness.StopAsync();
+            await harness.ConfigureAsync(refused);
+            await harness.ResumeWithoutWaitingAsync();
+            await WriteBatchAsync();
+            await WaitForReasonAsync("an outage");
+            await ConfigureAsync(config);
+            await WaitForDeliveryAsync("an outage");
+        }
+        if (options.Disrupt is not null)
+        {
+            await ConfigureAsync(tolerant);
+            var restore = await options.Disrupt();
+            await ProvokeConnectionAsync();
+            await WaitForReasonAsync("the disruption");
+            await restore();
+            await WriteBatchAsync();
+            await WaitForDeliveryAsync("the disruption");
+        }
+        await CheckBadRecordAsync(config);
+    }
+
+    private Task WaitForReasonAsync(string failure) =>
+        harness.WaitUntilAsync($"the status shows the reason for {failure}, which a RetriableException or WaitsFor reports", () =>
+            harness.Status is { } status && status.Tasks.Values.Append(status.Connector).Any(part => part.Waiting is not null)
+        );
+
+    protected async Task ConfigureAsync(Dictionary<string, string> config)
     {
         await harness.ConfigureAsync(config);
         await harness.WaitForStateAsync(RunState.Running);
@@ -104,7 +148,7 @@ internal abstract partial class DeliveryCheck(ConnectorHarness harness, Conforma
         await harness.CrashAsync();
     }
 
-    private async Task WaitForDeliveryAsync(string disruption)
+    protected async Task WaitForDeliveryAsync(string disruption)
     {
         var start = TimeProvider.System.GetTimestamp();
         await harness.WaitAsync(

@@ -58,6 +58,8 @@ internal static class PluginProxies
 
         public override Configs ValidateTogether(Configs configs) => inner.ValidateTogether(configs);
 
+        public override bool UsesUndefinedKey(string key) => inner.UsesUndefinedKey(key);
+
         public override bool AlterOffsets(Configs configs, IReadOnlyList<KeyValuePair<SourceMap, SourceMap?>> offsets) => inner.AlterOffsets(configs, offsets);
 
         public override bool? SupportsExactlyOnce(Configs configs) => inner.SupportsExactlyOnce(configs);
@@ -81,6 +83,8 @@ internal static class PluginProxies
         public override Task StopAsync() => instance.StopAsync();
 
         public override Configs ValidateTogether(Configs configs) => inner.ValidateTogether(configs);
+
+        public override bool UsesUndefinedKey(string key) => inner.UsesUndefinedKey(key);
 
         public override bool AlterOffsets(Configs configs, IReadOnlyDictionary<TopicPartition, long?> offsets) => inner.AlterOffsets(configs, offsets);
 

@@ -13,6 +13,8 @@ namespace Barnabas.Connect.Converters;
 internal static class SimpleValues
 {
     private const int MaxDepth = 64;
+    private const int MaxNumberLength = 400;
+    private const int MaxExponentDigits = 3;
 
     /// <summary>Parses a string and infers its schema.</summary>
     public static SchemaAndValue Parse(string text)
@@ -181,7 +183,7 @@ internal static class SimpleValues
                 return new(Schema.Boolean, false);
         }
 
-        if (BigInteger.TryParse(token, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var whole))
+        if (token.Length <= MaxNumberLength && BigInteger.TryParse(token, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var whole))
             return NarrowInteger(whole);
         if (IsDecimal(token))
             return ParseFractional(token);
@@ -237,7 +239,9 @@ internal static class SimpleValues
     }
 
     private static bool IsDecimal(string token) =>
-        token.Length <= 400
+        token.Length <= MaxNumberLength
+        // A hexadecimal ID such as 5837e49102938475 is not a number.
+        && (token.AsSpan().IndexOfAny('e', 'E') is not (>= 0 and var mark) || token.AsSpan(mark + 1).TrimStart("+-").Length <= MaxExponentDigits)
         && token[0] != '.'
         && token.AsSpan().IndexOfAnyExcept("0123456789+-.eE") < 0
         && token.AsSpan().IndexOfAnyInRange('0', '9') >= 0
@@ -256,12 +260,7 @@ internal static class SimpleValues
         return new(LogicalTypes.DecimalBuilder(exact.Scale).Build(), exact);
     }
 
-    private static bool SameNumber(string shortest, string token)
-    {
-        var (a, b) = (BigDecimal.Parse(shortest), BigDecimal.Parse(token));
-        var scale = Math.Max(a.Scale, b.Scale);
-        return a.WithScale(scale) == b.WithScale(scale);
-    }
+    private static bool SameNumber(string shortest, string token) => BigDecimal.Parse(shortest).HasValueOf(BigDecimal.Parse(token));
 
     // A list of only nulls is valid. A mix of nulls and other values is treated as a string.
     private static bool HasSomeNulls(List<SchemaAndValue> values) =>

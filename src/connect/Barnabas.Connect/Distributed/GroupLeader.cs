@@ -1,3 +1,4 @@
+using Barnabas.Connect.Herding;
 using Barnabas.Connect.Stores;
 using Barnabas.Connect.Tasks;
 
@@ -38,7 +39,7 @@ internal sealed class GroupLeader(int maxDelayMs)
             return members.Keys.ToDictionary(member => member, _ => header with { Error = ConnectAssignment.ConfigMismatch });
 
         var configured = new ConnectorsAndTasks(
-            config.Connectors.Keys,
+            config.Connectors.Keys.Where(ConnectorLimits.IsAssignable),
             config.Connectors.SelectMany(entry => Enumerable.Range(0, entry.Value.Tasks.Count).Select(task => new ConnectorTaskId(entry.Key, task)))
         );
         var round = members[leader].Url == WorkerAddress.NoUrl ? PinToLeader() : Distribute(configured, members);

@@ -26,7 +26,7 @@ public sealed record ErrorOptions
     public static ErrorOptions Of(ConfigValues values) =>
         new()
         {
-            RetryTimeout = values.GetMilliseconds("errors.retry.timeout"),
+            RetryTimeout = values.IsGiven("errors.retry.timeout") ? values.GetMilliseconds("errors.retry.timeout") : Timeout.InfiniteTimeSpan,
             RetryDelayMax = values.GetMilliseconds("errors.retry.delay.max.ms"),
             IsTolerant = values.GetString("errors.tolerance") == "all",
             IsLogged = values.GetBoolean("errors.log.enable"),

@@ -4,7 +4,6 @@ using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Tasks;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.ErrorHandling;
 
@@ -15,8 +14,8 @@ namespace Barnabas.Connect.ErrorHandling;
 /// <param name="task">The task's id.</param>
 /// <param name="taskClass">The class name of the sink's task.</param>
 /// <param name="setup">The task's error options, converters and dead letter queue.</param>
-/// <param name="logger">The task's logger.</param>
-internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, SinkTaskSetup setup, ILogger logger) : IErrantRecordReporter
+/// <param name="skipped">Counts and logs the records.</param>
+internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, SinkTaskSetup setup, SkippedRecords skipped) : IErrantRecordReporter
 {
     private const long MaxPendingBytes = 16 * 1024 * 1024;
 
@@ -51,15 +50,7 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
     /// <exception cref="ConnectException">It cannot be written.</exception>
     public async Task SkipAsync(ConsumedRecord record, RecordFailure failure, CancellationToken cancellationToken)
     {
-        if (setup.Errors.IsLogged)
-        {
-            var stage = ErrorStages.NameOf(failure.Stage);
-            if (setup.Errors.LogsMessages)
-                TaskLogMessages.NamedRecordSkipped(logger, task, record.Location, stage, failure.PluginName, failure.Error.Message);
-            else
-                TaskLogMessages.RecordSkipped(logger, task, stage, failure.PluginName, failure.Error.Message);
-        }
-
+        skipped.Add(record.Location, failure);
         if (setup.DeadLetters is not null)
             await setup.DeadLetters.WriteAsync(record, failure, cancellationToken);
     }

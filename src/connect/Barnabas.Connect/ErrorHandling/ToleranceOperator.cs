@@ -6,8 +6,8 @@ using Barnabas.Connect.Threading;
 namespace Barnabas.Connect.ErrorHandling;
 
 /// <summary>
-/// Applies <c>errors.retry.*</c> and <c>errors.tolerance</c> to the conversion of a record: retries it, and then either fails the task or reports that
-/// the record is skipped. Belongs to one task's loop.
+/// Acts on the failures of a record's conversion. An outage is retried and never skips the record. For a bad record, <c>errors.tolerance</c> decides
+/// whether the task fails or the record is skipped. Belongs to one task's loop.
 /// </summary>
 /// <param name="options">The connector's error handling settings.</param>
 /// <param name="time">The clock.</param>
@@ -56,23 +56,26 @@ public sealed class ToleranceOperator(ErrorOptions options, TimeProvider time, R
                 {
                     throw new ConnectException($"{StepName()} failed for {conversion.DescribeRecord()}: {error.Message}", error);
                 }
-                catch (ConnectException error) when (error is DependencyException || (error is RetriableException && MayRetry(began)))
+                catch (Exception error) when (FailureKinds.IsOutage(error))
                 {
+                    if (error is not DependencyException && !MayRetry(began))
+                        throw new ConnectException(
+                            $"{StepName()} failed for {conversion.DescribeRecord()} beyond errors.retry.timeout: {error.Message}",
+                            error
+                        );
                     Report($"failed and is retried: {error.Message}");
-                    await Task.Delay(
-                        error is DependencyException ? BackoffAfter(attempt, MaxOutageDelay) : DelayAfter(attempt, began),
-                        time,
-                        cancellationToken
-                    );
+                    var delay = error is DependencyException ? BackoffAfter(attempt, MaxOutageDelay) : DelayAfter(attempt, began);
+                    await Task.Delay(delay, time, cancellationToken);
                     pending = conversion.ResumeAsync(cancellationToken).AsTask();
                 }
-                catch (Exception error)
+                catch (Exception error) when (error is not OutOfMemoryException)
                 {
                     Failure = new RecordFailure(step.Stage, step.PluginName, error, attempt);
                     if (options.IsTolerant)
                         return default;
                     throw new ConnectException(
-                        $"Tolerance exceeded in error handler: {StepName()} failed for {conversion.DescribeRecord()}{FieldOf(error)}: {error.Message}",
+                        $"Tolerance exceeded in error handler: {StepName()} failed for {conversion.DescribeRecord()}{FieldOf(error)}: {error.Message}"
+                            + conversion.Advice,
                         error
                     );
                 }
@@ -119,6 +122,9 @@ internal interface IRecordConversion<T>
 {
     /// <summary>The step that is running, or that failed.</summary>
     RecordStep Step { get; }
+
+    /// <summary>Text to append to an error of the current step, or null.</summary>
+    string? Advice { get; }
 
     /// <summary>Receives the reason while a conversion is stalled or retried, and null afterwards.</summary>
     Action<string?> WaitsFor { get; }

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Globalization;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
@@ -164,6 +165,13 @@ public static class ConnectorValidation
             }
         }
 
+        // A source generates only as many tasks as it has work for.
+        if (
+            !plugin.IsSource
+            && int.TryParse(configs.GetValueOrDefault("tasks.max"), CultureInfo.InvariantCulture, out var tasks)
+            && tasks > ConnectorLimits.MaxTasks
+        )
+            yield return new("tasks.max", $"Invalid value {tasks} for configuration tasks.max: Value must be no more than {ConnectorLimits.MaxTasks}");
         if (!plugin.IsSource && DeadLetterProblem(configs) is { } problem)
             yield return new("errors.deadletterqueue.topic.name", problem);
         foreach (var error in connector.ValidateTogether(configs))

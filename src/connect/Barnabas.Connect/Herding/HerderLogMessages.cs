@@ -11,7 +11,7 @@ internal static partial class HerderLogMessages
     [LoggerMessage(Level = LogLevel.Error, Message = "The herder did not stop within {Timeout}. Continuing the shutdown.")]
     public static partial void HerderDidNotStop(ILogger logger, TimeSpan timeout);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Connector {Name} failed: {Reason}. Correct its configuration or restart it.")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Connector {Name} failed: {Reason}")]
     public static partial void ConnectorFailed(ILogger logger, string name, string reason, Exception error);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Connector {Name} did not stop within {Timeout} (task.shutdown.graceful.timeout.ms). Abandoning it.")]
@@ -54,12 +54,15 @@ internal static partial class HerderLogMessages
     [LoggerMessage(Level = LogLevel.Information, Message = "Connector {Name} was removed.")]
     public static partial void Removed(ILogger logger, string name);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} failed. Restarting it in {Delay} (attempt {Attempt}; see task.restart.enable).")]
-    public static partial void RestartScheduled(ILogger logger, ConnectorTaskId task, TimeSpan delay, int attempt);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Subject} failed. Restarting it in {Delay} (attempt {Attempt}; see task.restart.enable).")]
+    public static partial void RestartScheduled(ILogger logger, string subject, TimeSpan delay, int attempt);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Timed out writing statuses to the status topic. Other workers may report outdated statuses.")]
     public static partial void StatusNotFlushed(ILogger logger);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Fenced the {Count} previous tasks of connector {Name}.")]
     public static partial void Fenced(ILogger logger, string name, int count);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Connector {Name}: {Warning}")]
+    public static partial void UnusedKeys(ILogger logger, string name, string warning);
 }

@@ -58,6 +58,10 @@ internal sealed class RestHandler(RouteTable routes, BasicAuthentication? users,
         {
             return RestJson.Error(500, "Request timed out");
         }
+        catch (Exception error) when (error.GetBaseException() is Protocol.KafkaException { ErrorCode: Protocol.ErrorCode.MessageTooLarge } cause)
+        {
+            return RestJson.Error(400, $"The request is too large for the worker's internal topic: {cause.Message}");
+        }
         catch (Exception error) when (error is ConnectException or Protocol.KafkaException)
         {
             return RestJson.Error(500, error.Message);

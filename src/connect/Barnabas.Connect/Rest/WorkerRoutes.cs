@@ -93,26 +93,11 @@ internal static class WorkerRoutes
     private static ConfigDef? DefinitionOf(PluginCatalog plugins, string name)
     {
         if (plugins.TransformationNames.Contains(name))
-            return Read(plugins.CreateTransformation("plugin", name), plugin => plugin.Config);
+            return PluginDefinitions.OfTransformation(plugins, name);
         if (plugins.PredicateNames.Contains(name))
-            return Read(plugins.CreatePredicate("plugin", name), plugin => plugin.Config);
-        return name[(name.LastIndexOf('.') + 1)..] switch
-        {
-            nameof(JsonConverter) => JsonConverter.Definition,
-            nameof(StringConverter) => StringConverter.Definition,
-            _ when plugins.ConverterNames.Contains(name) => Read(plugins.CreateConverter("plugin", name), plugin =>
-                (plugin as IDescribedConverter)?.Config ?? new()
-            ),
-            _ => plugins.HeaderConverterNames.Contains(name) ? new ConfigDef() : null,
-        };
-
-        static ConfigDef Read<T>(T plugin, Func<T, ConfigDef> definitionOf)
-            where T : class
-        {
-            var definition = definitionOf(plugin);
-            PluginDisposal.Discard([plugin]);
-            return definition;
-        }
+            return PluginDefinitions.OfPredicate(plugins, name);
+        var isConverter = plugins.ConverterNames.Contains(name) || plugins.HeaderConverterNames.Contains(name);
+        return PluginDefinitions.OfConverter(plugins, name) ?? (isConverter ? new ConfigDef() : null);
     }
 
     private static async Task ValidateAsync(RestContext context, Herder herder)

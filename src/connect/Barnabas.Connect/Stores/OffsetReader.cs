@@ -38,4 +38,19 @@ internal sealed class OffsetReader(string connector, IOffsetStore store, Action<
         lock (_gate)
             return [.. values.Select(_keys.Offset)];
     }
+
+    async Task<IReadOnlyList<IReadOnlyDictionary<string, object?>>> IOffsetReader.ListAsync(CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, stopping);
+        var stored = await store.GetAllAsync(either.Token);
+        lock (_gate)
+            return
+            [
+                .. stored
+                    .Where(entry => entry.Value is not null)
+                    .Select(entry => _keys.Parse(entry.Key))
+                    .Where(key => key?.Connector == connector)
+                    .Select(key => key!.Value.Partition),
+            ];
+    }
 }

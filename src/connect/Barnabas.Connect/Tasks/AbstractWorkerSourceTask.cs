@@ -1,5 +1,7 @@
 using System.ComponentModel;
 using Barnabas.Client.Producer;
+using Barnabas.Connect.Converters;
+using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
@@ -21,6 +23,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
 
     private readonly CancellationTokenSource _sending = new();
     private readonly Lock _deadlineGate = new();
+    private readonly SkippedRecords _skipped;
     private ITimer? _sendDeadline;
     private int _failedPolls;
 
@@ -36,7 +39,8 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     {
         Source = task;
         Setup = setup;
-        Conversion = new SourceRecordConversion(id, setup, Uses, time, logger) { WaitsFor = Waits.Retrying };
+        _skipped = new SkippedRecords(id, setup.Errors, time, logger);
+        Conversion = new SourceRecordConversion(setup, Uses, _skipped) { WaitsFor = Waits.Retrying };
         setup.Topics.Watch = topic => Watch("the topic {0} to be created", topic);
         WantsRecordCommits = IsOverridden(task.CommitRecordAsync);
         WantsCommits = IsOverridden(task.CommitAsync);
@@ -84,6 +88,9 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     /// <inheritdoc/>
     protected sealed override async Task ExecuteAsync()
     {
+        _skipped.Publish(Services?.Metrics);
+        if (Setup.Pipeline.ValueConverter is IDescribedConverter { SourceWarning: { } warning })
+            TaskLogMessages.ConverterChangesValues(Logger, Id, warning);
         using (Watch("the task's StartAsync call to return"))
             await Source.StartAsync(CreateContext(), Setup.TaskConfigs, Stopping);
         Conversion.Journal = Journal = Source.Journal;
@@ -130,7 +137,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     /// <inheritdoc/>
     protected sealed override async Task CloseAsync(Exception? error)
     {
-        Conversion.ReportSkippedTotal();
+        _skipped.LogTotal();
         await ReleaseAsync(() => FinishAsync(error));
         await ReleaseAsync(() => Setup.Producer.CloseAsync(TimeSpan.Zero));
         await ReleaseAsync(() => ConnectorOffsets?.CloseAsync(ShutdownStepTimeout) ?? Task.CompletedTask);
@@ -263,6 +270,12 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             IsExactlyOnce = Setup.Producer.Options.TransactionalId is not null,
             WaitsFor = Waits.SetPluginReason,
             Warns = Waits.Warn,
+            RegistersSchemas = Setup.Pipeline.ValueConverter is IDescribedConverter,
+            Partitions = new()
+            {
+                Paused = (partition, reason) => SourceTaskLogMessages.PartitionPaused(Logger, Id, partition, reason.TrimEnd('.')),
+                Changed = Waits.PartitionsPaused,
+            },
             FindClusterId = FindClusterIdAsync,
             Forwarding = Setup.Pipeline.PreservesBytes && !WantsRecordCommits ? Setup.Producer.CreateForwarding() : null,
         };

@@ -20,6 +20,8 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
 
     public RecordStep Step { get; } = new(ErrorStage.KeyConverter, "");
 
+    public string? Advice => _pipeline.AdviceFor(Step.Stage);
+
     public Action<string?> WaitsFor { get; set; } = _ => { };
 
     /// <summary>Returns the record for the sink, or null if a transform or a tolerated error dropped it.</summary>

@@ -3,16 +3,13 @@ using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Protocol.Records;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>Converts source records to producer records (transforms first, then converters) and creates missing topics. Belongs to one task's loop.</summary>
-internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup setup, Action<string> uses, TimeProvider time, ILogger logger)
+internal sealed class SourceRecordConversion(SourceTaskSetup setup, Action<string> uses, SkippedRecords skipped)
     : IRecordConversion<ProducerRecord<byte[]?, byte[]?>?>
 {
-    private static readonly TimeSpan SkipWarningInterval = TimeSpan.FromMinutes(1);
-
     private readonly HashSet<string> _existingTopics = [];
     private readonly HashSet<string> _reportedTopics = [];
     private readonly TaskPipeline _pipeline = setup.Pipeline;
@@ -20,10 +17,10 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
     private readonly string _keyConverterName = setup.Pipeline.KeyConverter.GetType().FullName!;
     private readonly string _valueConverterName = setup.Pipeline.ValueConverter.GetType().FullName!;
     private Progress _progress;
-    private long _skipped;
-    private long? _lastSkipWarning;
 
     public RecordStep Step { get; } = new(ErrorStage.Transformation, "");
+
+    public string? Advice => _pipeline.AdviceFor(Step.Stage);
 
     public Action<string?> WaitsFor { get; set; } = _ => { };
 
@@ -39,7 +36,7 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
         var result = await setup.Tolerance.ExecuteAsync(this, cancellationToken);
         _progress = default;
         if (setup.Tolerance.Failure is { } failure)
-            ReportConversionFailure(record, failure);
+            ReportSkipped(RecordOrigin.Of(record), failure);
         else if (result is null)
             Journal?.OnDropped(record.SourceOffset, null);
         if (result is { Topic: var topic } && !_reportedTopics.Contains(topic))
@@ -60,23 +57,11 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
     /// <summary>Reports each topic again with its next record, because the list of active topics may have been reset.</summary>
     public void ReportTopicsAgain() => _reportedTopics.Clear();
 
-    /// <summary>Reports a record that <c>errors.tolerance</c> skipped to the journal, and logs it if <c>errors.log.enable</c> is set. Thread-safe.</summary>
+    /// <summary>Reports a record that <c>errors.tolerance</c> skipped to the journal and the log. Thread-safe.</summary>
     public void ReportSkipped(RecordOrigin record, RecordFailure failure)
     {
         Journal?.OnDropped(record.Offset, failure.Error);
-        if (!setup.Errors.IsLogged)
-            return;
-        var stage = ErrorStages.NameOf(failure.Stage);
-        if (setup.Errors.LogsMessages)
-            TaskLogMessages.NamedRecordSkipped(logger, id, record.ToString(), stage, failure.PluginName, failure.Error.Message);
-        else
-            TaskLogMessages.RecordSkipped(logger, id, stage, failure.PluginName, failure.Error.Message);
-    }
-
-    public void ReportSkippedTotal()
-    {
-        if (_skipped > 0)
-            SourceTaskLogMessages.SkippedTotal(logger, id, _skipped);
+        skipped.Add(record.ToString(), failure);
     }
 
     public string DescribeRecord() => RecordOrigin.Of(_progress.Polled).ToString();
@@ -104,17 +89,6 @@ internal sealed class SourceRecordConversion(ConnectorTaskId id, SourceTaskSetup
             Timestamp = record.Timestamp,
             Headers = _progress.Headers,
         };
-    }
-
-    // A source has no dead letter queue, so a skipped record must leave a trace. The error may quote the record, and needs errors.log.enable.
-    private void ReportConversionFailure(SourceRecord record, RecordFailure failure)
-    {
-        ReportSkipped(RecordOrigin.Of(record), failure);
-        _skipped++;
-        if (setup.Errors.IsLogged || (_lastSkipWarning is { } last && time.GetElapsedTime(last) < SkipWarningInterval))
-            return;
-        _lastSkipWarning = time.GetTimestamp();
-        SourceTaskLogMessages.RecordsNotConverted(logger, id, failure.PluginName, _skipped);
     }
 
     /// <summary>The current record and the results of its completed steps.</summary>

@@ -26,17 +26,8 @@ internal static partial class SourceTaskLogMessages
     )]
     public static partial void MirrorFailed(ILogger logger, string topic, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} skipped records that Kafka rejected: {Reason}. Set errors.log.enable to log each one.")]
-    public static partial void RecordsRejected(ILogger logger, ConnectorTaskId task, string reason);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Task {Task} is skipping records that fail in {Plugin} ({Count} skipped so far). Set errors.log.enable to log each failure."
-    )]
-    public static partial void RecordsNotConverted(ILogger logger, ConnectorTaskId task, string plugin, long count);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} is stopping. Records skipped in converters and transforms: {Count}")]
-    public static partial void SkippedTotal(ILogger logger, ConnectorTaskId task, long count);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} paused the source partition {Partition}: {Reason}. Retrying.")]
+    public static partial void PartitionPaused(ILogger logger, ConnectorTaskId task, string partition, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to close the clients of the offsets topic {Topic}: {Reason}")]
     public static partial void OffsetsTopicCloseFailed(ILogger logger, string topic, string reason, Exception error);

@@ -46,4 +46,16 @@ internal static partial class TaskLogMessages
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Task {Task} aborted a transaction at the connector's request. Its offsets are committed.")]
     public static partial void TransactionAborted(ILogger logger, ConnectorTaskId task);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Task {Task} is skipping records that fail in {Stage} by {Plugin} ({Count} skipped so far). Set errors.log.enable to log each failure."
+    )]
+    public static partial void SkippingRecords(ILogger logger, ConnectorTaskId task, string stage, string plugin, long count);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task} is stopping. Records skipped: {Count}")]
+    public static partial void SkippedTotal(ILogger logger, ConnectorTaskId task, long count);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Task {Task}: {Warning}")]
+    public static partial void ConverterChangesValues(ILogger logger, ConnectorTaskId task, string warning);
 }

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Barnabas.Configuration;
 using Barnabas.Connect.Converters;
+using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Plugins;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Transforms;
@@ -27,6 +28,9 @@ public sealed record TaskPipeline
     /// <summary>The transforms.</summary>
     public required TransformationChain Transforms { get; init; }
 
+    /// <summary>The converter keys that the connector omits although it has settings for them, such as <c>value.converter</c>.</summary>
+    private IReadOnlyList<string> OmittedConverters { get; init; } = [];
+
     /// <summary>Whether serialized records pass through unchanged.</summary>
     internal bool PreservesBytes =>
         Transforms.Instances.Count == 0 && KeyConverter is ByteArrayConverter && ValueConverter is ByteArrayConverter && HeaderConverter is ByteArrayConverter;
@@ -47,6 +51,7 @@ public sealed record TaskPipeline
                 KeyConverter = CreateConverter("key.converter", isKey: true),
                 ValueConverter = CreateConverter("value.converter", isKey: false),
                 HeaderConverter = headerConverter,
+                OmittedConverters = [.. UnusedKeys.OmittedConverters(connector)],
                 Transforms = TransformationChain.Create(connector, plugins),
             };
         }
@@ -72,6 +77,19 @@ public sealed record TaskPipeline
         Interlocked.Exchange(ref _isClosed, 1) == 0
             ? PluginDisposal.DisposeAsync([.. Transforms.Instances, KeyConverter, ValueConverter, HeaderConverter], failed)
             : Task.CompletedTask;
+
+    /// <summary>Returns a sentence for the error of a converter whose settings are ignored; otherwise null.</summary>
+    internal string? AdviceFor(ErrorStage stage)
+    {
+        var key = stage switch
+        {
+            ErrorStage.KeyConverter => "key.converter",
+            ErrorStage.ValueConverter => "value.converter",
+            ErrorStage.HeaderConverter => "header.converter",
+            _ => "",
+        };
+        return OmittedConverters.Contains(key) ? $" ({UnusedKeys.DescribeOmitted(key)})" : null;
+    }
 
     /// <summary>Serializes a record's headers.</summary>
     internal List<RecordHeader> HeadersOf(ConnectRecord record) =>

@@ -32,6 +32,7 @@ internal sealed class WaitReport(string subject, TimeProvider time, ILogger logg
     private readonly Lock _gate = new();
     private volatile string? _failure;
     private string? _pluginReason;
+    private string? _pausedPartitions;
     private string? _stall;
     private string? _readStall;
     private string? _sendStall;
@@ -58,6 +59,9 @@ internal sealed class WaitReport(string subject, TimeProvider time, ILogger logg
 
     /// <summary>Sets the reason that the plugin reports; null clears it.</summary>
     public void SetPluginReason(string? reason) => Change(() => _pluginReason = reason);
+
+    /// <summary>Sets the description of the paused source partitions; null clears it.</summary>
+    public void PartitionsPaused(string? description) => Change(() => _pausedPartitions = description);
 
     /// <summary>Sets the operation in which the task's loop has stalled; null clears it.</summary>
     public void Stalled(string? reason) => Change(() => _stall = reason);
@@ -103,7 +107,7 @@ internal sealed class WaitReport(string subject, TimeProvider time, ILogger logg
         {
             change();
             var stall = _readStall ?? _stall ?? _sendStall ?? _commitStall;
-            var reason = _failure ?? _pluginReason ?? (stall is null || _outage is null ? stall : $"{stall.TrimEnd('.')}.{_outage}");
+            var reason = _failure ?? _pluginReason ?? (stall is null || _outage is null ? stall : $"{stall.TrimEnd('.')}.{_outage}") ?? _pausedPartitions;
             if (reason == _wait?.Reason)
                 return;
             if (reason is null)

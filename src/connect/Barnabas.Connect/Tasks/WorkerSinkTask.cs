@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Networking;
+using Barnabas.Connect.Converters;
 using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
@@ -29,6 +30,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     private readonly SinkTask _task;
     private readonly SinkTaskSetup _setup;
     private readonly SinkRecordConversion _conversion;
+    private readonly SkippedRecords _skipped;
     private readonly FailedRecords _failures;
     private readonly SinkCommitter _committer;
     private readonly SinkProblems _problems;
@@ -65,7 +67,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     {
         _task = task;
         _setup = setup;
-        _failures = new FailedRecords(id, task.GetType().FullName!, setup, logger);
+        _skipped = new SkippedRecords(id, setup.Errors, time, logger);
+        _failures = new FailedRecords(id, task.GetType().FullName!, setup, _skipped);
         _committer = new SinkCommitter(id, setup, _offsets, time, logger, _abandoned.Token);
         _pollSize = new PollSize(setup.MaxPollInterval);
         _problems = new SinkProblems(setup, Waits, time);
@@ -112,6 +115,9 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     /// <inheritdoc/>
     protected override async Task ExecuteAsync()
     {
+        _skipped.Publish(Services?.Metrics);
+        foreach (var converter in new[] { _setup.Pipeline.KeyConverter, _setup.Pipeline.ValueConverter }.OfType<IDescribedConverter>())
+            converter.Warn = warning => TaskLogMessages.ConverterChangesValues(Logger, Id, warning);
         _context = CreateContext();
         _partitions = new SinkPartitions(_setup.Consumer, _context, _offsets, _batch);
         using (Watch("the task's StartAsync call to return"))
@@ -148,6 +154,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     {
         _isClosing = true;
         _problems.Dispose();
+        _skipped.LogTotal();
         using var timeout = new CancellationTokenSource(error is null ? Timeout.InfiniteTimeSpan : CloseTimeoutAfterFailure, Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _abandoned.Token);
 

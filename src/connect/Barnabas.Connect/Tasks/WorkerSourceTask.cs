@@ -7,6 +7,7 @@ using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Secrets;
 using Barnabas.Connect.Threading;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
@@ -22,12 +23,12 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
 
     private readonly SubmittedBatches _batches;
     private readonly Queue<SentRecord> _sent = [];
+    private readonly List<ProducerRecord<byte[]?, byte[]?>?> _converted = [];
     private readonly Signal _progress;
     private readonly CancellationTokenSource _committing = new();
     private SourceOffsetCommitter? _committer;
     private JournalWriter? _journalWriter;
     private Task _commitLoop = Task.CompletedTask;
-    private SubmittedBatches.Batch? _lastRejectedBatch;
     private bool _hasSentOffsetOnly;
     private bool _hasPendingStartOffset;
     private volatile ConnectException? _sendFailure;
@@ -40,6 +41,9 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         _progress = new Signal(time);
         _batches = new SubmittedBatches(Math.Max(MinUnacknowledgedBytes, setup.Producer.Options.BufferMemoryBytes), _progress.Set);
     }
+
+    /// <summary>The record for which Kafka has failed this task or its predecessor, or null. Set before the start, and read after a failure.</summary>
+    internal RejectedRecord? Rejected { get; set; }
 
     // A poll may wait for the plugin's own CommitRecordAsync, and calls must not overlap, so the previous poll is acknowledged first.
     // CommitAsync may acknowledge everything that was polled, so it waits for those records too.
@@ -122,6 +126,8 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
     {
         if (records.Count == 0)
             return;
+        await ConvertAllAsync(records);
+        await SendRejectedRecordFirstAsync(records);
         var batch = _batches.Begin(records.Sum(static record => record.Batch?.Records.RecordCount ?? 1));
         for (var i = 0; i < records.Count; i++)
         {
@@ -138,12 +144,13 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
             var sent = new BatchRecord(RecordOrigin.Of(records[i]), WantsRecordCommits ? records[i] : null, batch);
             if (WantsRecordCommits)
                 _sent.Enqueue(sent);
-            if (await Conversion.ConvertAsync(records[i], Sending) is not { } converted)
+            if (_converted[i] is not { } converted)
             {
                 Drop(sent);
                 continue;
             }
 
+            sent.Sent = (converted.Topic, RecordShape.Of(converted));
             batch.Bytes += (converted.Key?.Length ?? 0) + (converted.Value?.Length ?? 0);
             try
             {
@@ -155,6 +162,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
             }
         }
 
+        _converted.Clear();
         _batches.Seal(batch);
 
         // The first one can hold a start position that an outage kept StartAsync from choosing. Later ones only advance an idle position.
@@ -200,6 +208,46 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
     }
 
     private static bool IsCausedByTopic(KafkaException error) => error.ErrorCode is ErrorCode.TopicAuthorizationFailed or ErrorCode.InvalidTopicException;
+
+    // Offsets cover whole polls, so a poll that failed halfway would be duplicated by every restart.
+    private async ValueTask ConvertAllAsync(IReadOnlyList<SourceRecord> records)
+    {
+        for (var i = 0; i < records.Count; i++)
+        {
+            var converted = records[i].Batch is null ? await Conversion.ConvertAsync(records[i], Sending) : null;
+            try
+            {
+                if (converted is { } record && !Setup.Errors.IsTolerant)
+                    Setup.Producer.RequireSize(RecordSizes.RecordSizeUpperBound(record.Key?.Length ?? -1, record.Value?.Length ?? -1, record.Headers));
+            }
+            catch (KafkaException error)
+            {
+                throw SendFailure(RecordOrigin.Of(records[i]), error);
+            }
+            _converted.Add(converted);
+        }
+    }
+
+    // If Kafka accepts the record now, it is sent again in its place, which restores the order.
+    private async ValueTask SendRejectedRecordFirstAsync(IReadOnlyList<SourceRecord> records)
+    {
+        if (
+            _sendFailure is not null
+            || Rejected is not { } rejected
+            || _converted.FindIndex(record => record is { } sent && rejected.Matches(sent)) is not (>= 0 and var index)
+        )
+            return;
+        try
+        {
+            using (Watch(Acknowledgements))
+                await Setup.Producer.ProduceAsync(_converted[index]!.Value, Sending).Joined().WaitAsync(Sending);
+        }
+        catch (KafkaException error)
+        {
+            throw SendFailure(RecordOrigin.Of(records[index]), error);
+        }
+        Rejected = null;
+    }
 
     private async ValueTask ForwardAsync(SourceRecord record, SubmittedBatches.Batch batch)
     {
@@ -259,13 +307,14 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         if (Setup.Errors.IsTolerant && IsCausedByRecord(error))
         {
             Conversion.ReportSkipped(sent.Origin, new RecordFailure(ErrorStage.KafkaProduce, typeof(WorkerSourceTask).FullName!, error, 1));
-            if (!Setup.Errors.IsLogged && Interlocked.Exchange(ref _lastRejectedBatch, sent.Batch) != sent.Batch)
-                SourceTaskLogMessages.RecordsRejected(Logger, Id, error.Message.TrimEnd('.'));
             Drop(sent);
         }
         else if (_sendFailure is null)
         {
-            Fail(_sendFailure = SendFailure(sent.Origin, error));
+            _sendFailure = SendFailure(sent.Origin, error);
+            if (sent.Sent is ({ } topic, var shape) && (IsCausedByRecord(error) || IsCausedByTopic(error)))
+                Rejected = new(topic, shape, error.ErrorCode);
+            Fail(_sendFailure);
         }
     }
 
@@ -278,5 +327,8 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
     private sealed class BatchRecord(RecordOrigin origin, SourceRecord? record, SubmittedBatches.Batch batch) : SentRecord(origin, record)
     {
         public SubmittedBatches.Batch Batch => batch;
+
+        /// <summary>The converted record's topic and shape. The topic is null for a forwarded batch.</summary>
+        public (string? Topic, RecordShape Shape) Sent { get; set; }
     }
 }

@@ -8,11 +8,11 @@ namespace Barnabas.Connect.Transforms;
 internal static class DateFormats
 {
     /// <exception cref="ConfigException">The pattern is not valid.</exception>
-    public static JavaDateFormat Of(string key, string pattern)
+    public static JavaDateFormat Of(string key, string pattern, bool isProleptic = false)
     {
         try
         {
-            return new JavaDateFormat(pattern, TimeZoneInfo.Utc, TimeProvider.System);
+            return new JavaDateFormat(pattern, TimeZoneInfo.Utc, TimeProvider.System) { IsProleptic = isProleptic };
         }
         catch (FormatException error)
         {

@@ -14,7 +14,9 @@ public sealed class ReplaceField(RecordPart part) : ITransformation
         .Define(new("exclude", ConfigType.List) { Default = "", Documentation = "Fields to drop. Takes precedence over include." })
         .Define(new("include", ConfigType.List) { Default = "", Documentation = "Fields to keep. If empty, all fields are kept." })
         .Define(new("renames", ConfigType.List) { Default = "", Documentation = "Fields to rename, as old:new." })
-        .Define(FieldPath.ReplaceNullKey);
+        .Define(FieldPath.ReplaceNullKey)
+        .Define(new("blacklist", ConfigType.List) { Default = "", Documentation = "Deprecated name of exclude, which takes precedence." })
+        .Define(new("whitelist", ConfigType.List) { Default = "", Documentation = "Deprecated name of include, which takes precedence." });
 
     private readonly SchemaCache _schemas = new();
     private readonly Dictionary<string, string> _renames = [];
@@ -29,8 +31,8 @@ public sealed class ReplaceField(RecordPart part) : ITransformation
     public void Configure(IReadOnlyDictionary<string, string> configs)
     {
         var values = Definition.Parse(configs);
-        _excluded = [.. values.GetList("exclude")];
-        _included = [.. values.GetList("include")];
+        _excluded = [.. values.GetList(values.IsGiven("exclude") ? "exclude" : "blacklist")];
+        _included = [.. values.GetList(values.IsGiven("include") ? "include" : "whitelist")];
         _renames.Clear();
         foreach (var rename in values.GetList("renames"))
         {

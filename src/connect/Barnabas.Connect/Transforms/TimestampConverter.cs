@@ -43,7 +43,10 @@ public sealed class TimestampConverter(RecordPart part) : ITransformation
     private readonly SchemaCache _schemas = new();
     private string _field = "";
     private string _target = "";
+
+    // Text keeps its date in a Date or Timestamp, which sinks read as Gregorian. A Unix time has the same number as in Java.
     private JavaDateFormat? _format;
+    private JavaDateFormat? _unixFormat;
     private string _formatText = "";
     private long _ticksNumerator = TimeSpan.TicksPerMillisecond;
     private long _perTick = 1;
@@ -62,7 +65,8 @@ public sealed class TimestampConverter(RecordPart part) : ITransformation
         if (_target == "string" && format.Length == 0)
             throw new ConfigException("TimestampConverter requires format option to be specified when using string timestamps");
         _formatText = format;
-        _format = format.Length == 0 ? null : DateFormats.Of("format", format);
+        _format = format.Length == 0 ? null : DateFormats.Of("format", format, isProleptic: true);
+        _unixFormat = format.Length == 0 ? null : DateFormats.Of("format", format);
         (_ticksNumerator, _perTick) = values.GetString("unix.precision") switch
         {
             "nanoseconds" => (1L, 100L),
@@ -154,11 +158,12 @@ public sealed class TimestampConverter(RecordPart part) : ITransformation
     {
         if (value is null)
             return null;
+        var format = value is long || _target == "unix" ? _unixFormat : _format;
         var instant = value switch
         {
             DateTime known => known,
             long number => Instant(number),
-            string text => (_format ?? throw new DataException("TimestampConverter requires format option to be specified when using string timestamps")).Read(
+            string text => (format ?? throw new DataException("TimestampConverter requires format option to be specified when using string timestamps")).Read(
                 text,
                 _formatText
             ),
@@ -166,7 +171,7 @@ public sealed class TimestampConverter(RecordPart part) : ITransformation
         };
         return _target switch
         {
-            "string" => _format!.Format(instant),
+            "string" => format!.Format(instant),
             "unix" => (long)((Int128)(instant - DateTime.UnixEpoch).Ticks * _perTick / _ticksNumerator),
             "Date" => instant.Date,
             "Time" => DateTime.UnixEpoch + instant.TimeOfDay,

@@ -161,6 +161,9 @@ public sealed class ConnectWorker : IAsyncDisposable
     internal ValueTask<ProtectedOffsetStore> OffsetsForAsync(string name, ConnectorSecrets secrets, CancellationToken cancellationToken) =>
         _sources.OffsetsForAsync(name, secrets, cancellationToken);
 
+    /// <summary>Returns warnings about the keys of a connector's configuration that have no effect. Runs plugin code.</summary>
+    internal List<string> FindUnusedKeys(IReadOnlyDictionary<string, string> configs) => UnusedKeys.Describe(configs, Plugin(configs), _plugins);
+
     /// <summary>Creates an unstarted connector whose secrets are masked in its log messages and its status.</summary>
     internal WorkerConnector CreateConnector(string name, ConnectorSecrets secrets, Action reconfigure, Action<Exception> fail, Action waitChanged)
     {

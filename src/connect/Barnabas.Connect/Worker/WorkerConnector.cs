@@ -1,5 +1,6 @@
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Errors;
+using Barnabas.Connect.Herding;
 using Barnabas.Connect.Plugins;
 using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Secrets;
@@ -38,7 +39,9 @@ internal sealed class WorkerConnector(
         var connector = _connector ?? throw new ConnectException($"Connector {context.Name} is not running.");
         var values = (plugin.IsSource ? ConnectorKeys.Source : ConnectorKeys.Sink).Parse(connectorConfigs);
         var max = values.GetInt("tasks.max");
-        var tasks = connector.TaskConfigs(max);
+        var tasks = connector.TaskConfigs(Math.Min(max, ConnectorLimits.MaxTasks + 1));
+        if (tasks.Count > ConnectorLimits.MaxTasks)
+            throw new ConnectException($"The connector {context.Name} has generated more than {ConnectorLimits.MaxTasks} tasks. Lower tasks.max.");
         if (tasks.Count > max && values.GetBoolean("tasks.max.enforce"))
         {
             throw new ConnectException(

@@ -5,11 +5,12 @@ using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Transport;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.File;
 
 /// <summary>Appends one line per record, and flushes the file before offsets are committed.</summary>
-public sealed class FileStreamSinkTask : SinkTask
+public sealed partial class FileStreamSinkTask : SinkTask
 {
     // A write contains whole lines, so that the lines of tasks that share the file do not interleave.
     private const int WriteBytes = 64 * 1024;
@@ -28,6 +29,8 @@ public sealed class FileStreamSinkTask : SinkTask
     public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
         _name = FileStreamSinkConnector.Definition.Parse(configs).FindString(FileStreamSinkConnector.FileKey);
+        if (_name is null && Console.IsOutputRedirected)
+            LogPipeRisk(context.Logger);
         try
         {
             if (_name is null)
@@ -134,4 +137,10 @@ public sealed class FileStreamSinkTask : SinkTask
         else
             _lines.ResetWrittenCount();
     }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Writing to standard output. If it is a pipe and its reader exits, the unread lines are lost. Set file to avoid that."
+    )]
+    private static partial void LogPipeRisk(ILogger logger);
 }

@@ -59,7 +59,7 @@ internal static class ConnectionKeys
                     Group = Group,
                     Order = 4,
                     DisplayName = "JDBC connection attempts",
-                    Documentation = "The maximum number of connection attempts.",
+                    Documentation = "The maximum number of connection attempts. If unset, a source that starts during an outage waits for its end.",
                 }
             )
             .Define(
@@ -107,6 +107,9 @@ internal static class ConnectionKeys
                     Documentation = "The time zone of timestamps that have no zone.",
                 }
             );
+
+    /// <summary>Whether the dialect reads an undefined key.</summary>
+    public static bool IsForDriver(string key) => key is "catalog.pattern" || key.StartsWith(Prefix, StringComparison.Ordinal);
 
     /// <summary>Returns the remaining <c>connection.</c> keys, which are driver parameters such as <c>connection.sslmode</c>.</summary>
     public static IEnumerable<(string Name, string Value)> ForDriver(ConfigValues values) =>

@@ -23,9 +23,19 @@ internal sealed class Connections(IDatabaseDialect dialect, ConfigValues values,
     /// <summary>Whether an exception means that the database or the network failed. Drivers do not wrap all of these in a <see cref="DbException"/>.</summary>
     public static bool IsDatabaseFailure(Exception error) => error is DbException or IOException or SocketException or TimeoutException;
 
+    /// <summary>Whether <see cref="OpenAsync(CancellationToken)"/> has failed for a reason that may end without a restart.</summary>
+    public static bool IsOutage(ConnectException error) =>
+        error.InnerException is { } cause && IsDatabaseFailure(cause) && !DatabaseErrors.IsLoginRejected(cause);
+
     /// <summary>Opens a connection in up to <c>connection.attempts</c> attempts.</summary>
     /// <exception cref="ConnectException">The last attempt failed.</exception>
-    public async Task<DbConnection> OpenAsync(CancellationToken cancellationToken)
+    public Task<DbConnection> OpenAsync(CancellationToken cancellationToken) => OpenAsync(waitsForOutage: false, cancellationToken);
+
+    /// <summary>Opens a connection during a start. Waits for the end of an outage unless <c>connection.attempts</c> is set.</summary>
+    /// <exception cref="ConnectException">The last attempt failed.</exception>
+    public Task<DbConnection> OpenAfterOutageAsync(CancellationToken cancellationToken) => OpenAsync(!values.IsGiven("connection.attempts"), cancellationToken);
+
+    private async Task<DbConnection> OpenAsync(bool waitsForOutage, CancellationToken cancellationToken)
     {
         if (!_hasLoggedRemarks)
             foreach (var remark in dialect.Remarks)
@@ -42,9 +52,10 @@ internal sealed class Connections(IDatabaseDialect dialect, ConfigValues values,
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 var reason = HostNames.Reason(error, error.Message);
-                if (attempt >= attempts)
+                if (attempt >= attempts && (!waitsForOutage || DatabaseErrors.IsLoginRejected(error)))
                     throw new ConnectException($"The database {dialect.Place} cannot be reached after {attempts} attempt(s): {reason}", error);
-                JdbcLogMessages.ConnectionFailed(logger, attempt, attempts, reason, backoff);
+                if (attempt < attempts)
+                    JdbcLogMessages.ConnectionFailed(logger, attempt, attempts, reason, backoff);
                 Report($"The database {dialect.Place} cannot be reached: {reason}");
                 await Task.Delay(backoff, time, cancellationToken);
             }

@@ -43,4 +43,17 @@ internal static partial class JdbcLogMessages
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Extended the table {Table}: {Statement}")]
     public static partial void TableExtended(ILogger logger, string table, string statement);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The {Type} column {Column} of {Table} rounds values. Widen it to store them exactly.")]
+    public static partial void ColumnRounds(ILogger logger, string type, string column, string table);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The column {Column} of {Table} has dates that its Connect type cannot represent, such as {Value}. They are read as null or as the "
+            + "first or last date. Set special.dates.as.text=true to read them as strings."
+    )]
+    public static partial void SpecialDateReplaced(ILogger logger, string column, string table, object value);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The source can miss rows of {Table}: {Reason}.")]
+    public static partial void MayMissRows(ILogger logger, string table, string reason);
 }

@@ -26,6 +26,12 @@ internal abstract class MirrorConnector : SourceConnector
         return StartAsync(Session, context, cancellationToken);
     }
 
+    // The three connectors of a flow usually share their settings.
+    public sealed override bool UsesUndefinedKey(string key) =>
+        key.Split('.')[0] is "source" or "target" or "producer" or "consumer" or "admin" or "barnabas"
+        || key.EndsWith(".blacklist", StringComparison.Ordinal)
+        || (MirrorKeys.Source.Find(key) ?? MirrorKeys.Checkpoint.Find(key) ?? MirrorKeys.Heartbeat.Find(key)) is not null;
+
     public sealed override Task StopAsync() => Session?.DisposeAsync().AsTask() ?? Task.CompletedTask;
 
     public override IReadOnlyDictionary<string, string> ValidateTogether(IReadOnlyDictionary<string, string> configs)

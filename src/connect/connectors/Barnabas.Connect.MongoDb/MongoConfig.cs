@@ -60,6 +60,9 @@ internal static class MongoConfig
 
     public static bool ToleratesErrors(this ConfigValues values) => values.GetErrorSetting("errors.tolerance").ToLowerInvariant() is "all" or "data";
 
+    /// <summary>Whether a source may continue after changes have left the oplog. <c>errors.tolerance</c> covers only invalid records.</summary>
+    public static bool ToleratesLostChanges(this ConfigValues values) => values.GetChoice("mongo.errors.tolerance") == "all";
+
     public static bool LogsErrors(this ConfigValues values) => values.GetErrorSetting("errors.log.enable").Equals("true", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>

@@ -16,22 +16,19 @@ internal static partial class MongoLogMessages
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to check whether an interrupted insert into {Namespace} was applied: {Reason}. Retrying it.")]
     public static partial void InsertCheckFailed(ILogger logger, string @namespace, string reason);
 
-    [LoggerMessage(
-        Level = LogLevel.Information,
-        Message = "No offset is stored for {Partition}; starting with startup.mode={Mode}. If the hosts changed, set offset.partition.name to the old name."
-    )]
+    [LoggerMessage(Level = LogLevel.Information, Message = "No offset is stored for {Partition}; starting with startup.mode={Mode}.")]
     public static partial void NoOffset(ILogger logger, string partition, string mode);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "Failed to resume the change stream: {Reason}. Errors are tolerated, so the stream restarts at the "
+        Message = "Failed to resume the change stream: {Reason}. mongo.errors.tolerance=all is set, so the stream restarts at the "
             + "current time. Changes since the stored offset are lost."
     )]
     public static partial void HistoryLost(ILogger logger, string reason);
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "Failed to resume the change stream: {Reason}. Errors are tolerated, so the stream continues with the "
+        Message = "Failed to resume the change stream: {Reason}. mongo.errors.tolerance=all is set, so the stream continues with the "
             + "later changes in the oplog. Other changes since the stored offset are lost."
     )]
     public static partial void OplogReplaced(ILogger logger, string reason);
@@ -72,4 +69,17 @@ internal static partial class MongoLogMessages
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to close a cursor: {Reason}. The server will expire it.")]
     public static partial void CursorCloseFailed(ILogger logger, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "No offset is stored for {Partition}. Resuming from the offset of {Earlier}, because only the hosts differ."
+    )]
+    public static partial void EarlierOffsetUsed(ILogger logger, string partition, string earlier);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Ignoring the offset of {Earlier}, because it has none of the current hosts, and starting with startup.mode={Mode}. "
+            + "If it is the same deployment, set offset.partition.name to that name."
+    )]
+    public static partial void EarlierOffsetIgnored(ILogger logger, string earlier, string mode);
 }

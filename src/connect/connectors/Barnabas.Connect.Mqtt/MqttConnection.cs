@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Barnabas.Connect.Errors;
 using Microsoft.Extensions.Logging;
 using MQTTnet;
@@ -9,6 +10,8 @@ namespace Barnabas.Connect.Mqtt;
 /// <summary>One connection to an MQTT server. If it is lost, its owner must create a new one.</summary>
 internal sealed class MqttConnection : IDisposable
 {
+    private const int MaxStartBackoffSeconds = 10;
+
     private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private MqttConnection(MqttAddress server) => Server = server;
@@ -40,7 +43,7 @@ internal sealed class MqttConnection : IDisposable
         CancellationToken cancellationToken
     )
     {
-        var reasons = new List<string>();
+        var (reasons, isOutage) = (new List<string>(), false);
         foreach (var server in options.Servers)
         {
             var connection = new MqttConnection(server);
@@ -56,9 +59,18 @@ internal sealed class MqttConnection : IDisposable
                     return connection;
                 }
 
-                reasons.Add(
-                    $"{server}: the server refused: {MqttText.DescribeCode(connection.ConnectResult.ResultCode)} {connection.ConnectResult.ReasonString}".TrimEnd()
-                );
+                isOutage |= connection.ConnectResult.ResultCode is MqttClientConnectResultCode.ServerUnavailable or MqttClientConnectResultCode.ServerBusy;
+
+                // An MQTT 3.1.1 server responds with its own code, 1, for an unacceptable protocol version.
+                if (
+                    options.IsVersion5
+                    && connection.ConnectResult.ResultCode is MqttClientConnectResultCode.UnsupportedProtocolVersion or (MqttClientConnectResultCode)1
+                )
+                    reasons.Add($"{server} does not support MQTT 5. Set mqtt.version=3.1.1");
+                else
+                    reasons.Add(
+                        $"{server}: the server refused: {MqttText.DescribeCode(connection.ConnectResult.ResultCode)} {connection.ConnectResult.ReasonString}".TrimEnd()
+                    );
             }
             catch (Exception) when (cancellationToken.IsCancellationRequested)
             {
@@ -68,13 +80,38 @@ internal sealed class MqttConnection : IDisposable
             }
             catch (Exception error)
             {
+                isOutage |=
+                    limit.IsCancellationRequested
+                    || error.GetBaseException() is SocketException { SocketErrorCode: not (SocketError.ConnectionReset or SocketError.Shutdown) };
                 reasons.Add($"{server}: {(limit.IsCancellationRequested ? $"no response within {options.ConnectTimeout}" : ReasonOf(error))}");
             }
 
             connection.Dispose();
         }
 
-        throw new MqttException(string.Join("; ", reasons));
+        throw new MqttException(string.Join("; ", reasons)) { IsOutage = isOutage };
+    }
+
+    /// <summary>Repeats a task's first connection attempt until an outage has ended.</summary>
+    /// <exception cref="ConnectException">The server rejects the client. Only a restart reads a rotated password.</exception>
+    public static async Task ConnectAtStartAsync(Func<Task> connect, Action<string?> waitsFor, TimeProvider time, CancellationToken cancellationToken)
+    {
+        for (var seconds = 1; ; seconds = Math.Min(seconds * 2, MaxStartBackoffSeconds))
+        {
+            try
+            {
+                await connect();
+                waitsFor(null);
+                return;
+            }
+            catch (MqttException error)
+            {
+                var reason = $"No MQTT server could be reached: {error.Message}";
+                waitsFor(error.IsOutage ? reason : throw new ConnectException(reason, error));
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(seconds), time, cancellationToken);
+        }
     }
 
     /// <summary>Sends DISCONNECT. The server retains a persistent session.</summary>

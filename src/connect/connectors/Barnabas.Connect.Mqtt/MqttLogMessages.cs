@@ -68,4 +68,11 @@ internal static partial class MqttLogMessages
             + "This is expected if it was queued before its filter was removed. If it continues, change mqtt.client.id to start new sessions."
     )]
     public static partial void UnexpectedTopic(ILogger logger, string clientId, string topic);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Connector {Name} loses the messages that are published while it is disconnected. "
+            + "Set mqtt.clean.session.enabled=false to keep them, or true to accept that."
+    )]
+    public static partial void CleanSession(ILogger logger, string name);
 }

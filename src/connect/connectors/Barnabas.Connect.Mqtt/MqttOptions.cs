@@ -7,6 +7,7 @@ using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Transport.Tls;
+using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet;
 using MQTTnet.Formatter;
 
@@ -43,6 +44,9 @@ internal sealed record MqttOptions
     public required string? CertificateFile { get; init; }
 
     public required string? KeyFile { get; init; }
+
+    /// <summary>The Java key and trust stores of Confluent's connector, or null if neither is set.</summary>
+    public required TlsSettings? Stores { get; init; }
 
     public static ConfigDef Define() =>
         new ConfigDef()
@@ -185,7 +189,12 @@ internal sealed record MqttOptions
                     DisplayName = "Client key",
                     Documentation = "A PEM file with the client certificate's unencrypted private key.",
                 }
-            );
+            )
+            .Define(StoreKey("trust.store.path", ConfigType.String, 13, "A JKS or PKCS12 file with the trusted CA certificates, instead of a PEM file."))
+            .Define(StoreKey("trust.store.password", ConfigType.Password, 14, "The trust store's password."))
+            .Define(StoreKey("key.store.path", ConfigType.String, 15, "A JKS or PKCS12 file with the client's certificate and key, instead of PEM files."))
+            .Define(StoreKey("key.store.password", ConfigType.Password, 16, "The key store's password."))
+            .Define(StoreKey("key.password", ConfigType.Password, 17, "The password of the key in the key store."));
 
     public static string ClientIdOf(ConfigValues values, string connector, int task) => $"{values.FindString("mqtt.client.id") ?? connector}-{task}";
 
@@ -204,6 +213,7 @@ internal sealed record MqttOptions
             CaFile = values.FindString("mqtt.ssl.ca.location"),
             CertificateFile = values.FindString("mqtt.ssl.certificate.location"),
             KeyFile = values.FindString("mqtt.ssl.key.location"),
+            Stores = StoresOf(values),
         };
 
     /// <summary>Builds the MQTTnet client options for a server.</summary>
@@ -236,12 +246,50 @@ internal sealed record MqttOptions
         };
     }
 
-    private MqttTlsStreams TlsFor(MqttAddress server) =>
-        new(
+    private static ConnectKey StoreKey(string name, ConfigType type, int order, string documentation) =>
+        new("mqtt.ssl." + name, type)
+        {
+            Default = null,
+            Importance = ConfigImportance.Low,
+            Group = Connection,
+            Order = order,
+            Documentation = documentation,
+        };
+
+    // The PEM settings take precedence.
+    private static TlsSettings? StoresOf(ConfigValues values)
+    {
+        var trustStore = Find("ca.location") is null ? Find("trust.store.path") : null;
+        var keyStore = Find("certificate.location") is null ? Find("key.store.path") : null;
+        return (trustStore ?? keyStore) is null
+            ? null
+            : new(key =>
+                key switch
+                {
+                    "ssl.truststore.location" => trustStore,
+                    "ssl.truststore.password" when trustStore is not null => Find("trust.store.password"),
+                    "ssl.keystore.location" => keyStore,
+                    "ssl.keystore.password" when keyStore is not null => Find("key.store.password"),
+                    "ssl.key.password" when keyStore is not null => Find("key.password"),
+                    _ => null,
+                }
+            );
+
+        string? Find(string name) => values.FindString("mqtt.ssl." + name) is { Length: > 0 } value ? value : null;
+    }
+
+    private MqttTlsStreams TlsFor(MqttAddress server)
+    {
+        var stores = Stores is null ? null : new TlsContext(Stores, TimeProvider.System, NullLogger.Instance);
+        var certificate = Certificates() is { } own
+            ? SslStreamCertificateContext.Create(own[0], own, offline: true)
+            : stores?.ClientOptions(null).ClientCertificateContext;
+        return new(
             server,
-            new CertificateValidator(Authorities(), TimeProvider.System),
-            Certificates() is { } own ? SslStreamCertificateContext.Create(own[0], own, offline: true) : null
+            CaFile is not { Length: > 0 } && stores is not null ? stores.Validator : new CertificateValidator(Authorities(), TimeProvider.System),
+            certificate
         );
+    }
 
     private X509Certificate2Collection? Authorities()
     {

@@ -6,7 +6,7 @@ namespace Barnabas.Connect.Schemas;
 /// <summary>Selects the details of a source column that a derived schema includes. They do not affect how values are encoded.</summary>
 internal sealed record ColumnDetails(int MaxOmittedPrecision, bool HasMySqlType)
 {
-    public const string PrecisionParameter = "connect.decimal.precision";
+    public const string PrecisionParameter = LogicalTypes.PrecisionParameter;
 
     private const string MySqlTypeParameter = "mysql.type";
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Converters;
@@ -31,11 +32,17 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
 
     public ConfigDef Config => definition;
 
+    public virtual string? SourceWarning => null;
+
+    public Action<string> Warn { get; set; } = _ => { };
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     protected ConfigValues Settings { get; private set; } = null!;
 
-    protected bool ReplacesNullWithDefault => !Settings.GetBoolean("ignore.default.for.nullables");
+    // A null that became a default would give a key the identity of another key.
+    protected bool ReplacesNullWithDefault =>
+        Settings.IsGiven("ignore.default.for.nullables") ? !Settings.GetBoolean("ignore.default.for.nullables") : !_selector.IsKey;
 
     protected bool IgnoresUndeclared => Settings.GetBoolean(LossChecks.IgnoreUndeclaredKey);
 
@@ -74,8 +81,8 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
         {
             if (!_writers.TryGetValue((topic, schema), out var writer) || (_latestTtl is { } ttl && Time.GetElapsedTime(writer.CreatedAt) >= ttl))
             {
-                var target = await SelectAsync(topic, schema, cancellationToken);
-                Cache(_writers, (topic, schema), writer = (target.Id, CreateWriter(schema, target.Schema), Time.GetTimestamp()));
+                var (target, adapted) = await SelectAsync(topic, schema, value, cancellationToken);
+                Cache(_writers, (topic, schema), writer = (target.Id, CreateWriter(schema, adapted, target.Schema), Time.GetTimestamp()));
             }
 
             _payload.ResetWrittenCount();
@@ -119,6 +126,9 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
     /// <summary>Returns the record's Protobuf message in the derived schema, or null if it is the first one.</summary>
     protected virtual string? MessageNameOf(Schema? schema) => null;
 
+    /// <summary>Translates a registered schema, if the format's compatibility depends on which fields are required. Otherwise returns null.</summary>
+    protected virtual Schema? ConnectSchemaOf(ParsedSchema schema) => null;
+
     /// <summary>Creates a writer. The target differs from the derived schema with <c>use.latest.version</c> or <c>use.schema.id</c>.</summary>
     protected abstract PayloadWriter CreateWriter(Schema? schema, ParsedSchema target);
 
@@ -137,20 +147,52 @@ internal abstract class RegistryConverter(SchemaType type, ConfigDef definition)
         }
     }
 
-    private async Task<ResolvedSchema> SelectAsync(string topic, Schema? schema, CancellationToken cancellationToken)
+    private PayloadWriter CreateWriter(Schema? schema, Schema? adapted, ParsedSchema target)
+    {
+        var write = CreateWriter(adapted, target);
+        return ReferenceEquals(schema, adapted)
+            ? write
+            : (value, output) =>
+            {
+                var projected = CompatibleSchemas.Project(value, adapted!);
+                ConnectValues.Validate(adapted!, projected, null);
+                write(projected!, output);
+            };
+    }
+
+    // Also returns the Connect schema that the registered schema was derived from.
+    private async Task<(ResolvedSchema Target, Schema? Source)> SelectAsync(string topic, Schema? schema, object value, CancellationToken cancellationToken)
     {
         try
         {
             var selector = _selector with { MessageName = MessageNameOf(schema) };
             var own = new Lazy<ParsedSchema>(() => Derive(ColumnDetails.All));
             if (!selector.UsesOwnSchema)
-                return await selector.SelectAsync(topic, own, [], cancellationToken);
+                return (await selector.SelectAsync(topic, own, [], cancellationToken), schema);
 
             var subject = selector.SubjectOf(topic, () => own.Value);
             var registered = new EquivalentSchemas(selector.Codec.Client, subject, selector.IsKey);
             var definition = await registered.FindAsync(own.Value, ColumnDetails.Reduced.Select(Derive), cancellationToken);
             definition ??= new((selector.IsKey ? Derive(ColumnDetails.ForKeys) : own.Value).CanonicalText, type);
-            return await selector.ResolveAsync(subject, definition, cancellationToken);
+            try
+            {
+                return (await selector.ResolveAsync(subject, definition, cancellationToken), schema);
+            }
+            catch (SchemaRegistryException error) when (error.Status == HttpStatusCode.Conflict && schema is not null && !selector.IsKey)
+            {
+                var latest = await (selector with { AutoRegisters = false, UsesLatest = true, IsStrict = false }).SelectAsync(
+                    topic,
+                    own,
+                    [],
+                    cancellationToken
+                );
+                if (latest.Schema.Type != type || ConnectSchemaOf(latest.Schema) is not { } earlier)
+                    throw;
+                var relaxed = CompatibleSchemas.Adapt(schema, earlier, value);
+                if (relaxed.Equals(schema))
+                    throw;
+                return await SelectAsync(topic, relaxed, CompatibleSchemas.Project(value, relaxed)!, cancellationToken);
+            }
         }
         catch (Exception error) when (error is not DataException && !cancellationToken.IsCancellationRequested)
         {

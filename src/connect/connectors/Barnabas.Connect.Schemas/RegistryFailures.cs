@@ -21,9 +21,10 @@ internal static class RegistryFailures
         error switch
         {
             InvalidDataException => new DataException(error.Message, error),
-            InvalidSchemaException
-            or SchemaRegistryException { RegistryErrorCode: SchemaNotFound or InvalidSchema }
-            or SchemaRegistryException { Status: HttpStatusCode.Conflict } when isOwnSchema => new DataException(error.Message, error),
+            InvalidSchemaException or SchemaRegistryException { RegistryErrorCode: SchemaNotFound or InvalidSchema } when isOwnSchema => new DataException(
+                error.Message,
+                error
+            ),
             _ => new DependencyException(error, error is SchemaRegistryException failure && IsOutage(failure)),
         };
 

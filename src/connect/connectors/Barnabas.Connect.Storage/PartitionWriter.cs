@@ -7,29 +7,15 @@ using Barnabas.Connect.Storage.Commits;
 using Barnabas.Connect.Storage.Formats;
 using Barnabas.Connect.Storage.Schemas;
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Storage;
 
-/// <summary>The objects that the partitions of a task share.</summary>
-internal sealed record TaskServices(
-    StorageConfig Config,
-    SinkTaskContext Context,
-    IFileStore Store,
-    FileFormat Format,
-    BufferUsage Usage,
-    BufferLimit Limit,
-    HdfsTakeover? Takeover
-)
-{
-    public StorageMetrics Metrics { get; } = new(Context.Metrics);
-}
-
 /// <summary>
 /// Buffers, rotates and commits the records of one Kafka partition. The consumer resumes at the group's offset, which can be behind the commit log, so
 /// records that the log covers are skipped. After an <see cref="IOException"/>, <see cref="BeginPutAsync"/> continues the interrupted work, and the same
-/// records must be offered again. Not thread-safe.
+/// records must be offered again. Not thread-safe. Other partitions' writers run whenever this one awaits.
 /// </summary>
 internal sealed class PartitionWriter(TopicPartition partition, TaskServices services) : IDisposable
 {
@@ -77,6 +63,12 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     public TopicPartition Partition => partition;
 
     public FileBatch? Batch => _batch;
+
+    /// <summary>The number of batches that this writer has committed or discarded.</summary>
+    public int Commits { get; private set; }
+
+    /// <summary>Whether the open files are being committed, so that their rows must stay in place.</summary>
+    public bool IsCommitting => _isCommitting;
 
     /// <summary>Whether the last commit before the close has been attempted.</summary>
     public bool IsClosing { get; set; }
@@ -140,11 +132,20 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
                 var directory = DirectoryOf(record, timestamp);
                 var period = _config.Rotation.IntervalMs > 0 ? _config.Partitioner.PeriodOf(timestamp) : 0;
                 var isInUse = _log.Progress.Stored.Count == 0 ? _isDatasetInUse ??= IsDatasetInUseAsync : null;
-                var schema = await services.Format.EncodeAsync(record, isInUse, cancellationToken);
-                if (_batch is not null && _config.Rotation.EndsBefore(_start, timestamp, period))
-                    await CommitAsync(cancellationToken);
-                if (_hasSought)
-                    return;
+                RowSchema? schema;
+                // After any await, another partition's row may have replaced this one.
+                while (true)
+                {
+                    var encoding = services.Format.EncodeAsync(record, isInUse, cancellationToken);
+                    var isCurrent = encoding.IsCompleted;
+                    schema = await encoding;
+                    if (_batch is not null && _config.Rotation.EndsBefore(_start, timestamp, period))
+                        await CommitAsync(cancellationToken);
+                    else if (isCurrent)
+                        break;
+                    if (_hasSought)
+                        return;
+                }
                 if (_batch is null || _config.RecordTime is not null)
                     _idleSince = now;
                 if (_batch is null)
@@ -193,8 +194,9 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         _entry ??= new CommitEntry(StorePaths.UniqueName(), ProgressAfter(batch), [.. batch.Files.Select(file => file.Staged!)]);
         List<InferredSchema> published = [];
         var previous = _log.Progress.Stored;
-        if (await _log.TryCommitAsync(_entry, cancellationToken))
+        if (await _log.TryCommitAsync(_entry, cancellationToken, file => RestageAsync(batch, file, cancellationToken)))
         {
+            services.Hive?.Add(batch.Files.Select(file => (file.Staged!.Target, file.Schema?.Current)));
             if (previous is [var lowest, ..] && !_log.Progress.Covers(lowest.Start))
                 StorageLogMessages.RangeDropped(services.Context.Logger, partition, lowest.Start, lowest.End);
             StorageLogMessages.Committed(services.Context.Logger, batch.RecordCount, partition, batch.Files.Count, _position);
@@ -242,6 +244,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     {
         _batch?.Dispose();
         (_batch, _entry, _isCommitting) = (null, null, false);
+        Commits++;
     }
 
     private Task<bool> IsDatasetInUseAsync(string dataDirectory, CancellationToken cancellationToken) =>
@@ -273,7 +276,8 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     // The log of a deleted topic has no other owner that would complete its last commit.
     private async Task CompleteLogsAsync(CancellationToken cancellationToken)
     {
-        await PartitionLogs.CompleteAsync(services.Store, _config.Layout, ConnectorDirectory(), partition, cancellationToken);
+        var logs = await PartitionLogs.CompleteAsync(services.Store, _config.Layout, ConnectorDirectory(), partition, cancellationToken);
+        services.Hive?.Add(logs.Values.Where(log => log.LastFile is not null).Select(log => (log.LastFile!, (Schema?)null)));
         _hasCompletedLogs = true;
     }
 
@@ -412,6 +416,11 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         (_firstOffset, _preCommitted, _position, _handled, _hasSought) = (null, null, offset, 0, true);
     }
 
+    private async Task<StagedFile?> RestageAsync(FileBatch batch, StagedFile staged, CancellationToken cancellationToken) =>
+        batch.Files.FirstOrDefault(file => file.FirstOffset == staged.FirstOffset) is { } file && await TryStageAsync([file], cancellationToken)
+            ? file.Staged
+            : null;
+
     // Files are encoded one at a time to limit memory, and uploaded concurrently.
     private async Task<bool> TryStageAsync(OutputFile[] files, CancellationToken cancellationToken)
     {
@@ -425,7 +434,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
                     var isInMemory = file.Rows.Length <= MaxInMemoryFileBytes || (services.Limit.IsMemoryOnly && !file.Rows.IsSpilled);
                     contents.Add(isInMemory ? new MemoryStream() : SpillFile.CreateTemporary(_config.SpillDirectory));
                     var output = isInMemory ? contents[^1] : new BufferedStream(contents[^1]);
-                    await services.Format.WriteAsync(file, output, cancellationToken);
+                    services.Format.Write(file, output, cancellationToken);
                     await output.FlushAsync(cancellationToken);
                     contents[^1].Position = 0;
                 }

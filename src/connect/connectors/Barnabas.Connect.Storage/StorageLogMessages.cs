@@ -8,7 +8,11 @@ internal static partial class StorageLogMessages
     [LoggerMessage(Level = LogLevel.Debug, Message = "Committed {Records} records of {Partition} in {Files} files. The next offset is {Offset}.")]
     public static partial void Committed(ILogger logger, int records, TopicPartition partition, int files, long offset);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Skipping the already stored records of {Partition} from offset {From} until {To}.")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Skipping the already stored records of {Partition} from offset {From} until {To}. "
+            + "If the partition has other records at these offsets, or to write them again, stop the connector and alter its offsets."
+    )]
     public static partial void SkippingStored(ILogger logger, TopicPartition partition, long from, long to);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Resuming {Partition} after another connector's files, at offset {Offset}.")]
@@ -48,7 +52,7 @@ internal static partial class StorageLogMessages
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The commit log in {Directory} is damaged. Resuming at the consumer group's offset, which can store the latest records twice."
+        Message = "The commit log in {Directory} is damaged or archived. Resuming at the consumer group's offset, which can store the latest records twice."
     )]
     public static partial void CommitLogDamaged(ILogger logger, string directory);
 
@@ -81,6 +85,18 @@ internal static partial class StorageLogMessages
     )]
     public static partial void PermissionsNotUpdated(ILogger logger, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "These settings have no effect on this connector: {Keys}.")]
-    public static partial void SettingsIgnored(ILogger logger, string keys);
+    [LoggerMessage(Level = LogLevel.Information, Message = "Created the Hive table {Database}.{Table}.")]
+    public static partial void HiveTableCreated(ILogger logger, string database, string table);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Updated the columns of the Hive table {Database}.{Table}.")]
+    public static partial void HiveTableExtended(ILogger logger, string database, string table);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The Hive table {Database}.{Table} cannot declare the column {Column} with the type that it has in the files."
+    )]
+    public static partial void HiveColumnOmitted(ILogger logger, string database, string table, string column);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to read the columns of {Path} for its Hive table: {Reason}")]
+    public static partial void HiveFileIgnored(ILogger logger, string path, string reason);
 }

@@ -20,6 +20,8 @@ internal sealed class StorageSinkConnector(SinkFlavor flavor, TimeProvider time)
 
     public override ConfigDef Config => StorageKeys.Of(flavor);
 
+    public override bool UsesUndefinedKey(string key) => UnsupportedKeys.Contains(key);
+
     public override ConnectTask NewTask() => new StorageSinkTask(flavor);
 
     public override Task StartAsync(ConnectorContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)

@@ -5,13 +5,14 @@ using Barnabas.Connect.Storage.Buffering;
 using Barnabas.Connect.Storage.Commits;
 using Barnabas.Connect.Storage.Settings;
 using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Storage;
 
 /// <summary>
 /// Routes records to their partitions' writers and enforces the task's buffer limits. The store is used only in puts, whose failures the worker retries
-/// and reports, and when partitions are closed.
+/// and reports, and when partitions are closed. The partitions of a put are written concurrently.
 /// </summary>
 /// <param name="flavor">The connector's keys and file names.</param>
 /// <param name="store">A store to use instead of the configured one.</param>
@@ -20,6 +21,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     // These limit the bookkeeping per open file and the size of a commit entry.
     private const int MaxOpenFiles = 10_000;
     private const int MinSpilledChunkLimit = 65_536;
+    private const int MaxConcurrentPartitions = 32;
 
     // Shorter than the default of task.shutdown.graceful.timeout.ms.
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(3);
@@ -46,9 +48,8 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
         var takeover = config.OriginalLogsDirectory is { } logs
             ? new HdfsTakeover(_store, config, context.ConnectorName, logs, format.Extension, context.Logger)
             : null;
-        _services = new TaskServices(config, context, _store, format, Usage, new BufferLimit(Usage, config.MemoryBytes, context.Logger), takeover);
-        if (context.TaskNumber == 0 && string.Join(", ", UnsupportedKeys.FindIgnored(flavor, configs)) is { Length: > 0 } ignored)
-            StorageLogMessages.SettingsIgnored(context.Logger, ignored);
+        var hive = config.OpenHive?.Invoke(_store, context);
+        _services = new TaskServices(config, context, _store, format, Usage, new BufferLimit(Usage, config.MemoryBytes, context.Logger), takeover, hive);
         context.RetryDelay = config.RetryBackoff;
         return Task.CompletedTask;
     }
@@ -66,25 +67,15 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
         {
             if (!_hasRefreshedPermissions)
                 await RefreshPermissionsAsync(cancellationToken);
-            var now = _services.Context.Time.GetUtcNow().ToUnixTimeMilliseconds();
-            foreach (var open in _writers.Values)
-                await open.BeginPutAsync(now, cancellationToken);
-            PartitionWriter? writer = null;
-            for (var i = 0; i < records.Count; i++)
+            _services.Context.RetryDelay = _services.Config.RetryBackoff;
+            if (await TryWriteAllAsync(records, cancellationToken))
             {
-                var record = records[i];
-                var partition = new TopicPartition(record.OriginalTopic, record.OriginalPartition);
-                if (writer is null || writer.Partition != partition)
-                    writer = _writers[partition];
-                if (Usage.MemoryBytes > _services.Config.MemoryBytes && !_services.Limit.IsMemoryOnly)
-                    Spill();
-                while (IsFull)
-                    await CommitLargestAsync(cancellationToken);
-                await writer.WriteAsync(record, now, cancellationToken);
+                foreach (var open in _writers.Values)
+                    open.EndPut();
+                return;
             }
-
-            foreach (var open in _writers.Values)
-                open.EndPut();
+            // The worker polls, and puts the same records again. The writers skip those that they have handled.
+            (_services.Context.DurableRecords, _services.Context.RetryDelay) = (0, TimeSpan.Zero);
         }
         catch (IOException error)
         {
@@ -127,12 +118,59 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
         }
     }
 
-    public override Task StopAsync()
+    public override async Task StopAsync()
     {
+        if (_services?.Hive is { } hive)
+            await hive.DisposeAsync();
         foreach (var writer in _writers.Values)
             writer.Dispose();
         _store?.Dispose();
-        return Task.CompletedTask;
+    }
+
+    // Returns false if the put's time slice has ended before its last record.
+    private async Task<bool> TryWriteAllAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
+    {
+        var time = _services.Context.Time;
+        var (startedAt, now) = (time.GetTimestamp(), time.GetUtcNow().ToUnixTimeMilliseconds());
+        var queues = _writers.ToDictionary(pair => pair.Key, _ => new Queue<SinkRecord>());
+        foreach (var record in records)
+            queues[new TopicPartition(record.OriginalTopic, record.OriginalPartition)].Enqueue(record);
+
+        var isLate = false;
+        await Interleaving.ForEachAsync(_writers.Values, MaxConcurrentPartitions, async writer =>
+        {
+            await writer.BeginPutAsync(now, cancellationToken);
+            await WriteQueueAsync(writer);
+        });
+        while (!isLate && queues.Values.Any(queue => queue.Count > 0))
+        {
+            while (!HasCapacity())
+                await CommitLargestAsync(cancellationToken);
+            await Interleaving.ForEachAsync(_writers.Values, MaxConcurrentPartitions, WriteQueueAsync);
+        }
+        return !isLate;
+
+        // Stops if the buffers are full, because the largest batch may belong to a writer that is busy.
+        async Task WriteQueueAsync(PartitionWriter writer)
+        {
+            var queue = queues[writer.Partition];
+            while (queue.Count > 0 && HasCapacity())
+            {
+                var commits = writer.Commits;
+                await writer.WriteAsync(queue.Dequeue(), now, cancellationToken);
+                if (writer.Commits == commits || queue.Count == 0 || time.GetElapsedTime(startedAt) < _services.Context.PutTimeSlice)
+                    continue;
+                isLate = true;
+                return;
+            }
+        }
+    }
+
+    private bool HasCapacity()
+    {
+        if (Usage.MemoryBytes > _services.Config.MemoryBytes && !_services.Limit.IsMemoryOnly)
+            Spill();
+        return !IsFull;
     }
 
     private async Task RefreshPermissionsAsync(CancellationToken cancellationToken)
@@ -147,10 +185,10 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     {
         using var timeout = new CancellationTokenSource(CloseTimeout, _services.Context.Time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        foreach (var partition in partitions)
+        await Interleaving.ForEachAsync(partitions, MaxConcurrentPartitions, async partition =>
         {
             if (!_writers.TryGetValue(partition, out var writer) || writer.IsClosing)
-                continue;
+                return;
             writer.IsClosing = true;
             try
             {
@@ -161,7 +199,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
                 _services.Metrics.Failures.Add(1);
                 StorageLogMessages.CloseFailed(_services.Context.Logger, partition, error is OperationCanceledException ? "timed out" : error.Message);
             }
-        }
+        });
     }
 
     // After a failure, the rows remain in memory, and a commit releases them.
@@ -169,7 +207,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     {
         try
         {
-            foreach (var writer in _writers.Values)
+            foreach (var writer in _writers.Values.Where(writer => !writer.IsCommitting))
                 writer.Batch?.Spill();
         }
         catch (IOException error)

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 using Barnabas.Tests.Support;
 
 namespace Barnabas.Connect.Storage.Tests.Support;

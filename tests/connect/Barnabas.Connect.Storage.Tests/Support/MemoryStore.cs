@@ -1,74 +1,19 @@
 using System.Text;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Tests.Support;
 
-/// <summary>A view of shared in-memory files. Its hook runs before and after each operation, and can fail or suspend the caller there.</summary>
-internal sealed class MemoryStore(SortedDictionary<string, byte[]>? shared = null) : IFileStore
+/// <summary>A simulated store with renames.</summary>
+internal sealed class MemoryStore(SortedDictionary<string, byte[]>? shared = null) : SimulatedFileStore(shared);
+
+/// <summary>Reads the dataset of the topic <c>t</c>.</summary>
+internal static class StoredData
 {
-    public SortedDictionary<string, byte[]> Files { get; } = shared ?? new(StringComparer.Ordinal);
-
-    public Func<Task> Step { get; set; } = () => Task.CompletedTask;
-
-    /// <summary>The targets that another connector has locked.</summary>
-    public HashSet<string> Reserved { get; init; } = [];
-
-    public List<string> DataFiles => [.. Files.Keys.Where(path => path.StartsWith("topics/t/", StringComparison.Ordinal))];
-
-    public List<string> Lines => [.. DataFiles.SelectMany(path => Encoding.UTF8.GetString(Files[path]).Split('\n', StringSplitOptions.RemoveEmptyEntries))];
-
-    public Task<IReadOnlyList<StoreEntry>> ListAsync(string directory, CancellationToken cancellationToken) =>
-        RunAsync<IReadOnlyList<StoreEntry>>(() =>
-            [
-                .. Files
-                    .Keys.Where(path => path.StartsWith(directory + "/", StringComparison.Ordinal))
-                    .Select(path => path[(directory.Length + 1)..].Split('/'))
-                    .Select(parts => new StoreEntry(parts[0], parts.Length > 1))
-                    .Distinct(),
-            ]
-        );
-
-    public Task<byte[]?> ReadAsync(string path, CancellationToken cancellationToken) => RunAsync(() => Files.GetValueOrDefault(path));
-
-    public Task<byte[]?> ReadRangeAsync(string path, long offset, int count, CancellationToken cancellationToken) =>
-        RunAsync(() => Files.GetValueOrDefault(path)?.AsSpan((int)offset, count).ToArray());
-
-    public Task<long?> SizeAsync(string path, CancellationToken cancellationToken) => RunAsync(() => Files.GetValueOrDefault(path)?.LongLength);
-
-    public async Task WriteAsync(string path, Stream content, CancellationToken cancellationToken)
+    extension(SimulatedFileStore store)
     {
-        var bytes = new byte[content.Length];
-        content.ReadExactly(bytes);
-        Assert.True(await RunAsync(() => Files.TryAdd(path, bytes[..(bytes.Length / 2)])), $"{path} was written twice");
-        await RunAsync(() => Files.ContainsKey(path) ? Files[path] = bytes : null);
-    }
+        public List<string> DataFiles => [.. store.Files.Keys.Where(path => path.StartsWith("topics/t/", StringComparison.Ordinal))];
 
-    public Task<bool> TryCreateAsync(string path, byte[] content, CancellationToken cancellationToken) => RunAsync(() => Files.TryAdd(path, content));
-
-    // Like S3: a copy, and then a delete.
-    public async Task MoveAsync(string source, string target, CancellationToken cancellationToken)
-    {
-        if (await RunAsync(() => Files.TryGetValue(source, out var content) ? Files[target] = content : null) is not null)
-            await DeleteAsync(source, cancellationToken);
-    }
-
-    public async Task<bool> TryMoveAsync(string source, string target, string reservation, CancellationToken cancellationToken)
-    {
-        if (!await RunAsync(() => !Files.TryGetValue(source, out var content) || (!Reserved.Contains(target) && Files.TryAdd(target, content))))
-            return false;
-        await DeleteAsync(source, cancellationToken);
-        return true;
-    }
-
-    public Task DeleteAsync(string path, CancellationToken cancellationToken) => RunAsync(() => Files.Remove(path));
-
-    public void Dispose() { }
-
-    private async Task<T> RunAsync<T>(Func<T> operation)
-    {
-        await Step();
-        var result = operation();
-        await Step();
-        return result;
+        public List<string> Lines =>
+            [.. store.DataFiles.SelectMany(path => Encoding.UTF8.GetString(store.Files[path]).Split('\n', StringSplitOptions.RemoveEmptyEntries))];
     }
 }

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 using Amazon.Runtime;
 using Amazon.S3;
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
 using Barnabas.Connect.Storage.Tests.Support;
+using Barnabas.ObjectStores;
 using Barnabas.Tests.Support;
 
 [assembly: AssemblyFixture(typeof(Servers))]

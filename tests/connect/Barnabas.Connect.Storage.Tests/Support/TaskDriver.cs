@@ -6,7 +6,7 @@ using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 

@@ -17,6 +17,7 @@ public sealed class WebhookTests
                 Config = new Dictionary<string, string> { ["http.api.url"] = server.Url, ["topics"] = "alerts" },
                 Read = () => Task.FromResult(server.Requests.Select(request => request.Body)),
                 UnresponsiveConfig = endpoint => new Dictionary<string, string> { ["http.api.url"] = $"http://{endpoint}/" },
+                ChecksOutage = true,
             }
         );
     }

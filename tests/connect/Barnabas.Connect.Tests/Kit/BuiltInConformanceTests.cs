@@ -77,6 +77,7 @@ public sealed class JdbcConformanceTests(PostgreSql postgres) : IDisposable
                 {
                     ["connection.url"] = url,
                     ["connection.user"] = "postgres",
+                    ["table.whitelist"] = "items",
                     ["mode"] = "incrementing",
                     ["incrementing.column.name"] = "id",
                     ["topic.prefix"] = "db-",
@@ -85,6 +86,8 @@ public sealed class JdbcConformanceTests(PostgreSql postgres) : IDisposable
                 Topic = "db-items",
                 Write = ids => QueryAsync(database, $"insert into items values {string.Join(", ", ids.Select(id => $"({++rows}, '{id}')"))}"),
                 UnresponsiveConfig = dialect == "postgresql" ? Unresponsive : null,
+                ChecksOutage = dialect == "postgresql",
+                Disrupt = () => RenameAsync(database),
                 Harness = new() { ExactlyOnce = exactlyOnce },
             }
         );
@@ -111,16 +114,27 @@ public sealed class JdbcConformanceTests(PostgreSql postgres) : IDisposable
                     ["insert.mode"] = "upsert",
                     ["pk.mode"] = "record_value",
                     ["pk.fields"] = "id",
+                    ["retry.backoff.ms"] = "100",
                 },
                 Value = id => $$$"""{"schema":{{{Schema}}},"payload":{"id":{{{int.Parse(id[^4..], CultureInfo.InvariantCulture)}}},"name":"{{{id}}}"}}""",
+                InvalidValue =
+                    $$$"""{"schema":{{{Schema.Replace("\"string\"", "\"string\",\"optional\":true", StringComparison.Ordinal)}}},"payload":{"id":-1}}""",
                 Read = () => QueryAsync(database, "select name from items"),
                 UnresponsiveConfig = dialect == "postgresql" ? Unresponsive : null,
+                ChecksOutage = dialect == "postgresql",
+                Disrupt = () => RenameAsync(database),
                 Harness = new() { ExactlyOnce = true },
             }
         );
     }
 
     private static Settings Unresponsive(IPEndPoint endpoint) => new() { ["connection.url"] = $"jdbc:postgresql://{endpoint}/shop" };
+
+    private static async Task<Func<Task>> RenameAsync(DbConnection database)
+    {
+        await QueryAsync(database, "alter table items rename to renamed");
+        return () => QueryAsync(database, "alter table renamed rename to items");
+    }
 
     private static async Task<IEnumerable<string>> QueryAsync(DbConnection database, string statement)
     {
@@ -176,6 +190,7 @@ public sealed class HttpConformanceTests
                     return Task.CompletedTask;
                 },
                 UnresponsiveConfig = endpoint => new Settings { ["url"] = $"http://{endpoint}/" },
+                ChecksOutage = true,
             }
         );
     }
@@ -204,6 +219,7 @@ public sealed class MqttConformanceTests
                         await client.PublishStringAsync("items", id, MqttQualityOfServiceLevel.AtLeastOnce);
                 },
                 UnresponsiveConfig = Unresponsive,
+                ChecksOutage = true,
             }
         );
     }
@@ -238,6 +254,7 @@ public sealed class MqttConformanceTests
                     return received;
                 },
                 UnresponsiveConfig = Unresponsive,
+                ChecksOutage = true,
             }
         );
     }

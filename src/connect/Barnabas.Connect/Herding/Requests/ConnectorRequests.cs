@@ -28,6 +28,8 @@ internal sealed class ConnectorRequests(
     )
     {
         var isNew = false;
+        if (!configs.State.Connectors.ContainsKey(name))
+            ConnectorLimits.CheckNewName(name);
         await ValidateAsync(values, cancellationToken);
         await writer.PutConnectorAsync(
             name,

@@ -48,7 +48,7 @@ internal sealed class ActionExecutor(ConnectorRunner connectors, TaskRunner task
                 group.RequestRejoin(rejoin.Reason);
                 break;
             case LogRestartScheduled restart:
-                HerderLogMessages.RestartScheduled(logger, restart.Task, restart.Delay, restart.Attempt);
+                HerderLogMessages.RestartScheduled(logger, restart.Subject, restart.Delay, restart.Attempt);
                 break;
             case LogMissingTaskConfig missing:
                 HerderLogMessages.TaskConfigMissing(logger, missing.Task);

@@ -81,13 +81,18 @@ internal sealed class ConnectorRunner(HerderLoop loop, ConnectWorker worker, Sec
     private WorkerConnector Create(Run run, IReadOnlyDictionary<string, string> configs)
     {
         var instance = run.Instance;
+        run.Policy = RestartPolicy.Of(configs);
         var resolved = secrets.Resolve(configs);
+        run.Policy = RestartPolicy.Of(resolved.Resolved);
         run.Mask = secrets.MaskOf(resolved);
         if (run.Secrets is { } previous && !ConfigMaps.AreEqual(previous.Resolved, resolved.Resolved))
             loop.Post(machine => machine.Connectors.TasksOf(instance)?.OnSecretRotated());
         run.Secrets = resolved;
         secrets.WarnOfIgnoredSettings(instance.Name, configs);
         resolved.WarnOfUnknownProviders(logger, instance.Name);
+        // A dedicated worker's connectors repeat the worker's own settings.
+        foreach (var warning in secrets.LocalSettings is null ? worker.FindUnusedKeys(resolved.Resolved) : [])
+            HerderLogMessages.UnusedKeys(logger, instance.Name, warning);
         return run.Connector = worker.CreateConnector(
             instance.Name,
             resolved,
@@ -103,8 +108,8 @@ internal sealed class ConnectorRunner(HerderLoop loop, ConnectWorker worker, Sec
             return;
         var masked = run.Mask.Apply(error);
         HerderLogMessages.ConnectorFailed(logger, run.Instance.Name, masked.Message, masked);
-        var trace = masked.ToString();
-        loop.Post(machine => machine.Connectors.OnFailed(run.Instance, trace));
+        var (trace, now) = (masked.ToString(), time.GetUtcNow());
+        loop.Post(machine => machine.Connectors.OnFailed(run.Instance, trace, run.Policy, now));
     }
 
     private async Task StopAsync(Run run)
@@ -204,6 +209,8 @@ internal sealed class ConnectorRunner(HerderLoop loop, ConnectWorker worker, Sec
         public required SecretMask Mask { get; set; }
 
         public WorkerConnector? Connector { get; set; }
+
+        public RestartPolicy? Policy { get; set; }
 
         public Task CallAsync(Func<Task> call) => _calls.RunAsync(() => PluginThreads.RunAsync(call));
 

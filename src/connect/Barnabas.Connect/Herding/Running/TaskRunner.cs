@@ -55,7 +55,9 @@ internal sealed class TaskRunner(
             });
             if (!await creation.CompletesWithinAsync(ConnectorRunner.StallThreshold, time))
                 run.OnState(id, RunState.Running, null, stall);
-            await run.AttachAsync(await creation);
+            var task = await creation;
+            (task as WorkerSourceTask)?.Rejected = action.Rejected;
+            await run.AttachAsync(task);
         }
         catch (Exception error)
         {
@@ -124,8 +126,8 @@ internal sealed class TaskRunner(
         {
             if (state == RunState.Failed)
             {
-                var (trace, now) = (error?.ToString() ?? "", time.GetUtcNow());
-                loop.Post(machine => machine.Tasks.OnFailed(instance, trace, Policy, now));
+                var (trace, now, rejected) = (error?.ToString() ?? "", time.GetUtcNow(), (_task as WorkerSourceTask)?.Rejected);
+                loop.Post(machine => machine.Tasks.OnFailed(instance, trace, Policy, now, rejected));
             }
             else if (state is RunState.Running or RunState.Paused)
             {

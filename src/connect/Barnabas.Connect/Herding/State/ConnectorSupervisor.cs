@@ -52,12 +52,16 @@ internal sealed class ConnectorSupervisor(StatusLedger statuses, List<HerderActi
         entry.Stall = null;
     }
 
-    public void OnFailed(ConnectorInstance instance, string trace)
+    /// <summary>Records that a connector has failed. It is restarted after a backoff unless the restart policy is null.</summary>
+    public void OnFailed(ConnectorInstance instance, string trace, RestartPolicy? policy, DateTimeOffset now)
     {
         if (Find(instance) is not { Phase: Phase.Starting or Phase.Running } entry)
             return;
         entry.Phase = Phase.Failed;
-        entry.Failure = trace;
+        entry.Restart = policy?.Schedule(entry.Attempts, entry.StartedAt, now);
+        entry.Failure = trace + entry.Restart?.Note;
+        if (entry.Restart is { } restart)
+            actions.Add(new LogRestartScheduled($"Connector {instance.Name}", restart.Time - now, restart.Attempt));
     }
 
     /// <summary>Records the wait reason that the connector reported, or clears it if null.</summary>
@@ -83,7 +87,7 @@ internal sealed class ConnectorSupervisor(StatusLedger statuses, List<HerderActi
         foreach (var (name, entry) in _entries)
         {
             var config = view.Assignment.Owns(name) ? view.Config.Connectors.GetValueOrDefault(name) : null;
-            if (entry.Phase is Phase.Starting or Phase.Running or Phase.Failed && MustStop(entry, config))
+            if (entry.Phase is Phase.Starting or Phase.Running or Phase.Failed && (MustStop(entry, config) || entry.Restart?.Time <= view.Now))
                 Stop(entry);
             if (entry.Phase == Phase.Stopping)
                 continue;
@@ -124,7 +128,9 @@ internal sealed class ConnectorSupervisor(StatusLedger statuses, List<HerderActi
         }
 
         if (entry.Phase == Phase.Idle)
-            Start(entry, config);
+            Start(entry, config, view.Now);
+        if (entry.Restart?.Time is { } restartAt && !(NextRetry < restartAt))
+            NextRetry = restartAt;
         if (entry.Phase != Phase.Starting)
         {
             var canGenerate = entry.Phase == Phase.Running && config.Target == TargetState.Started;
@@ -144,8 +150,11 @@ internal sealed class ConnectorSupervisor(StatusLedger statuses, List<HerderActi
             statuses.Report(view, key, RunState.Running, waiting: entry.Waiting);
     }
 
-    private void Start(Entry entry, ConnectorConfig config)
+    private void Start(Entry entry, ConnectorConfig config, DateTimeOffset now)
     {
+        var isAutomatic = !entry.IsRestartRequested && ReferenceEquals(entry.Configs, config.Configs);
+        entry.Attempts = isAutomatic ? entry.Restart?.Attempt ?? 0 : 0;
+        (entry.Restart, entry.StartedAt) = (null, now);
         entry.Instance = entry.Instance with { Number = ++_instances };
         entry.Phase = Phase.Starting;
         entry.Configs = config.Configs;
@@ -170,6 +179,13 @@ internal sealed class ConnectorSupervisor(StatusLedger statuses, List<HerderActi
         public bool IsRestartRequested { get; set; }
 
         public string? Failure { get; set; }
+
+        public DateTimeOffset StartedAt { get; set; }
+
+        /// <summary>The number of automatic restarts in a row before this instance.</summary>
+        public int Attempts { get; set; }
+
+        public ScheduledRestart? Restart { get; set; }
 
         public Waiting? ReportedWait { get; set; }
 

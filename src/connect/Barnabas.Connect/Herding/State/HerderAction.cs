@@ -35,7 +35,11 @@ internal sealed record PublishTasks(
 internal sealed record RestoreVariables(ConnectorInstance Instance, ConnectorConfig Config) : HerderAction;
 
 /// <summary>Starts a task. <paramref name="Generation"/> is the generation of the connector's task configurations, which zombie fencing uses.</summary>
-internal sealed record StartTask(TaskInstance Instance, ConnectorConfig Config, int Generation) : HerderAction;
+internal sealed record StartTask(TaskInstance Instance, ConnectorConfig Config, int Generation) : HerderAction
+{
+    /// <summary>The record for which Kafka failed the previous instance, or null.</summary>
+    public RejectedRecord? Rejected { get; init; }
+}
 
 internal sealed record StopTask(TaskInstance Instance) : HerderAction;
 
@@ -48,6 +52,6 @@ internal sealed record DeleteActiveTopics(string Connector) : HerderAction;
 
 internal sealed record RequestRejoin(string Reason) : HerderAction;
 
-internal sealed record LogRestartScheduled(ConnectorTaskId Task, TimeSpan Delay, int Attempt) : HerderAction;
+internal sealed record LogRestartScheduled(string Subject, TimeSpan Delay, int Attempt) : HerderAction;
 
 internal sealed record LogMissingTaskConfig(ConnectorTaskId Task) : HerderAction;

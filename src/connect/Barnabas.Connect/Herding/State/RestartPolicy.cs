@@ -1,9 +1,11 @@
+using System.Globalization;
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
+using Barnabas.Connect.Threading;
 
 namespace Barnabas.Connect.Herding.State;
 
-/// <summary>How failed tasks are restarted automatically: the <c>task.restart.*</c> settings of a connector.</summary>
+/// <summary>How failed connectors and tasks are restarted automatically: the <c>task.restart.*</c> settings of a connector.</summary>
 internal sealed record RestartPolicy(TimeSpan InitialBackoff, TimeSpan MaxBackoff)
 {
     private const string Prefix = "task.restart.";
@@ -28,5 +30,20 @@ internal sealed record RestartPolicy(TimeSpan InitialBackoff, TimeSpan MaxBackof
         }
     }
 
+    /// <summary>Schedules the next restart. An instance that has run for longer than the maximum backoff starts over with the initial backoff.</summary>
+    public ScheduledRestart Schedule(int earlierAttempts, DateTimeOffset startedAt, DateTimeOffset now)
+    {
+        var attempt = now - startedAt > MaxBackoff ? 1 : earlierAttempts + 1;
+        return new(attempt, now + Backoff.Exponential(InitialBackoff, MaxBackoff, attempt));
+    }
+
     private static TimeSpan Duration(ConfigValues values, string name) => TimeSpan.FromMilliseconds(Math.Min(LimitMs, values.GetLong(Prefix + name)));
+}
+
+internal sealed record ScheduledRestart(int Attempt, DateTimeOffset Time)
+{
+    /// <summary>The line that is appended to the trace of the status.</summary>
+    public string Note =>
+        $"\nRestart attempt {Attempt} is scheduled for {Time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture)} "
+        + "(see task.restart.backoff.ms; set task.restart.enable=false to disable restarts)";
 }

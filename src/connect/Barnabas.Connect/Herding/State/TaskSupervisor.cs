@@ -1,7 +1,5 @@
-using System.Globalization;
 using Barnabas.Connect.Stores;
 using Barnabas.Connect.Tasks;
-using Barnabas.Connect.Threading;
 
 namespace Barnabas.Connect.Herding.State;
 
@@ -51,22 +49,18 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
     }
 
     /// <summary>Records that a task has failed, during its setup or later. The task is restarted after a backoff unless the restart policy is null.</summary>
-    public void OnFailed(TaskInstance instance, string trace, RestartPolicy? policy, DateTimeOffset now)
+    public void OnFailed(TaskInstance instance, string trace, RestartPolicy? policy, DateTimeOffset now, RejectedRecord? rejected = null)
     {
         if (Find(instance) is not { Phase: Phase.Active } entry)
             return;
         entry.Phase = Phase.Failed;
-        if (policy is not null)
+        entry.Rejected = rejected;
+        if (policy?.Schedule(entry.Attempts, entry.StartedAt, now) is { } restart)
         {
-            entry.Attempts = now - entry.StartedAt > policy.MaxBackoff ? 1 : entry.Attempts + 1;
-            var delay = Backoff.Exponential(policy.InitialBackoff, policy.MaxBackoff, entry.Attempts);
-            entry.RestartAt = now + delay;
-            var time = (now + delay).ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
-            trace +=
-                $"\nRestart attempt {entry.Attempts} is scheduled for {time} (see task.restart.backoff.ms; set task.restart.enable=false to disable restarts)";
-            actions.Add(new LogRestartScheduled(instance.Id, delay, entry.Attempts));
+            (entry.Attempts, entry.RestartAt) = (restart.Attempt, restart.Time);
+            trace += restart.Note;
+            actions.Add(new LogRestartScheduled($"Task {instance.Id}", restart.Time - now, restart.Attempt));
         }
-
         entry.Report = new Report(RunState.Failed, trace, null);
     }
 
@@ -127,6 +121,7 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
     private void Start(ConnectorTaskId task, ConnectorConfig config, ClusterView view)
     {
         var attempts = _entries.GetValueOrDefault(task) is { IsRestartRequested: false } previous ? previous.Attempts : 0;
+        var rejected = _entries.GetValueOrDefault(task)?.Rejected;
         var instance = new TaskInstance(task, ++_instances);
         _entries[task] = new Entry(instance, config.Tasks, view.Now)
         {
@@ -134,7 +129,7 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
             Target = config.Target,
             Attempts = attempts,
         };
-        actions.Add(new StartTask(instance, config, view.Config.TaskGenerations.GetValueOrDefault(task.Connector, -1)));
+        actions.Add(new StartTask(instance, config, view.Config.TaskGenerations.GetValueOrDefault(task.Connector, -1)) { Rejected = rejected });
     }
 
     private void Supervise(Entry entry, ClusterView view)
@@ -181,7 +176,7 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
 
     /// <param name="Instance">The current or last run.</param>
     /// <param name="Configs">The configurations of all tasks of the connector at the start. The store creates a new list whenever they are published.</param>
-    /// <param name="StartedAt">A task that has run for longer than the maximum backoff starts over with the initial backoff.</param>
+    /// <param name="StartedAt">The start of that run.</param>
     private sealed record Entry(TaskInstance Instance, IReadOnlyList<IReadOnlyDictionary<string, string>> Configs, DateTimeOffset StartedAt)
     {
         public Phase Phase { get; set; }
@@ -195,5 +190,7 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
         public int Attempts { get; set; }
 
         public DateTimeOffset? RestartAt { get; set; }
+
+        public RejectedRecord? Rejected { get; set; }
     }
 }

@@ -32,6 +32,7 @@ internal sealed partial class HttpEndpoint : IDisposable
     private readonly int _maxResponseBytes;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly bool _hasRetryLimit;
 
     // An HTTP/1.0 server closes each connection without sending Connection: close, so HttpClient would try to reuse it.
     private volatile bool _isHttp10;
@@ -45,6 +46,7 @@ internal sealed partial class HttpEndpoint : IDisposable
         _timeout = values.GetMilliseconds(RequestKeys.RequestTimeout);
         _maxResponseBytes = values.GetInt(RequestKeys.MaxResponseBytes);
         Retries = values.GetInt(RequestKeys.MaxRetries);
+        _hasRetryLimit = values.IsGiven(RequestKeys.MaxRetries);
         Delays = new RetryDelays(values);
         _time = time;
         _logger = logger;
@@ -68,13 +70,16 @@ internal sealed partial class HttpEndpoint : IDisposable
     /// <summary>The retry backoff.</summary>
     public RetryDelays Delays { get; }
 
+    /// <summary>Whether a failure is an outage or a missing permission, and no explicit <c>max.retries</c> limits the wait for its end.</summary>
+    public bool WaitsFor(HttpFailureException failure) => !_hasRetryLimit && (failure.IsRetriable || failure.Status is 401 or 403);
+
     /// <summary>Sends a request until it succeeds or its retries are exhausted.</summary>
     /// <param name="call">The request.</param>
     /// <param name="slots">Limits concurrent requests. No permit is held during a backoff.</param>
-    /// <param name="failed">Called with the reason before each backoff, and with null when the failure has cleared.</param>
+    /// <param name="failed">Called with the reason before each backoff.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <exception cref="HttpFailureException">The request fails.</exception>
-    public async Task<HttpCallResult> SendAsync(HttpCall call, SemaphoreSlim slots, Action<string?> failed, CancellationToken cancellationToken)
+    public async Task<HttpCallResult> SendAsync(HttpCall call, SemaphoreSlim slots, Action<string> failed, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -98,7 +103,6 @@ internal sealed partial class HttpEndpoint : IDisposable
             HttpLogMessages.RequestRetried(_logger, attempt, Retries + 1, url, failure.Message, delay);
             failed($"{url} could not be read: {failure.Message}");
             await Task.Delay(delay, _time, cancellationToken);
-            failed(null);
         }
     }
 

@@ -198,7 +198,9 @@ internal static class RequestKeys
                     Group = Retries,
                     Order = 1,
                     DisplayName = "Retries",
-                    Documentation = "The maximum number of retries for a request that gets no response or a status in retry.on.status.codes.",
+                    Documentation =
+                        "The maximum number of retries for a request that gets no response or a status in retry.on.status.codes. "
+                        + "If unset, an outage of the server is retried indefinitely.",
                 }
             )
             .Define(

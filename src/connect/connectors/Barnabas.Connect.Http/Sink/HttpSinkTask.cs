@@ -28,6 +28,7 @@ public sealed class HttpSinkTask : SinkTask
     private IReadOnlyList<SinkRecord> _records = [];
     private long _putStartedAt;
     private int _attempt;
+    private int _waits;
 
     // Whether the server accepted a request of the current put, and no record was reported since.
     private bool _followsSuccess;
@@ -182,11 +183,13 @@ public sealed class HttpSinkTask : SinkTask
 
         var cause = _config!.CauseOf(failure.Status);
         var reason = $"{Redirects.DisplayUrl(items[0].Url)} did not accept {items.Count} record(s): {failure.Message}";
-        if (failure.IsRetriable && _attempt < _endpoint!.Retries && (!part.IsRetried || cause == FailureCause.Endpoint))
+        var waits = cause == FailureCause.Endpoint && _endpoint!.WaitsFor(failure);
+        if (waits || (failure.IsRetriable && _attempt < _endpoint!.Retries && (!part.IsRetried || cause == FailureCause.Endpoint)))
         {
-            _attempt++;
+            // An outage does not use up the retries of a later failure, whose cause may be a record.
+            var attempt = waits ? ++_waits : ++_attempt;
             _parts.Push(part);
-            _context!.RetryDelay = _endpoint.Delays.After(_attempt, failure.RetryAfter);
+            _context!.RetryDelay = _endpoint!.Delays.After(attempt, failure.RetryAfter);
             throw new RetriableException(reason, failure);
         }
 
@@ -272,7 +275,7 @@ public sealed class HttpSinkTask : SinkTask
     {
         foreach (var item in items)
             _done.Add(IdOf(item.Record));
-        (_attempt, _followsSuccess) = (0, true);
+        (_attempt, _waits, _followsSuccess) = (0, 0, true);
     }
 
     private async Task ReportAsync(SinkRecord record, ConnectException error)

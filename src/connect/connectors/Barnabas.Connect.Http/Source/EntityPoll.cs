@@ -3,6 +3,7 @@ using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Http.Requests;
 using Barnabas.Connect.Records;
+using Barnabas.Connect.Sdk;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Http.Source;
@@ -18,6 +19,7 @@ internal sealed class EntityPoll
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Dictionary<string, object?> _partition;
+    private readonly SourcePartitions _partitions;
     private readonly string _topic;
     private readonly HttpMethod _method;
     private readonly TimeSpan _interval;
@@ -32,8 +34,7 @@ internal sealed class EntityPoll
         string entity,
         RecordOffset offset,
         SemaphoreSlim slots,
-        TimeProvider time,
-        ILogger logger
+        SourceTaskContext context
     )
     {
         _config = config;
@@ -42,8 +43,7 @@ internal sealed class EntityPoll
         _entity = entity;
         _offset = offset;
         _slots = slots;
-        _time = time;
-        _logger = logger;
+        (_time, _logger, _partitions) = (context.Time, context.Logger, context.Partitions);
         _partition = PartitionOf(entity);
         _topic = new UrlTemplate(config.Values.GetString("topic.name.pattern")).Fill(entity, "", isUrl: false);
         _method = HttpMethod.Parse(config.Values.GetString("http.request.method").ToUpperInvariant());
@@ -51,9 +51,6 @@ internal sealed class EntityPoll
     }
 
     public static Dictionary<string, object?> PartitionOf(string entity) => new() { [HttpSourceConnector.EntityField] = entity };
-
-    /// <summary>The last request's failure reason while a retry is pending; otherwise null.</summary>
-    public string? WaitsFor { get; private set; }
 
     /// <summary>Waits until the next request is due, sends it, and returns the new records.</summary>
     /// <exception cref="ConnectException">The request fails and errors are not ignored.</exception>
@@ -66,14 +63,22 @@ internal sealed class EntityPoll
         var call = CallNow();
         try
         {
-            var response = await _endpoint.SendAsync(call, _slots, reason => WaitsFor = reason, cancellationToken);
+            var response = await _endpoint.SendAsync(call, _slots, reason => _partitions.Pause(_partition, reason), cancellationToken);
+            _partitions.Resume(_partition);
             return response.IsUnchanged ? [] : Take(call.Url, response);
+        }
+        catch (HttpFailureException error) when (_endpoint.WaitsFor(error) && !_config.Values.IsGiven("behavior.on.error"))
+        {
+            var backoff = _partitions.Pause(_partition, $"{Redirects.DisplayUrl(call.Url)} could not be read: {error.Message}");
+            await Task.Delay(_endpoint.Delays.After(1, error.RetryAfter) is var delay && delay > backoff ? delay : backoff, _time, cancellationToken);
+            return [];
         }
         catch (Exception error) when (error is HttpFailureException or DataException)
         {
             var url = Redirects.DisplayUrl(call.Url);
             if (!_config.IgnoresErrors)
                 throw new ConnectException($"{url} could not be read: {error.Message}", error);
+            _partitions.Resume(_partition);
             HttpLogMessages.AnswerIgnored(_logger, url, error.Message);
             return [];
         }

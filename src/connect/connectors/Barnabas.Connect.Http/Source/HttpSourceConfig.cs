@@ -220,7 +220,8 @@ internal sealed class HttpSourceConfig
                 DisplayName = "On errors",
                 Documentation =
                     "What to do if an entity cannot be read after all retries: "
-                    + "FAIL fails the task, and IGNORE logs the error and polls again at the next interval.",
+                    + "FAIL fails the task, and IGNORE logs the error and polls again at the next interval. "
+                    + "If neither this key nor max.retries is set, an outage or a missing permission only pauses the entity.",
             }
         )
         .Embed(RequestKeys.Define(maxRetries: "5"));

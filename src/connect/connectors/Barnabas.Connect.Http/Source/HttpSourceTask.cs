@@ -1,4 +1,3 @@
-using Barnabas.Connect.Errors;
 using Barnabas.Connect.Http.Requests;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
@@ -30,7 +29,7 @@ public sealed class HttpSourceTask : SourceTask
         List<string> entities = config.Entities.Count == 0 ? [""] : [.. config.Entities];
         var offsets = await context.Offsets.ReadAsync([.. entities.Select(EntityPoll.PartitionOf)], cancellationToken);
         for (var i = 0; i < entities.Count; i++)
-            _polls.Add(new EntityPoll(config, _endpoint, values, entities[i], RecordOffset.Of(offsets[i]), _slots, _time, context.Logger));
+            _polls.Add(new EntityPoll(config, _endpoint, values, entities[i], RecordOffset.Of(offsets[i]), _slots, context));
         foreach (var poll in _polls)
             Begin(poll);
     }
@@ -54,9 +53,6 @@ public sealed class HttpSourceTask : SourceTask
             Begin(poll);
         }
 
-        // If only some entities fail, their failures are only logged.
-        if (records.Count == 0 && _polls.TrueForAll(poll => poll.WaitsFor is not null) && _polls[0].WaitsFor is { } reason)
-            throw new RetriableException(reason);
         return records;
     }
 

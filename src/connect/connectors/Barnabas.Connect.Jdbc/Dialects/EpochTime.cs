@@ -30,6 +30,19 @@ internal static class EpochTime
             _ => null,
         };
 
+    /// <summary>
+    /// Returns the logical type that decides a new column's type: that of a numeric time's unit, or else the schema's name. Nanoseconds stay integers,
+    /// because no built-in database stores them in a time column.
+    /// </summary>
+    public static string? LogicalTypeOf(Schema schema) =>
+        (schema.Type, TimeUnits.Of(schema)) switch
+        {
+            (SchemaType.Int32, "date") => LogicalTypes.Date,
+            (SchemaType.Int32, "time-millis") or (SchemaType.Int64, "time-micros") => LogicalTypes.Time,
+            (SchemaType.Int64, "timestamp-millis" or "timestamp-micros") => LogicalTypes.Timestamp,
+            _ => schema.Name,
+        };
+
     private static DateTime OfTicks(Int128 sinceEpoch)
     {
         var ticks = sinceEpoch + DateTime.UnixEpoch.Ticks;

@@ -55,12 +55,15 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
 
     public string? TypeFor(Schema schema) =>
         MySqlTypeHints.ColumnTypeFor(schema)
-        ?? schema.Name switch
+        ?? EpochTime.LogicalTypeOf(schema) switch
         {
-            LogicalTypes.Decimal => string.Create(CultureInfo.InvariantCulture, $"DECIMAL(65,{Math.Max(0, LogicalTypes.ScaleOf(schema))})"),
+            LogicalTypes.Decimal => string.Create(
+                CultureInfo.InvariantCulture,
+                $"DECIMAL({Math.Min(65, LogicalTypes.PrecisionOf(schema) ?? 65)},{Math.Max(0, LogicalTypes.ScaleOf(schema))})"
+            ),
             LogicalTypes.Date => "DATE",
-            LogicalTypes.Time => "TIME(3)",
-            LogicalTypes.Timestamp => "DATETIME(3)",
+            LogicalTypes.Time => TimeUnits.Of(schema) == "time-micros" ? "TIME(6)" : "TIME(3)",
+            LogicalTypes.Timestamp => TimeUnits.Of(schema) == "timestamp-micros" ? PreciseTimestampType : "DATETIME(3)",
             _ => schema.Type switch
             {
                 SchemaType.Boolean or SchemaType.Int8 => "TINYINT",

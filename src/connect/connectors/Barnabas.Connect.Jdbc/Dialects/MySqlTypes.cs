@@ -127,6 +127,6 @@ internal sealed class MySqlTypes(MySqlOptions options, ValueMapping mapping, Tim
             ZeroDateBehavior.ConvertToNull => DBNull.Value,
             ZeroDateBehavior.Round => DateTime.SpecifyKind(DateTime.MinValue, DateTimeKind.Utc),
             ZeroDateBehavior.Exception => throw new DataException($"The column {column} contains a zero date, and zeroDateTimeBehavior is EXCEPTION."),
-            _ => text,
+            _ => text with { Nearest = DateTime.SpecifyKind(DateTime.MinValue, DateTimeKind.Utc), IsAbsent = true },
         };
 }

@@ -7,9 +7,11 @@ internal static class PostgreSqlColumnTypes
 {
     /// <summary>Returns the column type, or null if PostgreSQL has no native equivalent.</summary>
     public static string? TypeFor(Schema schema) =>
-        schema.Name switch
+        EpochTime.LogicalTypeOf(schema) switch
         {
-            LogicalTypes.Decimal => "DECIMAL",
+            LogicalTypes.Decimal => LogicalTypes.PrecisionOf(schema) is <= 1000 and var precision
+                ? $"DECIMAL({precision},{LogicalTypes.ScaleOf(schema)})"
+                : "DECIMAL",
             LogicalTypes.Date => "DATE",
             LogicalTypes.Time => "TIME",
             LogicalTypes.Timestamp => "TIMESTAMP",

@@ -41,6 +41,8 @@ internal static class PostgreSqlTypes
     private const long MicrosecondsPerMillisecond = 1000;
     private const int HexDigitsPerByte = 2;
 
+    private static readonly DateTime LastInstant = new(9999, 12, 31, 23, 59, 59, 999, DateTimeKind.Utc);
+
     public static bool IsBinary(uint type) =>
         type is Bool or Bytea or Int8 or Int2 or Int4 or Oid or Xid or Cid or Float4 or Float8 or Money or Date or Time or Timestamp or TimestampTz or Uuid;
 
@@ -86,12 +88,23 @@ internal static class PostgreSqlTypes
             _ => reader.GetString(at),
         };
 
-    private static object Day(int days) => PostgreSqlTimes.Day(days) is { } day ? day : OtherValue.Text(PostgreSqlTimes.Text(days));
+    private static object Day(int days) => PostgreSqlTimes.Day(days) is { } day ? day : Special(PostgreSqlTimes.Text(days), LastInstant.Date);
 
     private static object Instant(long time, TimeZoneInfo zone, string shown) =>
         PostgreSqlTimes.Clock(time) is { } clock && WallClock.InstantOf(clock, zone) is { } instant
             ? instant
-            : OtherValue.Text(PostgreSqlTimes.Text(time, shown));
+            : Special(PostgreSqlTimes.Text(time, shown), LastInstant);
+
+    private static OtherValue Special(string text, DateTime last) =>
+        OtherValue.Text(text) with
+        {
+            Nearest = text switch
+            {
+                "infinity" => last,
+                "-infinity" => DateTime.SpecifyKind(DateTime.MinValue, DateTimeKind.Utc),
+                _ => null,
+            },
+        };
 
     private static ColumnType Array(int at, ArrayElement element)
     {

@@ -22,6 +22,9 @@ public sealed class RowReader(Schema schema, IReadOnlyList<Func<DbDataReader, ob
     /// <summary>Whether a NOT NULL column returned null, which means that the table was altered.</summary>
     public bool IsOutdated { get; private set; }
 
+    /// <summary>If set, a special date is replaced so that its field keeps its type. Receives the column and the date's text.</summary>
+    internal Action<string, object>? SpecialDateReplaced { get; set; }
+
     /// <summary>Reads the current row.</summary>
     /// <exception cref="DataException">A value does not fit its column's schema.</exception>
     public Struct Read(DbDataReader reader)
@@ -40,7 +43,16 @@ public sealed class RowReader(Schema schema, IReadOnlyList<Func<DbDataReader, ob
     }
 
     // A dialect returns DBNull for a value that it converts to null.
-    private object? ValueOf(DbDataReader reader, int column) => !reader.IsDBNull(column) && _columns[column](reader) is var value and not DBNull ? value : null;
+    private object? ValueOf(DbDataReader reader, int column)
+    {
+        var value = reader.IsDBNull(column) ? DBNull.Value : _columns[column](reader);
+        if (value is OtherValue { Nearest: { } nearest } special && SpecialDateReplaced is not null)
+        {
+            SpecialDateReplaced(_fields[column].Name, special.Value);
+            value = special.IsAbsent && _fields[column].Schema.IsOptional ? DBNull.Value : nearest;
+        }
+        return value is DBNull ? null : value;
+    }
 
     // A row with a value that does not fit gets its own schema, instead of altering the value or failing the table.
     private Struct ReadWithRowSchema(DbDataReader reader)
@@ -73,6 +85,12 @@ public sealed class RowReader(Schema schema, IReadOnlyList<Func<DbDataReader, ob
 /// <param name="Value">The value.</param>
 public sealed record OtherValue(Schema Schema, object Value)
 {
+    /// <summary>For an infinite or zero date, the nearest value of the column's schema; otherwise null.</summary>
+    internal object? Nearest { get; init; }
+
+    /// <summary>Whether the value means that there is no date, so that a nullable column reads it as null instead of <see cref="Nearest"/>.</summary>
+    internal bool IsAbsent { get; init; }
+
     /// <summary>Wraps the database's text for a value.</summary>
     public static OtherValue Text(string text) => new(Schema.String, text);
 }

@@ -13,7 +13,7 @@ internal static class SqliteColumnTypes
 
     /// <summary>Returns the column type, or null if SQLite has no native equivalent.</summary>
     public static string? TypeFor(Schema schema) =>
-        schema.Name switch
+        EpochTime.LogicalTypeOf(schema) switch
         {
             LogicalTypes.Decimal => "NUMERIC",
             LogicalTypes.Date => "DATE",
@@ -40,6 +40,7 @@ internal static class SqliteColumnTypes
         value switch
         {
             DateTime time => Time(time, schema.Name, type, zone),
+            int or long when TimeUnits.Of(schema) is not null && NumericTime(value, schema, type, zone) is { } text => text,
             BigDecimal number => Checked(number.ToPlainString(), type),
             string text => text.Length > SafeDigits || text.AsSpan().ContainsAny('e', 'E') ? Checked(text, type) : text,
             bool flag => flag ? 1L : 0L,
@@ -49,6 +50,16 @@ internal static class SqliteColumnTypes
             IReadOnlyList<object?> or IReadOnlyDictionary<object, object?> or Struct => ValueJson.Of(value, schema),
             _ => ValueText.Of(value),
         };
+
+    private static string? NumericTime(object value, Schema schema, string type, TimeZoneInfo zone)
+    {
+        if (EpochTime.Of(value, schema, type == "DATETIME" ? "timestamp" : type.ToLowerInvariant()) is not var (time, logicalType))
+            return null;
+        var hasMicroseconds = type != "DATE" && TimeUnits.Of(schema)!.EndsWith("micros", StringComparison.Ordinal);
+        return TimeUnits.Of(schema)!.EndsWith("nanos", StringComparison.Ordinal)
+            ? null
+            : Time(time, logicalType, type, zone) + (hasMicroseconds ? time.Microsecond.ToString("D3", CultureInfo.InvariantCulture) : "");
+    }
 
     private static string Time(DateTime time, string? logicalType, string type, TimeZoneInfo zone)
     {

@@ -54,7 +54,12 @@ internal static class TimestampColumn
     private static ColumnType As(SchemaType type, Func<DbDataReader, object> read, Func<DateTime, object> give) => new(SchemaBuilder.OfType(type), reader =>
         {
             var value = read(reader);
-            return value is DateTime instant ? give(instant) : value;
+            return value switch
+            {
+                DateTime instant => give(instant),
+                OtherValue { Nearest: DateTime nearest } other => other with { Nearest = give(nearest) is var given and not OtherValue ? given : null },
+                _ => value,
+            };
         });
 
     // Nanoseconds overflow int64 in the year 2262.

@@ -143,7 +143,9 @@ internal sealed class JdbcSinkConfig
                 Default = "10",
                 Validator = ConfigValidators.AtLeast("0"),
                 Group = Retries,
-                Documentation = "The maximum number of retries of a failed write before the task fails.",
+                Documentation =
+                    "The maximum number of retries of a failed write. If unset, only foreign key violations have this limit, and the sink waits "
+                    + "indefinitely for the database, a table or a permission.",
             }
         )
         .Define(

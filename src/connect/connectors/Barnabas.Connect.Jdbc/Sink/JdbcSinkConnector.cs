@@ -26,6 +26,9 @@ public sealed class JdbcSinkConnector : SinkConnector, IExtensibleConnector
     public override bool AlterOffsets(IReadOnlyDictionary<string, string> configs, IReadOnlyDictionary<TopicPartition, long?> offsets) => true;
 
     /// <inheritdoc/>
+    public override bool UsesUndefinedKey(string key) => ConnectionKeys.IsForDriver(key);
+
+    /// <inheritdoc/>
     public override ConnectTask NewTask() => new JdbcSinkTask { Dialects = _dialects };
 
     /// <inheritdoc/>

@@ -10,7 +10,7 @@ namespace Barnabas.Connect.Jdbc.Sink;
 
 /// <summary>
 /// Writes each put atomically in one transaction. If the database rejects a put, the invalid rows are isolated: either the valid rows are written and the
-/// others reported, or the task fails and names the first. While retries remain, the whole put is retried for errors that another session can resolve.
+/// others reported, or the task fails and names the first. If the database is at fault, the whole put is retried.
 /// </summary>
 public sealed class JdbcSinkTask : SinkTask
 {
@@ -56,7 +56,7 @@ public sealed class JdbcSinkTask : SinkTask
         {
             await RetryOrFailAsync(new TimeoutException(error.Message, error));
         }
-        catch (Exception error) when (WriteFailures.IsRetriable(error) || (_retriesLeft > 0 && WriteFailures.IsResolvableExternally(error)))
+        catch (Exception error) when (WriteFailures.IsRetriable(error) || (_retriesLeft > 0 && WriteFailures.ViolatesForeignKey(error)))
         {
             if (error is UncertainCommitException commit)
                 _uncertain = (commit.Transaction, records[0], records.Count);
@@ -97,7 +97,7 @@ public sealed class JdbcSinkTask : SinkTask
     private void Refuse(RejectedRecord row, List<RejectedRecord> refused)
     {
         refused.Add(row);
-        if (_context!.Errants is not null && (_retriesLeft <= 0 || !WriteFailures.IsResolvableExternally(row.Error)))
+        if (_context!.Errants is not null && (_retriesLeft <= 0 || !WriteFailures.ViolatesForeignKey(row.Error)))
             return;
         throw row.Error is ConnectException and not Data.DataException
             ? row.Error
@@ -106,7 +106,7 @@ public sealed class JdbcSinkTask : SinkTask
 
     private async Task ReportAsync(List<RejectedRecord> refused)
     {
-        foreach (var row in refused)
+        foreach (var row in refused.OrderBy(row => row.Record.Offset))
             await _context!.Errants!.ReportAsync(row.Record, row.Error);
     }
 
@@ -126,7 +126,9 @@ public sealed class JdbcSinkTask : SinkTask
             await _connection.DisposeAsync();
         _connection = null;
         _writer!.ClearCache();
-        if (_retriesLeft-- <= 0)
+        // Without an explicit limit, only the wait for a parent row ends.
+        var isLimited = _config!.Values.IsGiven("max.retries") || WriteFailures.ViolatesForeignKey(error);
+        if (isLimited && _retriesLeft-- <= 0)
             throw new ConnectException(
                 $"Writing to the database failed after {_config!.Values.GetInt("max.retries")} retries: {WriteFailures.Describe(error)}",
                 error

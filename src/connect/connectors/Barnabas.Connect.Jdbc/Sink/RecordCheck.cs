@@ -16,11 +16,7 @@ internal static class RecordCheck
             throw new ConnectException(
                 $"{Settings(config, connector)} requires records with a non-null key and non-null Struct or primitive key schema, but found "
                     + $"{Place(record)} with a {NameOf(record.Key)} key and {NameOf(record.KeySchema)} key schema. "
-                    + (
-                        record.Key is null
-                            ? "Add keys, for example with the ValueToKey transform, or take the key columns from the value with pk.mode=record_value."
-                            : "Use a key.converter with schemas, such as StringConverter, or JsonConverter with key.converter.schemas.enable=true."
-                    )
+                    + "Add keys, for example with the ValueToKey transform, or take the key columns from the value with pk.mode=record_value."
             );
         }
 
@@ -33,9 +29,7 @@ internal static class RecordCheck
                     record.Value is null
                         ? "Set delete.enabled=true with pk.mode=record_key to delete the matching row, or drop tombstones with the Filter "
                             + "transform and the RecordIsTombstone predicate."
-                    : record.ValueSchema is null
-                        ? "Use a value.converter with schemas, such as JsonConverter with value.converter.schemas.enable=true, for records "
-                            + "that carry their schema."
+                    : record.ValueSchema is null ? "Columns are inferred only from a JSON object. Use the HoistField transform to wrap the value in one."
                     : "Use the HoistField transform to wrap the value in a Struct."
                 )
         );

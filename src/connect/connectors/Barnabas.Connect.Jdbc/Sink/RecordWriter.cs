@@ -24,8 +24,11 @@ internal sealed class TableChangedException(TableId table) : IOException($"The t
 internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, string connector, ILogger logger)
 {
     private const int MaxCachedPlans = 1000;
+    private const int MaxForeignKeyPasses = 20;
 
-    private readonly Dictionary<(string Topic, Schema? Key, Schema? Value, bool IsDelete), Plan> _plans = [];
+    private readonly Dictionary<(string Topic, Schema? Key, Schema? Value, bool IsDelete), RowPlan> _plans = [];
+    private readonly HashSet<(TableId Table, string Column)> _roundingColumns = [];
+    private readonly SchemalessRecords _schemaless = new(config);
     private readonly TableStructure _structure = new(dialect, config, logger);
 
     /// <exception cref="Exception">A retriable failure or a rejected record, as classified by <see cref="WriteFailures"/>.</exception>
@@ -34,7 +37,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         // Create tables outside the transaction, so that other sessions see them immediately.
         var rows = new List<Row>(records.Count);
         foreach (var record in records)
-            rows.Add(RowLike(rows, record) ?? await RowOfAsync(connection, record, cancellationToken));
+            rows.Add(RowLike(rows, record) ?? await RowOfAsync(connection, record, records, cancellationToken));
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
         await FlushAsync(transaction, rows, inBulk: true, cancellationToken);
         await VerifyTablesAsync(transaction, rows, cancellationToken);
@@ -63,7 +66,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         {
             try
             {
-                rows.Add(await RowOfAsync(connection, record, cancellationToken));
+                rows.Add(await RowOfAsync(connection, record, records, cancellationToken));
             }
             catch (Exception error) when (WriteFailures.IsRowRejection(error))
             {
@@ -95,7 +98,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
     {
         var rejected = new HashSet<SinkRecord>(ReferenceEqualityComparer.Instance);
         await ExecuteAsync(transaction, "savepoint all_rows", cancellationToken);
-        await WriteValidRowsAsync(transaction, rows, Reject, cancellationToken);
+        await WriteValidRowsInAnyOrderAsync(transaction, rows, Reject, cancellationToken);
         try
         {
             await dialect.CheckAtOnceAsync(transaction.Connection!, cancellationToken);
@@ -104,7 +107,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         {
             await ExecuteAsync(transaction, "rollback to savepoint all_rows", cancellationToken);
             await dialect.CheckAtOnceAsync(transaction.Connection!, cancellationToken);
-            await WriteValidRowsAsync(transaction, rows.FindAll(row => !rejected.Contains(row.Record)), refuse, cancellationToken);
+            await WriteValidRowsInAnyOrderAsync(transaction, rows.FindAll(row => !rejected.Contains(row.Record)), refuse, cancellationToken);
         }
 
         void Reject(RejectedRecord record)
@@ -113,6 +116,42 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
             refuse(record);
         }
     }
+
+    // Splitting a batch can separate a child from its later parent, so rows that violate a foreign key are retried after the others.
+    private async Task WriteValidRowsInAnyOrderAsync(
+        DbTransaction transaction,
+        List<Row> rows,
+        Action<RejectedRecord> refuse,
+        CancellationToken cancellationToken
+    )
+    {
+        for (var pass = 1; rows.Count > 0; pass++)
+        {
+            var failures = new Dictionary<SinkRecord, RejectedRecord>(ReferenceEqualityComparer.Instance);
+            await WriteValidRowsAsync(transaction, rows, failure => failures[failure.Record] = failure, cancellationToken);
+            var isLastPass = failures.Count == rows.Count || pass == MaxForeignKeyPasses;
+            List<Row> retried = [];
+            foreach (var (index, row) in rows.Index())
+            {
+                if (!failures.TryGetValue(row.Record, out var failure))
+                    continue;
+                var isRetried = !isLastPass && WriteFailures.ViolatesForeignKey(failure.Error);
+                // A retry must not overwrite a later change of its key.
+                var later = isRetried ? rows.FindIndex(index + 1, other => !failures.ContainsKey(other.Record) && HasSameKey(row, other)) : -1;
+                if (isRetried && later < 0)
+                    retried.Add(row);
+                else if (!isRetried || (rows[later].Plan != row.Plan && rows[later].Plan.Write!.Mode != WriteMode.Delete))
+                    refuse(failure);
+            }
+            rows = retried;
+        }
+    }
+
+    private static bool HasSameKey(Row row, Row other) =>
+        row.Plan.Table == other.Plan.Table
+        && other.Plan.Write is { Mode: not WriteMode.Insert, Keys.Count: var count }
+        && row.Plan.Write!.Keys.Count == count
+        && row.Values.AsSpan(0, count).SequenceEqual(other.Values.AsSpan(0, count), ConnectValueComparer.Instance);
 
     // Bisects a rejected batch down to single rows, so that the valid rows need few statements.
     private async Task WriteValidRowsAsync(DbTransaction transaction, List<Row> rows, Action<RejectedRecord> refuse, CancellationToken cancellationToken)
@@ -156,9 +195,9 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
     private async Task FlushAsync(DbTransaction transaction, List<Row> rows, bool inBulk, CancellationToken cancellationToken)
     {
         var buffers = new List<RowBuffer>();
-        var open = new Dictionary<TableId, (Plan Plan, RowBuffer Buffer)>();
+        var open = new Dictionary<TableId, (RowPlan Plan, RowBuffer Buffer)>();
         var batch = config.Values.GetInt("batch.size");
-        (Plan Plan, RowBuffer Buffer) current = default;
+        (RowPlan Plan, RowBuffer Buffer) current = default;
         foreach (var row in rows)
         {
             // There is nothing to delete from a table that does not exist.
@@ -226,6 +265,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         if (
             rows is not [.., { Record: var last, Plan: { Write: not null } plan }]
             || last.Topic != record.Topic
+            || _schemaless.Applies(record)
             || (last.Value is null) != (record.Value is null)
             || !ReferenceEquals(last.KeySchema, record.KeySchema)
             || !ReferenceEquals(last.ValueSchema, record.ValueSchema)
@@ -235,41 +275,51 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         }
 
         RecordCheck.Validate(record, config, connector);
-        return new Row(record, plan, plan.Shape.Read(record));
+        return new Row(record, plan, plan.Read(record));
     }
 
-    private async ValueTask<Row> RowOfAsync(DbConnection connection, SinkRecord record, CancellationToken cancellationToken)
+    private async ValueTask<Row> RowOfAsync(DbConnection connection, SinkRecord record, IReadOnlyList<SinkRecord> batch, CancellationToken cancellationToken)
+    {
+        var typed = _schemaless.Applies(record) ? await WithSchemasAsync(connection, record, batch, cancellationToken) : record;
+        var plan = await PlanOfAsync(connection, typed, cancellationToken);
+        return new Row(record, plan, plan.Read(typed));
+    }
+
+    private async ValueTask<SinkRecord> WithSchemasAsync(
+        DbConnection connection,
+        SinkRecord record,
+        IReadOnlyList<SinkRecord> batch,
+        CancellationToken cancellationToken
+    )
+    {
+        var table = TableOf(record);
+        var typed = _schemaless.WithSchemas(record, await _structure.ColumnNamesAsync(connection, table, cancellationToken), batch, out var hasNewColumns);
+        if (!hasNewColumns)
+            return typed;
+        await PlanOfAsync(connection, typed, cancellationToken);
+        return _schemaless.WithSchemas(record, await _structure.ColumnNamesAsync(connection, table, cancellationToken), batch, out _);
+    }
+
+    // Creates the table and the columns that are missing.
+    private async ValueTask<RowPlan> PlanOfAsync(DbConnection connection, SinkRecord record, CancellationToken cancellationToken)
     {
         RecordCheck.Validate(record, config, connector);
         var key = (record.Topic, record.KeySchema, record.ValueSchema, record.Value is null);
-        if (!_plans.TryGetValue(key, out var plan))
+        if (_plans.TryGetValue(key, out var plan))
+            return plan;
+        var (table, shape) = (TableOf(record), RowShape.Of(record, config));
+        var write = await _structure.EnsureAsync(connection, table, record.Value is null ? WriteMode.Delete : config.Mode, shape, cancellationToken);
+        plan = new RowPlan(table, shape, write, dialect is SqliteSink, column =>
         {
-            var table = dialect.TableOf(config.Values.GetString("table.name.format").Replace("${topic}", record.Topic, StringComparison.Ordinal));
-            var shape = RowShape.Of(record, config);
-            plan = new Plan(
-                table,
-                shape,
-                await _structure.EnsureAsync(connection, table, record.Value is null ? WriteMode.Delete : config.Mode, shape, cancellationToken)
-            );
-            if (_plans.Count >= MaxCachedPlans)
-                _plans.Clear();
-            // Do not cache a missing table, because it may be created later.
-            if (plan.Write is not null)
-                _plans[key] = plan;
-        }
-
-        return new Row(record, plan, plan.Shape.Read(record));
+            if (_roundingColumns.Add((table, column.Name)))
+                JdbcLogMessages.ColumnRounds(logger, column.TypeName, column.Name, table.ToString());
+        });
+        if (_plans.Count >= MaxCachedPlans)
+            _plans.Clear();
+        // Do not cache a missing table, because it may be created later.
+        return write is null ? plan : _plans[key] = plan;
     }
 
-    // The mapping to a table, shared by records of the same shape.
-    private sealed class Plan(TableId table, RowShape shape, TableWrite? write)
-    {
-        public TableId Table { get; } = table;
-
-        public RowShape Shape { get; } = shape;
-
-        public TableWrite? Write { get; } = write;
-    }
-
-    private readonly record struct Row(SinkRecord Record, Plan Plan, object?[] Values);
+    private TableId TableOf(SinkRecord record) =>
+        dialect.TableOf(config.Values.GetString("table.name.format").Replace("${topic}", record.Topic, StringComparison.Ordinal));
 }

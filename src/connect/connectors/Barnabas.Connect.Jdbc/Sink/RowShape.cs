@@ -23,6 +23,7 @@ internal sealed class RowShape
     {
         Keys = keys;
         Values = values;
+        IsSchemaless = schema?.Name == SchemalessRecords.StructName;
         _fields = [.. keys, .. values];
         // Kafka coordinates come first, then the value's fields in schema order, then the key-only fields.
         InOrder =
@@ -38,6 +39,9 @@ internal sealed class RowShape
 
     /// <summary>The other fields.</summary>
     public IReadOnlyList<RowField> Values { get; }
+
+    /// <summary>Whether the value had no schema.</summary>
+    public bool IsSchemaless { get; }
 
     /// <summary>All fields in the order that a new table's columns get.</summary>
     public IReadOnlyList<RowField> InOrder { get; }
@@ -129,7 +133,7 @@ internal sealed class RowShape
     // Fields in timestamp.fields.list are converted to Connect's Timestamp.
     private static RowField FieldOf(Field field, JdbcSinkConfig config, Func<SinkRecord, object?> read)
     {
-        if (!config.Times.Contains(field.Name) || field.Schema is not { Name: null, Type: SchemaType.Int64 or SchemaType.String })
+        if (!config.Times.Contains(field.Name) || field.Schema is not { Name: null or AnyValue.Name, Type: SchemaType.Int64 or SchemaType.String })
             return new(field.Name, field.Schema, read);
         Func<Int128, DateTime> time = config.Values.GetString("timestamp.precision.mode").Equals("nanoseconds", StringComparison.OrdinalIgnoreCase)
             ? EpochTime.OfNanoseconds
@@ -155,7 +159,8 @@ internal sealed class RowShape
                 null => null,
                 string digits => time(Int128.Parse(digits, CultureInfo.InvariantCulture)),
                 long count when TimeUnits.Of(field.Schema) is not null => EpochTime.Of(count, field.Schema, "timestamp")?.Time,
-                var count => time((long)count),
+                long count => time(count),
+                _ => throw new DataException($"The field {field.Name} is in timestamp.fields.list, but its value is not an integer."),
             };
     }
 }

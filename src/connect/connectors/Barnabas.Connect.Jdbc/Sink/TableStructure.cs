@@ -9,7 +9,13 @@ namespace Barnabas.Connect.Jdbc.Sink;
 /// <summary>Caches table definitions, and creates or alters tables if the configuration allows it. Used by one task.</summary>
 internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config, ILogger logger)
 {
+    private const int MaxSeenColumns = 100_000;
+
     private readonly Dictionary<TableId, TargetTable> _known = [];
+    private readonly Dictionary<TableId, HashSet<string>> _columnNames = [];
+
+    // Not cleared after an error.
+    private readonly HashSet<(TableId Table, string Column)> _seenColumns = [];
 
     /// <summary>Maps the shape to the table's columns. Returns null for a delete from a table that does not exist.</summary>
     /// <exception cref="ConnectException">The table or a column is missing and may not be created.</exception>
@@ -20,7 +26,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         if (table is null)
         {
             if (!config.Values.GetBoolean("auto.create"))
-                throw new ConnectException($"Table {id} is missing and auto-creation is disabled: create it, or set auto.create=true{Hint(id)}");
+                throw new MissingTargetException($"Table {id} is missing and auto-creation is disabled: create it, or set auto.create=true{Hint(id)}");
             if (mode == WriteMode.Delete)
                 return null;
             table = await CreateAsync(connection, id, shape, cancellationToken);
@@ -34,10 +40,17 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
                 table = await ExtendAsync(connection, id, table, missing, shape, cancellationToken);
         }
 
-        return new TableWrite(table, mode, [.. shape.Keys.Select(Column)], [.. shape.Values.Select(Column)]);
+        var write = new TableWrite(table, mode, [.. shape.Keys.Select(Column)], [.. shape.Values.Select(Column)]);
+        return write.Columns.CountBy(column => column.Target.Name).FirstOrDefault(count => count.Value > 1).Key is { } shared
+            ? throw new DataException($"Several fields, whose names differ only in case, match the column {shared} of {id}.")
+            : write;
 
         WriteColumn Column(RowField field) => new(table.Find(field.Name)!, field.Schema);
     }
+
+    /// <summary>Returns the names of a table's columns, which match in any case; none if the table does not exist.</summary>
+    public async ValueTask<IReadOnlySet<string>> ColumnNamesAsync(DbConnection connection, TableId id, CancellationToken cancellationToken) =>
+        _known.ContainsKey(id) || await FindAsync(connection, id, cancellationToken) is not null ? _columnNames[id] : new HashSet<string>();
 
     /// <summary>Clears the cache, for example after an error.</summary>
     public void ClearCache() => _known.Clear();
@@ -47,14 +60,17 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
     private async Task<TargetTable?> FindAsync(DbConnection connection, TableId id, CancellationToken cancellationToken)
     {
         var table = await dialect.FindAsync(connection, id, cancellationToken);
-        if (table is not null)
-            _known[id] = table;
-        return table;
+        if (table is null)
+            return null;
+        _columnNames[id] = table.Columns.Select(column => column.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        if (_seenColumns.Count < MaxSeenColumns)
+            _seenColumns.UnionWith(table.Columns.Select(column => (id, column.Name.ToUpperInvariant())));
+        return _known[id] = table;
     }
 
     private async Task<TargetTable> CreateAsync(DbConnection connection, TableId id, RowShape shape, CancellationToken cancellationToken)
     {
-        var parts = shape.InOrder.Select(field => Column(field, shape.Keys)).ToList();
+        var parts = shape.InOrder.Select(field => Column(field, shape.Keys, field.Schema.IsOptional)).ToList();
         if (shape.Keys.Count > 0)
             parts.Add($"PRIMARY KEY({string.Join(",", shape.Keys.Select(key => dialect.Name(key.Name)))})");
         var name = id.Schema is null ? dialect.Name(id.Name) : $"{dialect.Name(id.Schema)}.{dialect.Name(id.Name)}";
@@ -81,18 +97,14 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
     {
         var names = string.Join(", ", missing.Select(field => field.Name));
         if (table.IsView)
-            throw new ConnectException(
-                $"View {id} is missing fields ({names}) and ALTER VIEW is unsupported: extend the view, or exclude them with fields.whitelist"
-            );
-        if (missing.Find(field => !field.Schema.IsOptional && field.Schema.DefaultValue is null) is { } required)
-            throw new ConnectException(
-                $"Cannot ALTER TABLE {id} to add missing field {required.Name}, as the field is not optional and does not have a default value"
-            );
+            throw Unwritable($"View {id} is missing fields ({names}) and ALTER VIEW is unsupported: extend the view, or exclude them with fields.whitelist");
+        if (missing.Find(field => shape.Keys.Contains(field) && !field.Schema.IsOptional && field.Schema.DefaultValue is null) is { } key)
+            throw Unwritable($"Cannot ALTER TABLE {id} to add missing field {key.Name}, as the field is part of the primary key");
         if (!config.Values.GetBoolean("auto.evolve"))
-            throw new ConnectException(
+            throw Unwritable(
                 $"Table {id} is missing fields ({names}) and auto-evolution is disabled: add them, set auto.evolve=true, or exclude them with fields.whitelist"
             );
-        var statements = dialect.AddColumns(table.Name, [.. missing.Select(field => Column(field, keys: []))]).ToList();
+        var statements = dialect.AddColumns(table.Name, [.. missing.Select(field => Column(field, keys: [], isNullable: true))]).ToList();
         var error = await TryAsync(connection, statements, cancellationToken);
         table = await FindAsync(connection, id, cancellationToken) ?? table;
         if (Missing(table, shape).Count > 0)
@@ -101,6 +113,12 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         if (error is null)
             JdbcLogMessages.TableExtended(logger, id.ToString(), string.Join("; ", statements));
         return table;
+
+        // All later records have the fields of a schema. A schemaless record is at fault for its own, unless the table had their columns.
+        ConnectException Unwritable(string message) =>
+            shape.IsSchemaless && missing.Exists(field => !_seenColumns.Contains((id, field.Name.ToUpperInvariant())))
+                ? new ConnectException(message)
+                : new MissingTargetException(message);
     }
 
     private static string Hint(TableId id) =>
@@ -111,12 +129,19 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
     private string? TypeFor(RowField field, IReadOnlyList<RowField> keys) =>
         dialect switch
         {
+            _ when field.Schema.Name == SchemalessRecords.NestedName => dialect switch
+            {
+                PostgreSqlSink => "JSONB",
+                MySqlSink => "JSON",
+                _ => dialect.TypeFor(Schema.String),
+            },
             IColumnTypeChooser chooser when field.Schema.Name == LogicalTypes.Timestamp && config.Times.Contains(field.Name) => chooser.PreciseTimestampType,
             IColumnTypeChooser chooser when keys.Contains(field) => chooser.KeyTypeFor(field.Schema, [.. keys.Select(key => key.Schema)]),
             _ => dialect.TypeFor(field.Schema),
         };
 
-    private string Column(RowField field, IReadOnlyList<RowField> keys)
+    // A column that is added is nullable, because the existing rows have no value for it.
+    private string Column(RowField field, IReadOnlyList<RowField> keys, bool isNullable)
     {
         var type = TypeFor(field, keys)
             ?? throw new ConnectException(
@@ -126,7 +151,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         var definition = $"{dialect.Name(field.Name)} {type}";
         definition +=
             field.Schema.DefaultValue is { } standard ? $" DEFAULT {dialect.Literal(standard, field.Schema)}"
-            : keys.Contains(field) || !field.Schema.IsOptional ? " NOT NULL"
+            : keys.Contains(field) || !isNullable ? " NOT NULL"
             : " NULL";
 
         // PostgreSQL would report a protocol violation, which is retried like an outage.
@@ -148,7 +173,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
 
             return null;
         }
-        catch (DbException error) when (!WriteFailures.IsRetriable(error))
+        catch (DbException error) when (!WriteFailures.IsRetriable(error) || DatabaseErrors.LacksObjectOrPermission(error))
         {
             return error;
         }

@@ -15,12 +15,20 @@ internal static class WriteFailures
 {
     private const string IdleInTransactionSessionTimeout = "25P03";
 
-    /// <summary>Whether a failure is retriable: the database is unreachable, full or busy, or it rolled back a conflicting transaction.</summary>
+    /// <summary>
+    /// Whether the database, not a row, is at fault: it is unreachable, full or busy, rolled back a conflicting transaction, or lacks a table, a column or a
+    /// permission.
+    /// </summary>
     public static bool IsRetriable(Exception error) =>
-        error switch
+        error is MissingTargetException
+        || (error is DbException failure && DatabaseErrors.LacksObjectOrPermission(failure))
+        || error switch
         {
-            PostgresException postgres => postgres.SqlState[..2] is "08" or "40" or "53" or "57" or "58"
-                || postgres.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.ReadOnlySqlTransaction or IdleInTransactionSessionTimeout,
+            PostgresException postgres => postgres.SqlState[..2] is "08" or "40" or "53" or "55" or "57" or "58" or "XX"
+                || postgres.SqlState
+                    is PostgresErrorCodes.InvalidColumnReference
+                        or PostgresErrorCodes.ReadOnlySqlTransaction
+                        or IdleInTransactionSessionTimeout,
             SqliteException sqlite => sqlite.SqliteErrorCode
                 is raw.SQLITE_BUSY
                     or raw.SQLITE_LOCKED
@@ -29,6 +37,9 @@ internal static class WriteFailures
                     or raw.SQLITE_IOERR
                     or raw.SQLITE_FULL
                     or raw.SQLITE_CANTOPEN
+                    or raw.SQLITE_READONLY
+                    or raw.SQLITE_CORRUPT
+                    or raw.SQLITE_NOTADB
                     or raw.SQLITE_PROTOCOL,
             MySqlException mySql => !MySqlFailures.RejectsRow(mySql),
             MySqlProtocolException => true,
@@ -54,14 +65,14 @@ internal static class WriteFailures
                 or InvalidOperationException
         && !IsRetriable(error);
 
-    /// <summary>Whether another session can resolve the rejection, by inserting a parent row or granting a privilege.</summary>
-    public static bool IsResolvableExternally(Exception error) =>
+    /// <summary>Whether a row violates a foreign key, which a later row or another session can resolve.</summary>
+    public static bool ViolatesForeignKey(Exception error) =>
         error switch
         {
-            PostgresException postgres => postgres.SqlState is PostgresErrorCodes.ForeignKeyViolation or PostgresErrorCodes.InsufficientPrivilege,
-            SqliteException sqlite => sqlite.SqliteErrorCode == raw.SQLITE_READONLY || sqlite.SqliteExtendedErrorCode == raw.SQLITE_CONSTRAINT_FOREIGNKEY,
+            SqliteException sqlite => sqlite.SqliteExtendedErrorCode == raw.SQLITE_CONSTRAINT_FOREIGNKEY,
             MySqlException mySql => MySqlFailures.ViolatesForeignKey(mySql),
-            ConnectException { InnerException: DbException cause } => IsResolvableExternally(cause),
+            DbException other => other.SqlState == PostgresErrorCodes.ForeignKeyViolation,
+            ConnectException { InnerException: DbException cause } => ViolatesForeignKey(cause),
             _ => false,
         };
 
@@ -75,3 +86,6 @@ internal static class WriteFailures
             _ => error.Message,
         };
 }
+
+/// <summary>The table or a column is missing, and the sink may not create it. No record is at fault.</summary>
+internal sealed class MissingTargetException(string message) : ConnectException(message);

@@ -138,6 +138,24 @@ internal sealed partial class IncrementalQueryCriteria
             );
     }
 
+    /// <summary>Returns the ways in which these criteria can miss rows without a sign of it.</summary>
+    public IEnumerable<string> FindGaps(JdbcSourceConfig config, IReadOnlyList<ColumnDefinition> columns, bool isTable)
+    {
+        if (_mode == SourceMode.Incrementing)
+            yield return "mode=incrementing does not see a row that commits after a row with a higher ID, or that reuses an ID. If several sessions write "
+                + "to the table, use mode=timestamp+incrementing with timestamp.delay.interval.ms";
+        if (HasTime && !config.Values.IsGiven("timestamp.delay.interval.ms"))
+            yield return "a row can commit after the source has passed its timestamp. Set timestamp.delay.interval.ms to the duration of the longest "
+                + "transaction, and db.timezone to the zone of the column";
+        var times = columns.Where(column => _times.Contains(column.Name)).ToList();
+        if (isTable && (columns.Any(column => column.Name == _incrementing && column.IsNullable) || (HasTime && times.TrueForAll(column => column.IsNullable))))
+            yield return "rows whose offset columns are NULL are not read";
+        if (times.Find(column => column.TypeName.Equals("date", StringComparison.OrdinalIgnoreCase)) is { } date)
+            yield return $"the timestamp column {date.Name} is a DATE, so later changes on the same day are not read";
+        if (times.Find(column => TextTypes.Contains(column.TypeName.Split('(', ' ')[0])) is { } text)
+            yield return $"the timestamp column {text.Name} is compared as text, so all of its values must have the same format";
+    }
+
     /// <summary>Builds the WHERE and ORDER BY clauses that select the rows after a position.</summary>
     /// <param name="command">Receives the parameters.</param>
     /// <param name="last">The last row that was read.</param>

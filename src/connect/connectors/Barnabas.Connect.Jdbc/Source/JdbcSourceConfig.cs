@@ -130,6 +130,17 @@ internal sealed class JdbcSourceConfig
             }
         )
         .Define(
+            new("special.dates.as.text", ConfigType.Boolean)
+            {
+                Default = null,
+                Importance = ConfigImportance.Low,
+                Group = Connector,
+                Documentation =
+                    "Whether an infinite or zero date is read as a string, which changes its field's type. Otherwise it becomes null, or the first or "
+                    + "last date. Defaults to false with a schema registry converter, and to true otherwise.",
+            }
+        )
+        .Define(
             new("validate.non.null", ConfigType.Boolean)
             {
                 Default = "true",

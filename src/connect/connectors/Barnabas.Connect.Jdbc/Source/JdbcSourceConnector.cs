@@ -36,6 +36,9 @@ public sealed class JdbcSourceConnector : SourceConnector, IExtensibleConnector
     public void UseExtensions(IReadOnlyList<IConnectorExtension> extensions) => _dialects = [.. extensions.OfType<IDatabaseDialectProvider>()];
 
     /// <inheritdoc/>
+    public override bool UsesUndefinedKey(string key) => ConnectionKeys.IsForDriver(key);
+
+    /// <inheritdoc/>
     public override ConnectTask NewTask() => new JdbcSourceTask { Dialects = _dialects };
 
     /// <inheritdoc/>
@@ -57,7 +60,7 @@ public sealed class JdbcSourceConnector : SourceConnector, IExtensibleConnector
         _config = new JdbcSourceConfig(configs);
         var dialect = DialectCatalog.Create(_config.Values, isQuoting: true, _dialects);
         var connections = _connections = new Connections(dialect, _config.Values, context.Time, context.Logger) { WaitsFor = context.WaitsFor };
-        var connection = await connections.OpenAsync(cancellationToken);
+        var connection = await connections.OpenAfterOutageAsync(cancellationToken);
         if (_config.Query.Length > 0)
         {
             await connections.CloseAsync(() => connection.DisposeAsync().AsTask());

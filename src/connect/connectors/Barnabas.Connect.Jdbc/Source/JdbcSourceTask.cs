@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Jdbc.Dialects;
 using Barnabas.Connect.Records;
@@ -105,12 +106,19 @@ public sealed class JdbcSourceTask : SourceTask
         try
         {
             _connection ??= await ReconnectAsync(cancellationToken);
-            if (await _connections!.WatchQueryAsync(ReadAsync(_connection), query.Name))
+            var hasMore = await _connections!.WatchQueryAsync(ReadAsync(_connection), query.Name);
+            (query.IsPaused, query.HasSucceeded) = (false, true);
+            _context!.Partitions.Resume(query.Partition);
+            if (hasMore)
                 return records;
             query.Due = _time.GetTimestamp() + (long)(_config.Values.GetInt("poll.interval.ms") / 1000.0 * _time.TimestampFrequency);
             if (_dialect!.Source.NeedsNewConnection)
                 await DisconnectAsync();
             return records;
+        }
+        catch (ConnectException error) when (error is not DataException && _connection is not null && !query.IsOpen && HasOtherTables(query))
+        {
+            return Pause(query, error.Message);
         }
         catch (Exception error) when (Connections.IsDatabaseFailure(error) || error is InvalidOperationException || IsDriverTimeout(error))
         {
@@ -125,7 +133,12 @@ public sealed class JdbcSourceTask : SourceTask
 
             // A column may have been dropped since the table's definition was cached.
             if (error is DbException refusal && _dialect!.Source.IsRefusal(refusal) && !query.InvalidateColumns())
-                throw new ConnectException($"The database rejected the query for {query.Name}: {error.Message}", error);
+            {
+                var reason = $"The database rejected the query for {query.Name}: {error.Message}";
+                // A custom query with an unknown table or column is usually mistyped.
+                var waits = HasOtherTables(query) || (DatabaseErrors.LacksObjectOrPermission(refusal) && (_config.Query.Length == 0 || query.HasSucceeded));
+                return waits ? Pause(query, reason) : throw new ConnectException(reason, error);
+            }
             throw new RetriableException($"Reading from the database failed at {query.Name}: {error.Message}", error);
         }
 
@@ -141,19 +154,26 @@ public sealed class JdbcSourceTask : SourceTask
         bool IsDriverTimeout(Exception error) => error is OperationCanceledException && !cancellationToken.IsCancellationRequested;
     }
 
-    // An outage can outlast connection.attempts, and the worker then polls again. SQLSTATE class 28 is a rejected login.
+    private bool HasOtherTables(TableQuery query) => _queries.Exists(other => other != query && !other.IsPaused);
+
+    private List<SourceRecord> Pause(TableQuery query, string reason)
+    {
+        query.IsPaused = true;
+        query.Due = _time.GetTimestamp() + (long)(_context!.Partitions.Pause(query.Partition, reason).TotalSeconds * _time.TimestampFrequency);
+        return [];
+    }
+
+    // An outage can outlast connection.attempts, and the worker then polls again.
     private async Task<DbConnection> ReconnectAsync(CancellationToken cancellationToken)
     {
         try
         {
             return await _connections!.OpenAsync(cancellationToken);
         }
-        catch (ConnectException error) when (error.InnerException is { } cause && Connections.IsDatabaseFailure(cause) && !IsPermanent(cause))
+        catch (ConnectException error) when (Connections.IsOutage(error))
         {
-            throw new RetriableException(error.Message, cause);
+            throw new RetriableException(error.Message, error.InnerException!);
         }
-
-        bool IsPermanent(Exception cause) => cause is DbException failure && (failure.SqlState is ['2', '8', ..] || _dialect!.Source.IsRefusal(failure));
     }
 
     // Closing can continue in the background, so it shares no state with later polls.
@@ -175,7 +195,7 @@ public sealed class JdbcSourceTask : SourceTask
 
     private async Task ChooseStartOffsetsAsync(CancellationToken cancellationToken)
     {
-        var connection = _connection = await _connections!.OpenAsync(cancellationToken);
+        var connection = _connection = await _connections!.OpenAfterOutageAsync(cancellationToken);
         try
         {
             _startOffsets.AddRange(await _connections.WatchAsync(ChooseAsync(), cancellationToken));
@@ -207,7 +227,7 @@ public sealed class JdbcSourceTask : SourceTask
             tables.Add(null);
         var offsets = await _context!.Offsets.ReadAsync([.. tables.Select(TableQuery.PartitionOf)], cancellationToken);
         for (var i = 0; i < tables.Count; i++)
-            _queries.Add(new TableQuery(_config!, _dialect!, tables[i], TablePosition.Of(offsets[i], _dialect!.Source), _context.Logger));
+            _queries.Add(new TableQuery(_config!, _dialect!, tables[i], TablePosition.Of(offsets[i], _dialect!.Source), _context));
     }
 
     private async Task DropConnectionAsync(TableQuery query)

@@ -2,7 +2,7 @@ using System.Data.Common;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Jdbc.Dialects;
 using Barnabas.Connect.Records;
-using Microsoft.Extensions.Logging;
+using Barnabas.Connect.Sdk;
 
 namespace Barnabas.Connect.Jdbc.Source;
 
@@ -10,7 +10,7 @@ namespace Barnabas.Connect.Jdbc.Source;
 /// Reads the new rows of one table or of the query. Rows that share an offset, as in a join, form a group. A query resumes after a whole group, so a group
 /// is buffered until it is complete, and only its last row advances the offset. Not thread-safe.
 /// </summary>
-internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect dialect, TableId? table, TablePosition start, ILogger logger)
+internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect dialect, TableId? table, TablePosition start, SourceTaskContext context)
 {
     // Limits the memory of a group. A larger group is returned in parts, which are repeated if the result is closed before the last one.
     private const int MaxBufferedRows = 10_000;
@@ -19,6 +19,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
     private readonly string _topic = config.Values.GetString("topic.prefix") + table?.Name;
     private readonly RowLimit _limit = new(config);
     private readonly List<Struct> _group = [];
+    private readonly HashSet<string> _warnings = [];
     private IReadOnlyList<ColumnDefinition> _columns = [];
     private IReadOnlyList<string>? _resultTypes;
     private int[] _timeOrdinals = [];
@@ -37,6 +38,13 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
 
     /// <summary>The clock timestamp at which the next poll is due.</summary>
     public long Due { get; set; }
+
+    /// <summary>Whether the last query failed for a reason that concerns only this table.</summary>
+    public bool IsPaused { get; set; }
+
+    public bool HasSucceeded { get; set; }
+
+    public IReadOnlyDictionary<string, object?> Partition => _partition;
 
     public bool IsOpen => _reader is not null;
 
@@ -87,13 +95,21 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
             config.Mapping,
             _columns.Where(column => !column.IsNullable).Select(column => column.Name).ToHashSet()
         );
-        // If columns were added or dropped, reload the definition before the next query.
+        if (!(config.Values.IsGiven("special.dates.as.text") ? config.Values.GetBoolean("special.dates.as.text") : !context.RegistersSchemas))
+            _rows.SpecialDateReplaced = WarnOfSpecialDate;
         _isAltered =
             table is not null
             && !_rows.Schema.Fields.Select(field => field.Name).SequenceEqual(_columns.Where(column => column.IsReadable).Select(column => column.Name));
         var types = Enumerable.Range(0, _reader.FieldCount).Select(_reader.GetDataTypeName).ToList();
         _isAltered |= _resultTypes?.SequenceEqual(types) == false;
         _resultTypes = types;
+        // The nullability of a new column must not depend on when the definition was cached.
+        if (_isAltered && !_areColumnsFresh)
+        {
+            await Detach(cancels: false)();
+            await OpenAsync(connection, cancellationToken);
+            return;
+        }
         _timeOrdinals = _new.TimeOrdinalsOf(_reader);
         (_startOffset, _groupOffset, _rowCount) = (_position.ToMap(dialect.Source), null, 0);
     }
@@ -167,7 +183,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
             }
             catch (Exception error) when (Connections.IsDatabaseFailure(error) || error is OperationCanceledException)
             {
-                JdbcLogMessages.ReadingEnded(logger, Name, error.Message);
+                JdbcLogMessages.ReadingEnded(context.Logger, Name, error.Message);
             }
         };
     }
@@ -201,14 +217,14 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
             if (_columns.Count == 0)
             {
                 if (_new is not null)
-                    JdbcLogMessages.TableMissing(logger, Name);
+                    JdbcLogMessages.TableMissing(context.Logger, Name);
                 _new = null;
                 return false;
             }
 
             var hidden = _columns.Where(column => !column.IsReadable).Select(column => column.Name).ToList();
             if (hidden.Count > 0)
-                JdbcLogMessages.ColumnsNotReadable(logger, string.Join(", ", hidden), Name);
+                JdbcLogMessages.ColumnsNotReadable(context.Logger, string.Join(", ", hidden), Name);
         }
         else if (config.QueryMode != SourceMode.Bulk)
         {
@@ -231,9 +247,17 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
         _new = new IncrementalQueryCriteria(config, dialect, table, Name, _columns);
         if (table is not null && config.Values.GetBoolean("validate.non.null"))
             _new.RequireValues(_columns);
+        foreach (var reason in _new.FindGaps(config, _columns, isTable: table is not null).Where(_warnings.Add))
+            JdbcLogMessages.MayMissRows(context.Logger, Name, reason);
         if (_new.HasTime && _position.Time is null && _last is null && config.InitialTime is { } initial and not JdbcSourceConfig.Now)
             StartAt(dialect.Source.TimeOf(DateTime.UnixEpoch.AddMilliseconds(initial)));
         return true;
+    }
+
+    private void WarnOfSpecialDate(string column, object value)
+    {
+        if (_warnings.Add(column))
+            JdbcLogMessages.SpecialDateReplaced(context.Logger, column, Name, value);
     }
 
     private void StartAt(string time) => _position = _position with { Time = time };

@@ -13,6 +13,8 @@ internal sealed class MongoSinkConnector : SinkConnector
 
     public override ConfigDef Config => SinkKeys.All;
 
+    public override bool UsesUndefinedKey(string key) => key.StartsWith("topic.override.", StringComparison.Ordinal);
+
     public override ConnectTask NewTask() => new MongoSinkTask();
 
     public override Task StartAsync(ConnectorContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using Barnabas.Configuration;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.MongoDb.Connections;
+using MongoDB.Driver;
 
 namespace Barnabas.Connect.MongoDb.Sink;
 
@@ -42,6 +43,8 @@ internal sealed class SinkConfig
         var topics = ConfigValue.SplitList(configs.GetValueOrDefault("topics", ""));
         var usesDefault = topics.Count == 0 || !topics.All(_overridden.ContainsKey);
         Warnings = [.. _overridden.Values.Concat(usesDefault ? [_default.Value] : []).SelectMany(topic => topic.Warnings).Distinct()];
+        if (Connection.Url.W is WriteConcern.WCount { Value: <= 1 })
+            Warnings = [.. Warnings, "With w=0 or w=1, an election can roll back records whose offsets are committed. Set w=majority in connection.uri."];
     }
 
     public ConnectionConfig Connection { get; }

@@ -7,7 +7,7 @@ using MongoDB.Bson;
 namespace Barnabas.Connect.MongoDb.Sink;
 
 /// <summary>A record's key and value as BSON. Each is converted on first use, so that an unused key can have any format.</summary>
-internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false)
+internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false, bool convertsTimes = false)
 {
     private BsonDocument? _key;
     private Action<BsonDocument>? _keyEdits;
@@ -16,7 +16,7 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false)
 
     /// <summary>The value; null for a tombstone.</summary>
     /// <exception cref="DataException">It is not a document.</exception>
-    public BsonDocument? Value => field ??= ToDocument(record.Value, "value");
+    public BsonDocument? Value => field ??= ToDocument(record.Value, record.ValueSchema, "value");
 
     /// <summary>The key; null if the record has none.</summary>
     /// <exception cref="DataException">It is not a document.</exception>
@@ -24,7 +24,7 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false)
     {
         get
         {
-            if (_key is null && (_key = ToDocument(record.Key, "key")) is not null)
+            if (_key is null && (_key = ToDocument(record.Key, record.KeySchema, "key")) is not null)
                 _keyEdits?.Invoke(_key);
             return _key;
         }
@@ -42,7 +42,7 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false)
             edit(_key);
     }
 
-    private BsonDocument? ToDocument(object? data, string part)
+    private BsonDocument? ToDocument(object? data, Schema? schema, string part)
     {
         if (data is null)
             return null;
@@ -52,7 +52,7 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false)
             {
                 string text => BsonParser.ParseJson(text, isStoredData),
                 byte[] bytes => BsonParser.ParseBson(bytes),
-                _ => ToBson(data, depth: 0),
+                _ => ToBson(data, schema, depth: 0),
             };
 
             // JsonConverter quotes the JSON text of the source connector a second time.
@@ -66,10 +66,12 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false)
         }
     }
 
-    private static BsonValue ToBson(object? data, int depth)
+    private BsonValue ToBson(object? data, Schema? schema, int depth)
     {
         if (depth > BsonParser.MaxDepth)
             throw new DataException($"It is nested more than {BsonParser.MaxDepth} levels deep");
+        if (convertsTimes && TimeUnits.ToEpochMilliseconds(data, schema) is { } milliseconds)
+            return new BsonDateTime(milliseconds);
         switch (data)
         {
             case null:
@@ -101,17 +103,17 @@ internal sealed class SinkDocument(SinkRecord record, bool isStoredData = false)
             case Struct structure:
                 var fields = new BsonDocument();
                 foreach (var member in structure.Schema.Fields)
-                    fields[member.Name] = ToBson(structure.Get(member), depth + 1);
+                    fields[member.Name] = ToBson(structure.Get(member), member.Schema, depth + 1);
                 return fields;
             case IReadOnlyDictionary<object, object?> map:
                 var entries = new BsonDocument();
                 foreach (var (key, value) in map)
-                    entries[NameOf(key)] = ToBson(value, depth + 1);
+                    entries[NameOf(key)] = ToBson(value, schema?.ValueSchema, depth + 1);
                 return entries;
             case IReadOnlyList<object?> list:
                 var array = new BsonArray(list.Count);
                 foreach (var item in list)
-                    array.Add(ToBson(item, depth + 1));
+                    array.Add(ToBson(item, schema?.ValueSchema, depth + 1));
                 return array;
             default:
                 throw new DataException($"The type {data.GetType()} has no BSON form");

@@ -16,12 +16,14 @@ internal sealed class TopicConfig
     private readonly CdcHandler? _cdc;
     private readonly List<Action<SinkDocument>> _processors;
     private readonly WriteModelStrategy _strategy;
+    private readonly bool _convertsTimes;
 
     /// <exception cref="ConfigException">A value is invalid or not supported.</exception>
     public TopicConfig(ConfigValues values, TimeProvider time)
     {
         _namespaces = new NamespaceMapper(values);
         _cdc = CdcHandler.Create(values);
+        _convertsTimes = values.GetBoolean("numeric.times.as.dates");
         TimeSeries = TimeSeriesConfig.Create(values, time);
         var ids = new IdStrategy(values, time);
         _processors = PostProcessors.Create(values, ids, Warnings);
@@ -72,7 +74,7 @@ internal sealed class TopicConfig
     {
         try
         {
-            var document = new SinkDocument(record, isStoredData: ReplicatesChanges);
+            var document = new SinkDocument(record, isStoredData: ReplicatesChanges, _convertsTimes);
             var target = _namespaces.Map(document);
             if (_cdc is not null)
             {

@@ -91,7 +91,8 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
     private static ConnectException LostHistory(string reason) =>
         new(
             $"The change stream's position is no longer in the oplog: {reason}. "
-                + "Changes may have been missed. To start again according to startup.mode, stop the connector and reset its offsets"
+                + "Changes may have been missed. To start again according to startup.mode, stop the connector and reset its offsets. "
+                + "To accept the loss, set mongo.errors.tolerance=all"
         );
 
     private async Task VerifyHistoryAsync(CancellationToken cancellationToken)
@@ -105,7 +106,7 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
             : null;
         if (reason is null)
             return;
-        if (!config.Values.ToleratesErrors())
+        if (!config.Values.ToleratesLostChanges())
             throw LostHistory(reason);
         MongoLogMessages.OplogReplaced(logger, reason);
         _reportedLost = position;
@@ -180,7 +181,7 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
                 _replay = replay;
                 return true;
             case HistoryLost:
-                if (!isTolerated || (Token is null && _startTime is null))
+                if (!config.Values.ToleratesLostChanges() || (Token is null && _startTime is null))
                     throw LostHistory(MongoErrors.Describe(error));
                 MongoLogMessages.HistoryLost(logger, MongoErrors.Describe(error));
                 (Token, _replay, _startTime, _mode) = (null, null, null, Mode.Batches);

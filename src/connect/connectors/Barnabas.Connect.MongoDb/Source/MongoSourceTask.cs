@@ -37,7 +37,7 @@ internal sealed class MongoSourceTask : SourceTask
     {
         (_context, _config) = (context, new SourceConfig(configs));
         _partition = new() { ["ns"] = _config.PartitionName };
-        var offset = (await context.Offsets.ReadAsync([_partition], cancellationToken))[0];
+        var offset = (await context.Offsets.ReadAsync([_partition], cancellationToken))[0] ?? await FindEarlierOffsetAsync(cancellationToken);
         if (offset is null)
             MongoLogMessages.NoOffset(context.Logger, _config.PartitionName, _config.StartupMode);
         (_sent, _sentAt) = (offset is null ? null : SourcePosition.Parse(offset), context.Time.GetTimestamp());
@@ -87,6 +87,33 @@ internal sealed class MongoSourceTask : SourceTask
         {
             _connection?.Dispose();
         }
+    }
+
+    // The default partition name contains the hosts, so it changes if a member is added or renamed.
+    private async Task<IReadOnlyDictionary<string, object?>?> FindEarlierOffsetAsync(CancellationToken cancellationToken)
+    {
+        var own = _config.PartitionName;
+        var partitions = (await _context.Offsets.ListAsync(cancellationToken))
+            .Where(partition => partition.GetValueOrDefault("ns") is string name && PartitionNames.HaveSameScope(own, name))
+            .ToList();
+        if (partitions.Count == 0 || _config.Values.GetString("offset.partition.name").Length > 0)
+            return null;
+        var (earlier, offset) = partitions
+            .Select(partition => (string)partition["ns"]!)
+            .Zip(await _context.Offsets.ReadAsync(partitions, cancellationToken))
+            .OrderBy(stored => PartitionNames.ShareHost(own, stored.First))
+            .ThenBy(stored => stored.Second is null ? null : OplogPosition.Of(SourcePosition.Parse(stored.Second)?.Token)?.Time.Value)
+            .Last();
+
+        // Other hosts can be another deployment, whose existing documents or history the startup mode asks for.
+        if (_config.StartupMode != "latest" && !PartitionNames.ShareHost(own, earlier))
+        {
+            MongoLogMessages.EarlierOffsetIgnored(_context.Logger, earlier, _config.StartupMode);
+            return null;
+        }
+
+        MongoLogMessages.EarlierOffsetUsed(_context.Logger, own, earlier);
+        return offset;
     }
 
     private async Task<List<SourceRecord>> ReadAsync(CancellationToken cancellationToken)

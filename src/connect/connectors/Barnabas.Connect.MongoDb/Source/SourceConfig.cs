@@ -109,6 +109,11 @@ internal sealed class SourceConfig
             yield return "output.format.value=json produces text, which JsonConverter quotes again. Use StringConverter, or output.format.value=schema.";
         }
 
+        if (Values.ToleratesLostChanges())
+            yield return "With mongo.errors.tolerance=all, changes are lost if the stored offset leaves the oplog. errors.tolerance=all skips only invalid events.";
+        if (StartupMode == "copy_existing")
+            yield return "The copy omits a collection that is renamed before it has been copied. Do not rename collections until the copy has finished.";
+
         var hasTokenKeys =
             Values.GetChoice("output.format.key") == "schema"
                 ? Values.GetString("output.schema.key").Length == 0

@@ -55,7 +55,11 @@ internal static class SourceKeys
             .Number("heartbeat.interval.ms", "0", "0", "The interval between heartbeat records while the stream is idle; 0 for none.")
             .Text("heartbeat.topic.name", "__mongodb_heartbeats", "The topic of heartbeat records.")
             .Text("offset.partition.name", "", "The name under which the offset is stored. Defaults to the hosts and the namespace.")
-            .Choice("mongo.errors.tolerance", ["none", "all"], "Overrides errors.tolerance for events that cannot be read or formatted.")
+            .Choice(
+                "mongo.errors.tolerance",
+                ["none", "all"],
+                "Overrides errors.tolerance for invalid events. all also accepts the loss of changes that have left the oplog."
+            )
             .Flag("mongo.errors.log.enable", false, "Whether each skipped event is logged.")
             .Text("mongo.errors.deadletterqueue.topic.name", "", "The topic for events that do not fit the output schema.");
 }

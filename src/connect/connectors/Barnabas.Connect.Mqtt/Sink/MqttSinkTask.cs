@@ -37,14 +37,7 @@ public sealed class MqttSinkTask : SinkTask
         _timeout = values.GetMilliseconds(MqttSinkConnector.TimeoutKey);
         _isClean = values.GetBoolean(MqttSinkConnector.CleanKey);
         _writer = new MessageWriter(values.GetString(MqttSinkConnector.TopicKey), values.GetBoolean(MqttSinkConnector.RetainedKey), _options);
-        try
-        {
-            await ConnectAsync(cancellationToken);
-        }
-        catch (MqttException error)
-        {
-            throw new ConnectException($"No MQTT server could be reached: {error.Message}", error);
-        }
+        await MqttConnection.ConnectAtStartAsync(() => ConnectAsync(cancellationToken), context.WaitsFor, context.Time, cancellationToken);
     }
 
     /// <inheritdoc/>

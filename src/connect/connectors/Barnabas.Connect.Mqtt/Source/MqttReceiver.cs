@@ -25,19 +25,11 @@ internal sealed class MqttReceiver(MqttOptions options, MqttSession session, boo
     public string? WaitsFor { get; private set; }
 
     /// <summary>Completes when the first connection is established.</summary>
-    /// <exception cref="ConnectException">The first connection fails.</exception>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    /// <exception cref="ConnectException">The server rejects the client.</exception>
+    public async Task StartAsync(Action<string?> waitsFor, CancellationToken cancellationToken)
     {
-        try
-        {
-            _connection = await ConnectAsync(cancellationToken);
-        }
-        catch (MqttException error)
-        {
-            throw new ConnectException($"No MQTT server could be reached: {error.Message}", error);
-        }
-
-        _running = KeepAsync(_connection);
+        await MqttConnection.ConnectAtStartAsync(async () => _connection = await ConnectAsync(cancellationToken), waitsFor, time, cancellationToken);
+        _running = KeepAsync(_connection!);
     }
 
     /// <summary>Disconnects. Messages not yet written to Kafka stay unacknowledged.</summary>

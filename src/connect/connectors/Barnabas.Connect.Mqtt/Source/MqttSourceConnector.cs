@@ -71,7 +71,10 @@ public sealed class MqttSourceConnector : SourceConnector
     public override Task StartAsync(ConnectorContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
         _configs = configs;
-        _filters = Definition.Parse(configs).GetList(FiltersKey);
+        var values = Definition.Parse(configs);
+        _filters = values.GetList(FiltersKey);
+        if (!values.IsGiven(CleanKey))
+            MqttLogMessages.CleanSession(context.Logger, context.Name);
         return Task.CompletedTask;
     }
 

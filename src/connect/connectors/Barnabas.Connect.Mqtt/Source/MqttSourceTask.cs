@@ -63,7 +63,7 @@ public sealed class MqttSourceTask : SourceTask
         foreach (var session in sessions)
         {
             var receiver = new MqttReceiver(options with { ClientId = session.ClientId }, session, isClean, _buffer, _time, _logger);
-            await receiver.StartAsync(cancellationToken);
+            await receiver.StartAsync(context.WaitsFor, cancellationToken);
             _receivers.Add(receiver);
         }
     }

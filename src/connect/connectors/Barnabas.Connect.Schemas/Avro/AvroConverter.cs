@@ -36,6 +36,9 @@ internal sealed class AvroConverter() : RegistryConverter(SchemaRegistry.SchemaT
     protected override string DeriveSchema(Schema? schema, ColumnDetails details) =>
         schema is null ? SchemalessAvro.SchemaText : ConnectToAvroSchema.Translate(schema, CreateDialect(details));
 
+    protected override Schema? ConnectSchemaOf(ParsedSchema schema) =>
+        ((AvroSchema)schema).Root is var root && !SchemalessAvro.Matches(root) ? AvroToConnectSchema.Translate(root, null, Dialect, true) : null;
+
     protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)
     {
         var root = ((AvroSchema)target).Root;

@@ -6,6 +6,8 @@ namespace Barnabas.Connect.Schemas.Avro;
 /// <summary>Decodes Avro's binary encoding to the values of the schema that <see cref="AvroToConnectSchema"/> returned.</summary>
 internal ref struct AvroValueReader(ReadOnlySpan<byte> data, bool replacesNull)
 {
+    private const int ValuesPerEmptyRecord = 7;
+
     private AvroReader _reader = new(data);
 
     /// <exception cref="InvalidDataException">The data is malformed.</exception>
@@ -48,22 +50,17 @@ internal ref struct AvroValueReader(ReadOnlySpan<byte> data, bool replacesNull)
         if (branches[index].Kind == AvroKind.Null || branches is [{ Kind: AvroKind.Null }, _] or [_, { Kind: AvroKind.Null }])
             return Read(branches[index], schema, depth);
         var position = 0;
-        for (var i = 0; i < branches.Count; i++)
+        for (var i = 0; i < index; i++)
         {
-            // The struct has a slot for each branch, and each slot counts towards the limit.
-            _reader.CountValue(depth);
-            if (i < index && branches[i].Kind != AvroKind.Null)
+            if (branches[i].Kind != AvroKind.Null)
                 position++;
         }
-
-        var values = new object?[schema.Fields.Count];
-        values[position] = Read(branches[index], schema.Fields[position].Schema, depth);
-        return new Struct(schema, values);
+        return new Struct(schema, position, Read(branches[index], schema.Fields[position].Schema, depth));
     }
 
     private Struct ReadRecord(AvroType type, Schema schema, int depth)
     {
-        var values = new object?[type.Fields.Count];
+        var (values, remaining) = (new object?[type.Fields.Count], _reader.Remaining);
         for (var i = 0; i < values.Length; i++)
         {
             try
@@ -76,7 +73,9 @@ internal ref struct AvroValueReader(ReadOnlySpan<byte> data, bool replacesNull)
                 throw;
             }
         }
-
+        // A record can occupy no bytes, but takes the memory of several values.
+        for (var i = 0; i < ValuesPerEmptyRecord && _reader.Remaining == remaining; i++)
+            _reader.CountValue(depth);
         return new Struct(schema, values);
     }
 

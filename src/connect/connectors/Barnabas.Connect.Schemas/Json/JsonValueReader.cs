@@ -116,13 +116,15 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
 
     private Struct ReadStruct(JsonShape shape, JsonElement json)
     {
-        RequireDeclared(json, name => shape.Schema.Field(name) is not null);
+        var members = JsonMembers.ByField(shape.Schema, json, out var undeclared);
+        if (undeclared is not null && !options.IgnoresUndeclared)
+            throw LossChecks.Undeclared(undeclared);
         var values = new object?[shape.Parts.Count];
         foreach (var field in shape.Schema.Fields)
         {
             try
             {
-                values[field.Index] = Read(shape.Parts[field.Index], Member(json, field.Name));
+                values[field.Index] = Read(shape.Parts[field.Index], members[field.Index]);
             }
             catch (DataException error)
             {
@@ -164,9 +166,9 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
         var index = scores.IndexOf(score);
         if (score != NoMatch && json.ValueKind == JsonValueKind.Object && scores.LastIndexOf(score) != index)
             index = Enumerable.Range(0, scores.Count).FirstOrDefault(tied => scores[tied] == score && IsValid(shape.Parts[tied], json), index);
-        var values = new object?[shape.Parts.Count];
-        values[index] = score == NoMatch ? throw new DataException("The value matches no branch of its union.") : Read(shape.Parts[index], json);
-        return new Struct(shape.Schema, values);
+        return score == NoMatch
+            ? throw new DataException("The value matches no branch of its union.")
+            : new Struct(shape.Schema, index, Read(shape.Parts[index], json));
     }
 
     private bool IsValid(JsonShape shape, JsonElement json)
@@ -186,8 +188,9 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
             _ when shape.IsUntyped => [],
             _ when shape.IsUnion => [shape.Parts.Max(branch => Score(branch, json, allowsUndeclared))],
             _ when !HasKind(shape.Schema, json) => [NoMatch],
-            (SchemaType.Struct, _) when !allowsUndeclared && FindUndeclared(json, name => shape.Schema.Field(name) is not null) is not null => [NoMatch],
-            (SchemaType.Struct, _) => shape.Schema.Fields.Select(field => Score(shape.Parts[field.Index], Member(json, field.Name), allowsUndeclared)),
+            (SchemaType.Struct, _) => JsonMembers.ByField(shape.Schema, json, out var undeclared) is var members && (allowsUndeclared || undeclared is null)
+                ? shape.Parts.Zip(members, (part, member) => Score(part, member, allowsUndeclared))
+                : [NoMatch],
             (SchemaType.Array, _) => json.EnumerateArray().Select(item => Score(shape.Parts[0], item, allowsUndeclared)),
             (SchemaType.Map, JsonValueKind.Object) => json.EnumerateObject().Select(member => Score(shape.Parts[1], member.Value, allowsUndeclared)),
             _ => shape.Constants.Count == 0 || shape.Constants.Any(constant => JsonElement.DeepEquals(constant, json)) ? [] : [NoMatch],

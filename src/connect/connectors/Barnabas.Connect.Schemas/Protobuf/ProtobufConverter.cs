@@ -1,4 +1,6 @@
 using System.Buffers;
+using Barnabas.Configuration;
+using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
 using Barnabas.Schemas;
@@ -9,6 +11,8 @@ namespace Barnabas.Connect.Schemas.Protobuf;
 /// <summary>Converts to and from Protobuf, with the schemas in a schema registry.</summary>
 internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.SchemaType.Protobuf, Definition)
 {
+    private readonly HashSet<string> _warnings = [];
+
     public static ConfigDef Definition { get; } =
         ConverterKeys
             .Common()
@@ -24,6 +28,15 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
             .Flag("generate.index.for.unions", true, "Whether the field for a oneof has the oneof's index as a suffix.")
             .Flag("flatten.unions", false, "Whether the members of a oneof are read as fields of the enclosing struct.")
             .Flag("scrub.invalid.names", false, "Whether to replace the characters that Protobuf does not allow in names.")
+            .Flag("uint64.as.decimal", false, "Whether uint64 and fixed64 are read as decimals. As an int64, a value of 2^63 or more is negative.")
+            .Define(
+                new("time.unit", ConfigType.String)
+                {
+                    Default = "millis",
+                    Validator = ConfigValidators.OneOf("millis", "micros", "nanos"),
+                    Documentation = "The unit in which Timestamp and TimeOfDay are read. Finer digits are truncated.",
+                }
+            )
             .Unsupported("connect.meta.data", "true")
             .Unsupported("generalized.sum.type.support", "false")
             .Unsupported("generate.struct.for.nulls", "false")
@@ -31,6 +44,11 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
             .Unsupported("skip.known.types", "true");
 
     private ProtobufMapping Mapping => new(Settings);
+
+    public override string? SourceWarning =>
+        Settings.IsGiven("optional.for.nullables") || Settings.IsGiven("wrapper.for.nullables")
+            ? null
+            : "ProtobufConverter writes a null as zero, false or an empty string. Set optional.for.nullables=true to keep nulls, or false to accept that.";
 
     protected override string DeriveSchema(Schema? schema, ColumnDetails details) => new ConnectToProtobufSchema(Mapping, details).Translate(Require(schema));
 
@@ -54,7 +72,7 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
         var protobuf = (ProtobufSchema)schema;
         // Each record selects one of the schema's messages. A failed translation is cached too, so that it is charged to the shared budget only once.
         var readers = new Dictionary<ProtoMessage, Lazy<ValueReader>>();
-        var factory = new ProtobufValueReaders(protobuf, Mapping);
+        var factory = new ProtobufValueReaders(protobuf, Mapping, WarnOnce);
         Action<ProtoMessage, int>? onUndeclared = IgnoresUndeclared ? null : (type, number) => throw LossChecks.Undeclared($"{type.Name}.{number}");
         return payload =>
         {
@@ -64,6 +82,12 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
                 readers[type] = reader = new(() => factory.ForRecord(type, version));
             return new(reader.Value.Schema, reader.Value.Read(message, new RecordBudget()));
         };
+    }
+
+    private void WarnOnce(string warning)
+    {
+        if (_warnings.Add(warning))
+            Warn(warning);
     }
 
     private static ProtoMessage SelectMessage(Schema source, ProtobufSchema target)

@@ -12,7 +12,7 @@ internal static class ProtobufLogicalTypes
     private const string Date = "google.type.Date";
     private const string TimeOfDay = "google.type.TimeOfDay";
     private const int NanosPerMillisecond = 1_000_000;
-    private const int MaxDecimalBytes = 64 << 10;
+    private const int NanosPerSecond = 1_000_000_000;
 
     /// <summary>Returns the name of the message for a logical type, or null for other schemas.</summary>
     public static string? MessageOf(Schema schema) =>
@@ -26,13 +26,13 @@ internal static class ProtobufLogicalTypes
         };
 
     /// <summary>Returns null if the field does not have a logical type.</summary>
-    public static ValueReader? CreateReader(ProtoField field) =>
+    public static ValueReader? CreateReader(ProtoField field, string unit, Action<string> warn) =>
         field.Message?.WellKnownName switch
         {
             Decimal => CreateDecimalReader(field),
             Date => new(LogicalTypes.DateBuilder(), (value, _) => ReadDate((DynamicMessage)value)),
-            TimeOfDay => new(LogicalTypes.TimeBuilder(), (value, _) => ReadTime((DynamicMessage)value)),
-            WellKnownTypes.Timestamp => new(LogicalTypes.TimestampBuilder(), (value, _) => ReadTimestamp((DynamicMessage)value)),
+            TimeOfDay => CreateTimeReader(isTimestamp: false, unit, warn),
+            WellKnownTypes.Timestamp => CreateTimeReader(isTimestamp: true, unit, warn),
             _ => null,
         };
 
@@ -87,7 +87,7 @@ internal static class ProtobufLogicalTypes
     private static BigDecimal ReadDecimal(DynamicMessage message, int targetScale, RecordBudget budget)
     {
         var (bytes, scale) = ((byte[])message[1], (int)message[3]);
-        if (!IsValidScale(scale) || bytes.Length > MaxDecimalBytes)
+        if (!IsValidScale(scale) || bytes.Length > ConverterLimits.MaxDecimalBytes)
             throw new DataException($"The decimal with {bytes.Length} bytes and the scale {scale} is out of range.");
         // Rescaling and formatting create digits that the record does not contain.
         budget.AddValues(bytes.Length + Math.Abs(scale - targetScale));
@@ -102,15 +102,39 @@ internal static class ProtobufLogicalTypes
             ? new(year, month, day, 0, 0, 0, DateTimeKind.Utc)
             : throw new DataException($"{date[1]}-{date[2]}-{date[3]} is not a complete, valid date.");
 
-    private static DateTime ReadTime(DynamicMessage time) =>
+    private static ValueReader CreateTimeReader(bool isTimestamp, string unit, Action<string> warn)
+    {
+        var (nanosPerUnit, builder) = (unit, isTimestamp) switch
+        {
+            ("millis", _) => (NanosPerMillisecond, isTimestamp ? LogicalTypes.TimestampBuilder() : LogicalTypes.TimeBuilder()),
+            ("nanos", false) => (1, SchemaBuilder.OfType(SchemaType.Int64).Named("io.debezium.time.NanoTime")),
+            _ => (
+                unit == "nanos" ? 1 : 1000,
+                SchemaBuilder.OfType(SchemaType.Int64).Parameter(TimeUnits.Parameter, $"{(isTimestamp ? "timestamp" : "time")}-{unit}")
+            ),
+        };
+        return new(builder, Read);
+
+        object Read(object value, RecordBudget budget)
+        {
+            var (seconds, nanos) = isTimestamp ? ReadTimestamp((DynamicMessage)value) : ReadTime((DynamicMessage)value);
+            if (nanos % nanosPerUnit != 0)
+                warn("ProtobufConverter truncates times that are finer than its time.unit. Set time.unit to micros or nanos to keep more digits.");
+            var count = ((Int128)seconds * (NanosPerSecond / nanosPerUnit)) + (nanos / nanosPerUnit);
+            if (nanosPerUnit == NanosPerMillisecond)
+                return isTimestamp ? DateTime.UnixEpoch.AddTicks((long)count * TimeSpan.TicksPerMillisecond) : LogicalTypes.FromMillisecondsOfDay((int)count);
+            return count >= long.MinValue && count <= long.MaxValue
+                ? (long)count
+                : throw new DataException("The timestamp is outside the range of time.unit=nanos.");
+        }
+    }
+
+    private static (long Seconds, int Nanos) ReadTime(DynamicMessage time) =>
         (time[1], time[2], time[3], time[4])
-            is (int hours and >= 0 and <= 24, int minutes and >= 0 and < 60, int seconds and >= 0 and <= 60, int nanos and >= 0 and < 1_000_000_000)
-            ? LogicalTypes.FromMillisecondsOfDay((int)new TimeSpan(0, hours, minutes, seconds, nanos / NanosPerMillisecond).TotalMilliseconds)
+            is (int hours and >= 0 and <= 24, int minutes and >= 0 and < 60, int seconds and >= 0 and <= 60, int nanos and >= 0 and < NanosPerSecond)
+            ? ((long)new TimeSpan(hours, minutes, seconds).TotalSeconds, nanos)
             : throw new DataException($"{time[1]}:{time[2]}:{time[3]} and {time[4]} ns is not a valid time of day.");
 
-    private static DateTime ReadTimestamp(DynamicMessage timestamp)
-    {
-        var time = WellKnownTypes.ToDateTime(timestamp);
-        return time.AddTicks(-(time.Ticks % TimeSpan.TicksPerMillisecond));
-    }
+    private static (long Seconds, int Nanos) ReadTimestamp(DynamicMessage timestamp) =>
+        (new DateTimeOffset(WellKnownTypes.ToDateTime(timestamp)).ToUnixTimeSeconds(), (int)timestamp[2]);
 }

@@ -26,6 +26,10 @@ internal sealed class ProtobufMapping(ConfigValues settings)
 
     public bool FlattensUnions => settings.GetBoolean("flatten.unions");
 
+    public bool UsesUnsignedDecimals => settings.GetBoolean("uint64.as.decimal");
+
+    public string TimeUnit => settings.GetString("time.unit");
+
     public string ToConnectName(ProtoElement type) => settings.GetBoolean("enhanced.protobuf.schema.support") ? type.FullName : type.Name;
 
     public string ToProtobufName(string name) => settings.GetBoolean("scrub.invalid.names") ? SchemaNames.Scrub(name) : name;

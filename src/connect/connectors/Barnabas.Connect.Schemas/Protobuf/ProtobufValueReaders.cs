@@ -14,8 +14,10 @@ internal sealed record ValueReader(SchemaBuilder Builder, Func<object, RecordBud
 }
 
 /// <summary>Translates the messages of one Protobuf schema to Connect schemas and readers. Not thread-safe.</summary>
-internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMapping mapping)
+internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMapping mapping, Action<string> warn)
 {
+    private const int UnsignedDigits = 20;
+
     private readonly MappingBudget _budget = new();
     private readonly HashSet<ProtoMessage> _enclosing = [];
 
@@ -127,7 +129,7 @@ internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMappin
         // A Connect schema cannot be recursive.
         if (_enclosing.Contains(type) || type.WellKnownName is WellKnownTypes.Struct or WellKnownTypes.Value or WellKnownTypes.ListValue)
             return new(SchemaBuilder.OfType(SchemaType.String), ReadAsJson);
-        return ProtobufLogicalTypes.CreateReader(field) ?? ForMessage(type);
+        return ProtobufLogicalTypes.CreateReader(field, mapping.TimeUnit, warn) ?? ForMessage(type);
     }
 
     private string ReadAsJson(object message, RecordBudget budget)
@@ -151,27 +153,39 @@ internal sealed class ProtobufValueReaders(ProtobufSchema source, ProtobufMappin
             : new(builder.SetName(name), (number, _) => type.FindName((int)number) ?? $"{number}");
     }
 
-    private static ValueReader ForWrapper(ProtoMessage wrapper, string? connectType)
+    private ValueReader ForWrapper(ProtoMessage wrapper, string? connectType)
     {
         var scalar = ForScalar(wrapper[1].Kind, connectType);
         return new(scalar.Builder, (message, budget) => scalar.Read(((DynamicMessage)message)[1], budget));
     }
 
-    private static ValueReader ForScalar(FieldKind kind, string? connectType)
+    private ValueReader ForScalar(FieldKind kind, string? connectType)
     {
         if (kind == FieldKind.Int32 && connectType is "int8" or "int16")
         {
             var narrow = connectType == "int8" ? Schema.Int8 : Schema.Int16;
             return new(SchemaBuilder.Like(narrow), (value, _) => SchemaMapping.FromInteger(narrow, (int)value));
         }
+        if (kind is FieldKind.Uint64 or FieldKind.Fixed64 && mapping.UsesUnsignedDecimals)
+            return new(LogicalTypes.DecimalBuilder(0).Parameter(ColumnDetails.PrecisionParameter, $"{UnsignedDigits}"), (value, _) =>
+                new BigDecimal((ulong)value, 0)
+            );
+
         var builder = SchemaBuilder.OfType(ProtobufMapping.ToConnectType(kind));
         if (ProtobufMapping.ScalarOf(builder.Build()) != kind)
             builder.Parameter(ProtobufMapping.TypeParameter, ProtoScalars.NameOf(kind));
         return kind switch
         {
             FieldKind.Uint32 or FieldKind.Fixed32 => new(builder, (value, _) => (long)(uint)value),
-            FieldKind.Uint64 or FieldKind.Fixed64 => new(builder, (value, _) => (long)(ulong)value),
+            FieldKind.Uint64 or FieldKind.Fixed64 => new(builder, (value, _) => ToSigned((ulong)value)),
             _ => new(builder, (value, _) => value),
         };
+    }
+
+    private long ToSigned(ulong value)
+    {
+        if (value > long.MaxValue)
+            warn("ProtobufConverter reads a uint64 of 2^63 or more as a negative number. Set uint64.as.decimal=true to keep its value.");
+        return (long)value;
     }
 }

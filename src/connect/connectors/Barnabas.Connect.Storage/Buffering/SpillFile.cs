@@ -1,3 +1,5 @@
+using Barnabas.ObjectStores;
+
 namespace Barnabas.Connect.Storage.Buffering;
 
 /// <summary>A local scratch file for rows that exceed the memory budget. It is created on first use. Not thread-safe.</summary>
@@ -9,7 +11,7 @@ internal sealed class SpillFile(string directory) : IDisposable
     /// <summary>Creates a private temporary file that disappears even if the process is killed. It is unbuffered, so closing it cannot fail.</summary>
     public static FileStream CreateTemporary(string directory)
     {
-        var path = Path.Join(directory, $"barnabas-spill-{Stores.StorePaths.UniqueName()}");
+        var path = Path.Join(directory, $"barnabas-spill-{StorePaths.UniqueName()}");
         var options = new FileStreamOptions
         {
             Mode = FileMode.CreateNew,

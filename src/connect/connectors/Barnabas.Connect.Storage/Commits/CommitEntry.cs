@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Barnabas.Connect.Storage.Partitioning;
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Commits;
 
@@ -19,8 +19,19 @@ internal sealed record StagedFile(string Name, string Stem, int Generation, long
     [JsonIgnore]
     public string Target => Copy == 0 ? Stem + Extension : $"{Stem}_{Copy}{Extension}";
 
+    /// <summary>In an object store, the upload to <see cref="Target"/> that replaces the file in the staging directory; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public StagedUpload? Upload { get; init; }
+
     public StagedFile WithNextName() => this with { Copy = Copy + 1 };
 }
+
+/// <summary>An upload that is not yet visible.</summary>
+/// <param name="Pending">The upload; null if the target already had the content.</param>
+/// <param name="Size">The size of the content.</param>
+/// <param name="Digest">The SHA-256 hash of the content.</param>
+/// <param name="ReplacedVersion">The version of an object at the target whose content is a prefix of this one; null if there is none.</param>
+internal sealed record StagedUpload(PendingUpload? Pending, long Size, string Digest, string? ReplacedVersion);
 
 /// <summary>An entry of a <see cref="CommitLog"/>, stored as JSON.</summary>
 /// <param name="Id">Makes the entry unique, so that its writer recognizes it after a lost response.</param>
@@ -44,15 +55,15 @@ internal sealed record CommitEntry(string Id, Progress Progress, IReadOnlyList<S
         }
     }
 
-    /// <summary>Returns a follow-up entry for the files whose target paths are already taken. It gives each of those files its next name.</summary>
-    public CommitEntry WithNextNames(IReadOnlyList<StagedFile> taken) =>
+    /// <summary>Returns a follow-up entry that gives other names to the files whose target paths are already taken.</summary>
+    public CommitEntry WithNewNames(IReadOnlyList<StagedFile> taken, IReadOnlyList<StagedFile> renamed) =>
         new(
             StorePaths.UniqueName(),
             Progress with
             {
-                LastFile = taken.FirstOrDefault(file => file.Target == Progress.LastFile)?.WithNextName().Target ?? Progress.LastFile,
+                LastFile = taken.Zip(renamed).FirstOrDefault(pair => pair.First.Target == Progress.LastFile).Second?.Target ?? Progress.LastFile,
             },
-            [.. taken.Select(file => file.WithNextName())]
+            renamed
         );
 
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, CommitJson.Default.CommitEntry);

@@ -1,15 +1,16 @@
 using System.Collections.Concurrent;
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Storage.Commits;
 
 /// <summary>
-/// Publishes the files of one Kafka partition exactly once. A commit first stages the files under unique names. It then writes a log entry with the file names
-/// and the next offset, using compare-and-swap. Finally, it moves the files into place. Writing the entry is the commit point. A new owner of the partition
-/// repeats the moves of the last entry, and fences the previous owner by writing an entry of its own. A file is moved only to a path that an entry names; if
-/// that path is taken, another entry names the next path. Replayed records need not produce the same files. Not thread-safe, except for concurrent staging.
+/// Publishes the files of one Kafka partition exactly once. A commit first stages the files, under unique names or as <see cref="ObjectUploads"/>. It then
+/// writes a log entry with the file names and the next offset, using compare-and-swap. Finally, it publishes the files. Writing the entry is the commit point.
+/// A new owner of the partition completes the last entry, and fences the previous owner by writing an entry of its own. A file is published only at a path
+/// that an entry names; if that path is taken, another entry names another path. Replayed records need not produce the same files. Not thread-safe, except
+/// for concurrent staging.
 /// </summary>
 internal sealed class CommitLog(IFileStore store, FileLayout layout, string directory, ILogger logger)
 {
@@ -52,9 +53,10 @@ internal sealed class CommitLog(IFileStore store, FileLayout layout, string dire
             var (version, content) = await _entries.ReadAsync(cancellationToken);
             if (content is null || CommitEntry.Parse(content, layout) is not { } last)
                 return null;
+            await PublishUploadsAsync(last, cancellationToken);
             var staged = await ListStagedAsync(cancellationToken);
             var unpublished = last with { Files = [.. last.Files.Where(file => staged.Contains(file.Name))] };
-            if (await TryPublishAsync(version, unpublished, cancellationToken))
+            if (await TryPublishAsync(version, unpublished, restage: null, cancellationToken))
                 return Progress;
         }
     }
@@ -69,6 +71,14 @@ internal sealed class CommitLog(IFileStore store, FileLayout layout, string dire
     /// <summary>Uploads a file for the next commit. The files of failed uploads are deleted first, so that retries cannot fill the store.</summary>
     public async Task<StagedFile> StageAsync(Stream content, string stem, string extension, long firstOffset, CancellationToken cancellationToken)
     {
+        if (store is IObjectStore objects)
+        {
+            var first = new StagedFile(StorePaths.UniqueName(), stem, Progress.Generation, firstOffset, extension);
+            var file = await ObjectUploads.StageAsync(objects, first, content, cancellationToken);
+            if (file.Copy > 0)
+                StorageLogMessages.NameTaken(logger, first.Target, file.Target);
+            return file;
+        }
         foreach (var failed in _failedUploads.Keys)
         {
             await store.DeleteAsync(failed, cancellationToken);
@@ -93,9 +103,15 @@ internal sealed class CommitLog(IFileStore store, FileLayout layout, string dire
     }
 
     /// <summary>Commits and publishes an entry. After a failure, call it again with the same entry, or claim the partition again.</summary>
-    /// <returns>False if the log has a later entry, usually another task's. Only a new claim shows whether the entry was committed.</returns>
-    public async Task<bool> TryCommitAsync(CommitEntry entry, CancellationToken cancellationToken) =>
-        await _entries.TryWriteAsync(_version + 1, entry.ToBytes(), cancellationToken) && await TryPublishAsync(_version + 1, entry, cancellationToken);
+    /// <param name="entry">The entry.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <param name="restage">Stages a file again, because an upload cannot be renamed. Returns null if it cannot.</param>
+    /// <returns>
+    /// False if the log has a later entry, usually another task's, or if a file is lost. Only a new claim shows which records were committed.
+    /// </returns>
+    public async Task<bool> TryCommitAsync(CommitEntry entry, CancellationToken cancellationToken, Func<StagedFile, Task<StagedFile?>>? restage = null) =>
+        await _entries.TryWriteAsync(_version + 1, entry.ToBytes(), cancellationToken)
+        && await TryPublishAsync(_version + 1, entry, restage, cancellationToken);
 
     private async Task ClaimAsync(Func<Progress?, Task<Progress>> resume, bool discardsReplayedFiles, CancellationToken cancellationToken)
     {
@@ -106,7 +122,10 @@ internal sealed class CommitLog(IFileStore store, FileLayout layout, string dire
             if (content is not null && last is null)
                 StorageLogMessages.CommitLogDamaged(logger, _entries.Directory);
             var staged = await ListStagedAsync(cancellationToken);
-            var progress = await resume(last?.Progress);
+            // The group's offset is behind an interrupted commit, so the records of a lost upload are consumed again.
+            var lost = last is null ? [] : await PublishUploadsAsync(last, cancellationToken, discardsReplayedFiles ? await resume(last.Progress) : null);
+            var stored = lost.Count == 0 ? last?.Progress : last!.Progress.RewoundTo(lost.Min(file => file.FirstOffset));
+            var progress = await resume(stored);
             var unpublished = last?.Files.Where(file => staged.Contains(file.Name) && !(discardsReplayedFiles && progress.Replays(file))).ToList() ?? [];
             if (!await TryCommitAsync(new CommitEntry(StorePaths.UniqueName(), progress, unpublished), cancellationToken))
                 continue;
@@ -118,31 +137,62 @@ internal sealed class CommitLog(IFileStore store, FileLayout layout, string dire
         }
     }
 
+    /// <summary>Completes the uploads of an entry, except those whose records are replayed after a rewind. Returns the ones that are lost.</summary>
+    private async Task<List<StagedFile>> PublishUploadsAsync(CommitEntry entry, CancellationToken cancellationToken, Progress? rewound = null)
+    {
+        if (store is not IObjectStore objects)
+            return [];
+        var uploads = entry.Files.Where(file => file.Upload is not null).ToLookup(file => rewound?.Replays(file) == true);
+        foreach (var replayed in uploads[true])
+            await ObjectUploads.AbortAsync(objects, replayed, cancellationToken);
+        return await PublishFilesAsync(uploads[false], cancellationToken);
+    }
+
+    /// <summary>Returns the files that could not be published at their targets.</summary>
+    private async Task<List<StagedFile>> PublishFilesAsync(IEnumerable<StagedFile> all, CancellationToken cancellationToken)
+    {
+        List<StagedFile> taken = [];
+        foreach (var files in all.Chunk(Concurrency))
+        {
+            var isPublished = await Task.WhenAll(
+                files.Select(file =>
+                    file.Upload is not null && store is IObjectStore objects
+                        ? ObjectUploads.TryPublishAsync(objects, file, cancellationToken)
+                        : FileTargets.TryPublishAsync(store, layout, $"{_staging}/{file.Name}", file.Target, cancellationToken)
+                )
+            );
+            taken.AddRange(files.Where((_, index) => !isPublished[index]));
+        }
+        return taken;
+    }
+
     private async Task<HashSet<string>> ListStagedAsync(CancellationToken cancellationToken) =>
         [.. (await store.ListAsync(_staging, cancellationToken)).Select(entry => entry.Name)];
 
-    private async Task<bool> TryPublishAsync(long version, CommitEntry entry, CancellationToken cancellationToken)
+    private async Task<bool> TryPublishAsync(long version, CommitEntry entry, Func<StagedFile, Task<StagedFile?>>? restage, CancellationToken cancellationToken)
     {
-        while (true)
+        while (await PublishFilesAsync(entry.Files, cancellationToken) is { Count: > 0 } taken)
         {
-            List<StagedFile> taken = [];
-            foreach (var files in entry.Files.Chunk(Concurrency))
+            List<StagedFile> renamed = [];
+            foreach (var file in taken)
             {
-                var isPublished = await Task.WhenAll(
-                    files.Select(file => FileTargets.TryPublishAsync(store, layout, $"{_staging}/{file.Name}", file.Target, cancellationToken))
-                );
-                taken.AddRange(files.Where((_, index) => !isPublished[index]));
+                if (
+                    (
+                        file.Upload is null ? file.WithNextName()
+                        : restage is null ? null
+                        : await restage(file)
+                    )
+                    is not { } next
+                )
+                    return false;
+                renamed.Add(next);
             }
-
-            if (taken.Count == 0)
-                break;
-            entry = entry.WithNextNames(taken);
+            entry = entry.WithNewNames(taken, renamed);
             if (!await _entries.TryWriteAsync(++version, entry.ToBytes(), cancellationToken))
                 return false;
-            foreach (var (file, renamed) in taken.Zip(entry.Files))
-                StorageLogMessages.NameTaken(logger, file.Target, renamed.Target);
+            foreach (var (file, next) in taken.Zip(renamed).Where(pair => pair.First.Upload is null))
+                StorageLogMessages.NameTaken(logger, file.Target, next.Target);
         }
-
         (_version, Progress) = (version, entry.Progress);
         return true;
     }

@@ -1,5 +1,6 @@
+using System.Text;
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Commits;
 
@@ -24,9 +25,18 @@ internal static class FileTargets
 
         // An equal file is usually the result of an interrupted move.
         if (existing == size)
+        {
             await store.DeleteAsync(source, cancellationToken);
-        else
-            await store.MoveAsync(source, target, cancellationToken);
+            return true;
+        }
+        // A replacement is unconditional, so only the writer that creates this lock may replace this version of the file.
+        var (replacement, owner) = (layout.ReservationFile($"{target}/{existing}"), Encoding.UTF8.GetBytes(source));
+        if (
+            !await store.TryCreateAsync(replacement, owner, cancellationToken)
+            && !(await store.ReadAsync(replacement, cancellationToken) ?? []).SequenceEqual(owner)
+        )
+            return false;
+        await store.MoveAsync(source, target, cancellationToken);
         return true;
     }
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Commits;
 

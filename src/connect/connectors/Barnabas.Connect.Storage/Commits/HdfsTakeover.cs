@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,5 @@
 using Barnabas.Connect.Storage.Settings;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging.Abstractions;
 

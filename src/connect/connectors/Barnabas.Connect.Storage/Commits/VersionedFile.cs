@@ -1,15 +1,18 @@
 using System.Globalization;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Commits;
 
 /// <summary>
 /// A small value with compare-and-swap, stored as numbered files in one directory. The highest number is current and is never deleted. Older files are
-/// deleted, so a stale writer can create an old number again; reads and writes therefore confirm that their number is still the highest.
+/// deleted if the store permits it, so a stale writer can create an old number again; reads and writes therefore confirm that their number is the highest.
 /// </summary>
 internal sealed class VersionedFile(IFileStore store, string directory)
 {
     private const int Digits = 19;
+    private const int PageSize = 1000;
+
+    private long _deletedUpTo;
 
     public string Directory => directory;
 
@@ -22,11 +25,11 @@ internal sealed class VersionedFile(IFileStore store, string directory)
     /// <summary>Reads the current value; version 0 and null if there is none.</summary>
     public async Task<(long Version, byte[]? Content)> ReadAsync(CancellationToken cancellationToken)
     {
-        var version = Highest(await store.ListAsync(directory, cancellationToken));
+        var version = await FindHighestAsync(0, cancellationToken);
         while (version > 0)
         {
             var content = await store.ReadAsync(PathOf(version), cancellationToken);
-            var highest = Highest(await store.ListAsync(directory, cancellationToken));
+            var highest = await FindHighestAsync(version - 1, cancellationToken);
             if (highest == version)
                 return (version, content ?? throw new IOException($"{PathOf(version)} appears in the directory listing but cannot be read"));
             version = highest;
@@ -46,6 +49,17 @@ internal sealed class VersionedFile(IFileStore store, string directory)
                 return false;
         }
 
+        if (store is IObjectStore objects)
+        {
+            if (await FindHighestAsync(version - 1, cancellationToken) != version)
+                return false;
+            // Two versions, in case the previous writer stopped before this step.
+            await Task.WhenAll(
+                ((long[])[version - 1, version - 2]).Where(older => older > _deletedUpTo).Select(older => objects.DeleteAsync(PathOf(older), cancellationToken))
+            );
+            _deletedUpTo = version - 1;
+            return true;
+        }
         var entries = await store.ListAsync(directory, cancellationToken);
         if (Highest(entries) != version)
             return false;
@@ -57,6 +71,28 @@ internal sealed class VersionedFile(IFileStore store, string directory)
     // Longer names are the temporary files of TryCreateAsync.
     private static long Highest(IReadOnlyList<StoreEntry> entries) =>
         entries.Where(entry => entry.Name.Length == Digits).Max(entry => VersionOf(entry.Name)) ?? 0;
+
+    // Without the permission to delete, an object store keeps every version, so it is searched instead of listed. Returns 0 if none is above the bound.
+    private async Task<long> FindHighestAsync(long above, CancellationToken cancellationToken)
+    {
+        if (store is not IObjectStore objects)
+            return Highest(await store.ListAsync(directory, cancellationToken));
+        for (var highest = 0L; ; above = highest)
+        {
+            var page = await objects.ListAfterAsync(directory, NameOf(above), PageSize, cancellationToken);
+            highest = Math.Max(highest, page.Where(name => name.Length == Digits).Max(VersionOf) ?? 0);
+            if (page.Count < PageSize || highest <= above)
+                return highest;
+            var isGrowing = true;
+            for (long step = PageSize; step >= PageSize; step = isGrowing ? step * 2 : step / 2)
+            {
+                if (await objects.ListAfterAsync(directory, NameOf(highest + step), 1, cancellationToken) is [var name] && VersionOf(name) is { } found)
+                    highest = found;
+                else
+                    isGrowing = false;
+            }
+        }
+    }
 
     private string PathOf(long version) => $"{directory}/{NameOf(version)}";
 }

@@ -15,7 +15,7 @@ internal sealed class AvroFormat(SchemaOptions schemas, string codec) : TypedFor
 
     public override string Extension => ".avro";
 
-    public override Task WriteAsync(OutputFile file, Stream output, CancellationToken cancellationToken)
+    public override void Write(OutputFile file, Stream output, CancellationToken cancellationToken)
     {
         var schema = file.Schema!.Current;
         var isInferred = file.Schema is InferredSchema;
@@ -28,8 +28,6 @@ internal sealed class AvroFormat(SchemaOptions schemas, string codec) : TypedFor
             for (var position = 0; position < chunk.Length; position += rows.LastRowLength)
                 writer.Append(chunk[position..]);
         }
-
-        return Task.CompletedTask;
     }
 
     // The file writer needs only the text. The library's parser would reformat defaults that resemble dates, and rejects deeply nested schemas.

@@ -23,5 +23,5 @@ internal abstract class FileFormat
     public abstract ValueTask<RowSchema?> EncodeAsync(SinkRecord record, DatasetUseCheck? isInUse, CancellationToken cancellationToken);
 
     /// <summary>Writes a complete file and leaves the stream open.</summary>
-    public abstract Task WriteAsync(OutputFile file, Stream output, CancellationToken cancellationToken);
+    public abstract void Write(OutputFile file, Stream output, CancellationToken cancellationToken);
 }

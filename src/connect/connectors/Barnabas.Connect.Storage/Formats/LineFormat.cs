@@ -46,7 +46,7 @@ internal sealed class LineFormat(string extension, string separator, int? gzipLe
         return default;
     }
 
-    public override Task WriteAsync(OutputFile file, Stream output, CancellationToken cancellationToken)
+    public override void Write(OutputFile file, Stream output, CancellationToken cancellationToken)
     {
         using var gzip = gzipLevel is { } level ? new GZipStream(output, new ZLibCompressionOptions { CompressionLevel = level }, leaveOpen: true) : null;
         foreach (var chunk in file.Rows.ReadChunks())
@@ -54,8 +54,6 @@ internal sealed class LineFormat(string extension, string separator, int? gzipLe
             cancellationToken.ThrowIfCancellationRequested();
             (gzip ?? output).Write(chunk.Span);
         }
-
-        return Task.CompletedTask;
     }
 
     // TimestampConverter puts a timestamp into a schemaless value or one of its top-level fields, and JSON has no such type.

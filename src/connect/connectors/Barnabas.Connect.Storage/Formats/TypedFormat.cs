@@ -8,7 +8,13 @@ namespace Barnabas.Connect.Storage.Formats;
 /// <param name="Configured">The schema of schemaless values; null to infer it.</param>
 /// <param name="Compatibility">The value of <c>schema.compatibility</c>, in uppercase.</param>
 /// <param name="Inferred">Opens a topic's inferred schema.</param>
-internal sealed record SchemaOptions(Schema? Configured, string Compatibility, Func<string, InferredSchema> Inferred);
+/// <param name="Types">Resolves the type mapping of a topic's dataset; null if the format has only one.</param>
+internal sealed record SchemaOptions(
+    Schema? Configured,
+    string Compatibility,
+    Func<string, InferredSchema> Inferred,
+    Func<string, CancellationToken, Task<DatasetTypes>>? Types
+);
 
 /// <summary>A format whose files have a schema: the record's own, the configured one, or one that is inferred.</summary>
 internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : FileFormat
@@ -16,7 +22,10 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
     private const int MaxCachedEntries = 10_000;
 
     private readonly RowEncoder _encoder = new();
-    private readonly FixedSchema? _configured = options.Configured is null ? null : new FixedSchema(options.Configured);
+    private readonly Dictionary<string, DatasetTypes> _types = [];
+
+    // Partitions are encoded concurrently, and must not extend a schema at the same time.
+    private readonly SemaphoreSlim _storeAccess = new(1);
     private readonly Dictionary<string, InferredSchema> _inferred = [];
     private readonly Dictionary<(string Topic, string? Name), FixedSchema> _projections = [];
     private (string Topic, InferredSchema Schema) _lastInferred;
@@ -28,19 +37,17 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
     public override ValueTask<RowSchema?> EncodeAsync(SinkRecord record, DatasetUseCheck? isInUse, CancellationToken cancellationToken)
     {
         var value = record.Value!;
-        if (record.ValueSchema is { } declared)
+        if ((record.ValueSchema ?? options.Configured) is { } declared)
         {
-            var target = Project(record.Topic, Validated(declared));
-            _encoder.Encode(target.Current, value);
-            return new(target);
+            var types = DatasetTypes.Plain;
+            if (options.Types is not null && !_types.TryGetValue(record.Topic, out types))
+                return ResolveTypesAsync(record, isInUse, cancellationToken);
+            var target = record.ValueSchema is null ? Validated(declared, types) : Project(record.Topic, Validated(declared, types));
+            _encoder.Encode(target.Current, value, types);
+            return record.ValueSchema is null && _encoder.UnknownField is { } name
+                ? throw new DataException($"Field '{name}' is not in value.schema.")
+                : new(target);
         }
-
-        if (_configured is not null)
-        {
-            _encoder.Encode(_configured.Current, value);
-            return _encoder.UnknownField is { } name ? throw new DataException($"Field '{name}' is not in value.schema.") : new(_configured);
-        }
-
         var inferred = InferredFor(record.Topic);
         if (inferred.Known is null)
             return InferAsync(inferred, value, isInUse, cancellationToken);
@@ -60,10 +67,11 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
     {
         if (value is not IReadOnlyDictionary<object, object?>)
             throw new DataException("A value without a schema must be a JSON object.");
-        if (inferred.Known is null && isInUse is not null)
-            await inferred.DiscardIfDatasetDeletedAsync(isInUse, cancellationToken);
+        await _storeAccess.WaitAsync(cancellationToken);
         try
         {
+            if (inferred.Known is null && isInUse is not null)
+                await inferred.DiscardIfDatasetDeletedAsync(isInUse, cancellationToken);
             await inferred.ExtendAsync(value, schema => _encoder.Encode(schema, value), cancellationToken);
             _encoder.Encode(inferred.Current, value);
             return inferred;
@@ -72,6 +80,27 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
         {
             throw inferred.WithAdvice(error);
         }
+        finally
+        {
+            _storeAccess.Release();
+        }
+    }
+
+    private async ValueTask<RowSchema?> ResolveTypesAsync(SinkRecord record, DatasetUseCheck? isInUse, CancellationToken cancellationToken)
+    {
+        await _storeAccess.WaitAsync(cancellationToken);
+        try
+        {
+            if (_types.Count >= MaxCachedEntries)
+                _types.Clear();
+            if (!_types.ContainsKey(record.Topic))
+                _types[record.Topic] = await options.Types!(record.Topic, cancellationToken);
+        }
+        finally
+        {
+            _storeAccess.Release();
+        }
+        return await EncodeAsync(record, isInUse, cancellationToken);
     }
 
     private InferredSchema InferredFor(string topic)
@@ -89,12 +118,12 @@ internal abstract class TypedFormat(SchemaOptions options, bool isParquet) : Fil
         return schema;
     }
 
-    private FixedSchema Validated(Schema schema)
+    private FixedSchema Validated(Schema schema, DatasetTypes types)
     {
-        if (ReferenceEquals(schema, _lastDeclared?.Current))
+        if (ReferenceEquals(schema, _lastDeclared?.Current) && _lastDeclared.Types == types)
             return _lastDeclared;
         ColumnSchemas.Validate(schema, isParquet);
-        return _lastDeclared = new FixedSchema(schema);
+        return _lastDeclared = new FixedSchema(schema) { Types = types };
     }
 
     // BACKWARD and FULL write older versions with the newest schema that the task has seen, and FORWARD writes newer versions with the oldest.

@@ -8,6 +8,9 @@ namespace Barnabas.Connect.Storage.Partitioning;
 /// <summary>Chooses a record's directory below its topic's directory. Not thread-safe.</summary>
 internal abstract class Partitioner
 {
+    /// <summary>A directory as <see cref="DirectoryOf"/> returns it.</summary>
+    public abstract string SampleDirectory { get; }
+
     /// <param name="record">The record.</param>
     /// <param name="timestamp">The result of the timestamp extractor, in Unix epoch milliseconds.</param>
     /// <exception cref="DataException">The record has no valid directory.</exception>
@@ -21,6 +24,8 @@ internal abstract class Partitioner
 internal sealed class DefaultPartitioner : Partitioner
 {
     private (int Partition, string Directory) _last = (0, "partition=0");
+
+    public override string SampleDirectory => "partition=0";
 
     public override string DirectoryOf(SinkRecord record, long timestamp)
     {
@@ -37,6 +42,8 @@ internal sealed class FieldPartitioner(IReadOnlyList<string> names) : Partitione
     private const string NullValue = "__HIVE_DEFAULT_PARTITION__";
 
     private readonly (RecordField Field, string Prefix)[] _fields = [.. names.Select(name => (new RecordField(name), PathSegments.Escape(name) + "="))];
+
+    public override string SampleDirectory => string.Join('/', _fields.Select(level => level.Prefix + NullValue));
 
     public override string DirectoryOf(SinkRecord record, long timestamp)
     {
@@ -62,6 +69,8 @@ internal sealed class FieldPartitioner(IReadOnlyList<string> names) : Partitione
 internal sealed class TimePartitioner(JodaPattern pattern, long durationMs, TimeZoneInfo zone) : Partitioner
 {
     private (long Period, string? Directory) _last;
+
+    public override string SampleDirectory => pattern.Format(DateTime.UnixEpoch);
 
     public override string DirectoryOf(SinkRecord record, long timestamp)
     {

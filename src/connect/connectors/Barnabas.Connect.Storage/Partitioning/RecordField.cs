@@ -10,9 +10,15 @@ internal sealed class RecordField(string name)
 
     public string Name => name;
 
-    /// <summary>Returns null if the field is null or missing.</summary>
-    /// <exception cref="DataException">The value has no fields.</exception>
-    public object? Read(object? value) => Find(value).Value;
+    /// <summary>Returns null if the field is null, or is missing from a JSON object.</summary>
+    /// <exception cref="DataException">The value has no fields, or its schema lacks this one.</exception>
+    public object? Read(object? value)
+    {
+        var found = Find(value).Value;
+        return found is null && value is Struct { Schema: var schema } && schema.Field(name) is null && !IsDeclared(schema)
+            ? throw new DataException($"The record's schema has no field '{name}'. Check partition.field.name.")
+            : found;
+    }
 
     /// <summary>Returns Unix epoch milliseconds.</summary>
     /// <param name="value">The record's value.</param>
@@ -33,6 +39,9 @@ internal sealed class RecordField(string name)
         return direct.Value is null && _path.Length > 1 ? _path.Aggregate(root, Child) : direct;
     }
 
+    private bool IsDeclared(Schema schema) =>
+        _path.Aggregate((Schema?)schema, (parent, child) => parent?.Type == SchemaType.Map ? parent : parent?.Field(child)?.Schema) is not null;
+
     private long ToMilliseconds(object? value, int unitMs) =>
         value switch
         {
@@ -40,6 +49,7 @@ internal sealed class RecordField(string name)
             int number => (long)number * unitMs,
             double number when double.IsFinite(number) => (long)(number * unitMs),
             DateTime time => LogicalTypes.ToMilliseconds(time),
+            string text when long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) => ToMilliseconds(number, unitMs),
             string text
                 when text is [_, _, _, _, '-', ..]
                     && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) =>

@@ -29,7 +29,7 @@ internal enum ColumnKind
 
 internal static class ColumnSchemas
 {
-    /// <summary>The precision of every decimal column, which is Spark's maximum.</summary>
+    /// <summary>The maximum precision of a decimal column, which is Spark's, and the precision if the schema declares none.</summary>
     public const int DecimalPrecision = 38;
 
     /// <summary>The maximum nesting of structs, arrays and maps.</summary>
@@ -55,6 +55,20 @@ internal static class ColumnSchemas
             SchemaType.Array => ColumnKind.Array,
             SchemaType.Map => ColumnKind.Map,
             _ => ColumnKind.Struct,
+        };
+
+    public static int PrecisionIn(this Schema schema, DatasetTypes types) =>
+        types != DatasetTypes.Plain && LogicalTypes.PrecisionOf(schema) is { } declared ? Math.Min(declared, DecimalPrecision) : DecimalPrecision;
+
+    /// <summary>Returns the unit, as in <see cref="TimeUnits"/>, of a column that is stored as a date or time; otherwise null.</summary>
+    public static string? TimeUnitIn(this Schema schema, DatasetTypes types) =>
+        (schema.Type, TimeUnits.Of(schema)) switch
+        {
+            _ when schema.Kind() is ColumnKind.Date or ColumnKind.Time or ColumnKind.Timestamp => TimeUnits.OfName(schema.Name),
+            (SchemaType.Int32, "date") or (SchemaType.Int64, "timestamp-millis" or "timestamp-micros") when types != DatasetTypes.Plain => TimeUnits.Of(schema),
+            (SchemaType.Int32, "time-millis") or (SchemaType.Int64, "time-micros" or "time-nanos" or "timestamp-nanos") when types == DatasetTypes.All =>
+                TimeUnits.Of(schema),
+            _ => null,
         };
 
     public static int CountColumns(this Schema schema) =>

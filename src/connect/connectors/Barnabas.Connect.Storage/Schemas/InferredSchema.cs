@@ -3,6 +3,7 @@ using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Storage.Commits;
 using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Schemas;
 
@@ -70,7 +71,7 @@ internal sealed class InferredSchema(IFileStore store, string directory, string 
     public async Task DiscardIfDatasetDeletedAsync(DatasetUseCheck isInUse, CancellationToken cancellationToken)
     {
         var (version, text) = await ReadAsync(cancellationToken);
-        if (text is null || !IsPublished(text) || await HasFilesAsync(dataDirectory, cancellationToken))
+        if (text is null || !IsPublished(text) || await store.HasFilesAsync(dataDirectory, cancellationToken))
             return;
 
         // A schema that stays loses its mark. Otherwise a task that rewinds the last log with offsets would discard it while this task buffers rows.
@@ -98,29 +99,6 @@ internal sealed class InferredSchema(IFileStore store, string directory, string 
     }
 
     private Task<bool> TryWriteAsync(long version, string text, CancellationToken token) => _file.TryWriteAsync(version, Encoding.UTF8.GetBytes(text), token);
-
-    private async Task<bool> HasFilesAsync(string parent, CancellationToken cancellationToken)
-    {
-        IReadOnlyList<StoreEntry> entries;
-        try
-        {
-            entries = await store.ListAsync(parent, cancellationToken);
-        }
-        catch (IOException error) when (error.IsAccessDenied())
-        {
-            // Another user's directory may contain files.
-            return true;
-        }
-
-        foreach (var entry in entries)
-        {
-            // S3 consoles create an empty object with the name of a directory.
-            if (entry.IsDirectory ? await HasFilesAsync($"{parent}/{entry.Name}", cancellationToken) : entry.Name.Length > 0)
-                return true;
-        }
-
-        return false;
-    }
 
     // These failures are not DataExceptions, because the record is not at fault.
     private void Adopt(string json)

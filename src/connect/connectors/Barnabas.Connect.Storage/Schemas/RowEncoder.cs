@@ -1,7 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Numerics;
 using System.Text;
+using System.Text.RegularExpressions;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Json;
@@ -12,19 +14,23 @@ namespace Barnabas.Connect.Storage.Schemas;
 /// Checks a value against a schema and encodes it for buffering. Primitives use Avro's binary encoding. An optional value starts with 0 (null) or 1.
 /// Arrays, maps and structs start with their element or field count, so a row stays readable when its schema gains fields. Not thread-safe.
 /// </summary>
-internal sealed class RowEncoder
+internal sealed partial class RowEncoder
 {
     // Each element of an array of wide structs costs one value per column, even if it is null. Records with few elements are not measured.
     private const int MaxCells = 4_000_000;
     private const int UnmeasuredElements = 1000;
 
-    private static readonly BigInteger DecimalLimit = BigInteger.Pow(10, ColumnSchemas.DecimalPrecision);
+    private static readonly BigInteger[] DecimalLimits =
+    [
+        .. Enumerable.Range(0, ColumnSchemas.DecimalPrecision + 1).Select(digits => BigInteger.Pow(10, digits)),
+    ];
 
     private readonly ArrayBufferWriter<byte> _row = new();
     private readonly JsonValues _jsonValues = new(isDecimalNumeric: true, replacesNull: true);
     private readonly JsonText _json = new();
     private long _elements;
     private long _cells;
+    private DatasetTypes _types;
 
     public ReadOnlySpan<byte> Row => _row.WrittenSpan;
 
@@ -32,10 +38,10 @@ internal sealed class RowEncoder
     public string? UnknownField { get; private set; }
 
     /// <exception cref="DataException">The value does not fit the schema.</exception>
-    public void Encode(Schema schema, object value)
+    public void Encode(Schema schema, object value, DatasetTypes types = DatasetTypes.Plain)
     {
         _row.ResetWrittenCount();
-        (UnknownField, _elements, _cells) = (null, 0, 0);
+        (UnknownField, _elements, _cells, _types) = (null, 0, 0, types);
         WriteRequired(schema, value);
     }
 
@@ -72,10 +78,11 @@ internal sealed class RowEncoder
             double number => number,
             long number when number is >= -SchemaInference.MaxExactInteger and <= SchemaInference.MaxExactInteger => number,
             float number => number,
+            string text when ExactNumber().IsMatch(text) => double.Parse(text, CultureInfo.InvariantCulture),
             _ => ToInteger(schema, value, int.MinValue, int.MaxValue),
         };
 
-    private static BigInteger ToUnscaled(Schema schema, object value)
+    private BigInteger ToUnscaled(Schema schema, object value)
     {
         var number = value switch
         {
@@ -84,7 +91,8 @@ internal sealed class RowEncoder
             _ => new BigDecimal(ToInteger(schema, value, long.MinValue, long.MaxValue), 0),
         };
         var unscaled = number.WithScale(LogicalTypes.ScaleOf(schema)).Unscaled;
-        return BigInteger.Abs(unscaled) < DecimalLimit ? unscaled : throw new DataException($"A decimal exceeds {ColumnSchemas.DecimalPrecision} digits.");
+        var precision = schema.PrecisionIn(_types);
+        return BigInteger.Abs(unscaled) < DecimalLimits[precision] ? unscaled : throw new DataException($"A decimal exceeds {precision} digits.");
     }
 
     private static DateTime ToDateTime(Schema schema, object value) =>
@@ -198,7 +206,12 @@ internal sealed class RowEncoder
         for (var i = 0; i < fields.Count; i++)
         {
             var source = isSameSchema ? fields[i] : structure.Schema.Field(fields[i].Name);
-            WriteField(fields[i], source is null ? null : structure.Get(source));
+            var value = source is null ? null : structure.GetWithoutDefault(source);
+            // The converter has already applied replace.null.with.default.
+            if (value is null && source?.Schema.IsOptional == true && fields[i].Schema.IsOptional)
+                WriteLong(0);
+            else
+                WriteField(fields[i], value ?? source?.Schema.DefaultValue);
         }
     }
 
@@ -270,4 +283,8 @@ internal sealed class RowEncoder
         span[length++] = (byte)zigzag;
         _row.Advance(length);
     }
+
+    // A JSON number that is short enough for a double to keep its digits. Text such as 007 is an identifier.
+    [GeneratedRegex(@"^-?(?=.{1,15}\z)(0|[1-9][0-9]*)(\.[0-9]+)?\z")]
+    private static partial Regex ExactNumber();
 }

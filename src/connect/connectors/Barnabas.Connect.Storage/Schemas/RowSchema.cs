@@ -7,6 +7,8 @@ internal abstract class RowSchema
 {
     /// <summary>A schema that can read every row that was encoded for this instance.</summary>
     public abstract Schema Current { get; }
+
+    public DatasetTypes Types { get; init; }
 }
 
 /// <summary>The schema that a record carries, or that is configured.</summary>

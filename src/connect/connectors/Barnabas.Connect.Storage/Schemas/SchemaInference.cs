@@ -18,10 +18,8 @@ internal static class SchemaInference
     /// <exception cref="DataException">The value exceeds a limit, or has a field that readers could not distinguish from another.</exception>
     public static Schema? Extend(Schema? schema, object? value)
     {
-        var extended = Extend(schema, value, 0);
-        return ReferenceEquals(extended, schema) || extended!.CountColumns() <= MaxColumns
-            ? extended
-            : throw new DataException($"The inferred schema would have more than {MaxColumns} columns. Set value.schema, with a map for variable keys.");
+        var columns = schema?.CountColumns() ?? 0;
+        return Extend(schema, value, 0, ref columns);
     }
 
     /// <summary>Whether rows that were encoded with one schema can be read with another.</summary>
@@ -35,14 +33,17 @@ internal static class SchemaInference
             _ => true,
         };
 
-    private static Schema? Extend(Schema? schema, object? value, int depth) =>
+    private static Schema? Extend(Schema? schema, object? value, int depth, ref int columns) =>
         value switch
         {
             null => schema,
             _ when depth > ColumnSchemas.MaxDepth => throw ColumnSchemas.TooDeep(),
-            IReadOnlyDictionary<object, object?> map when schema is null or { Type: SchemaType.Struct } => ExtendStruct(schema, map, depth),
-            IReadOnlyList<object?> list when schema is null or { Type: SchemaType.Array } => ExtendArray(schema, list, depth),
+            IReadOnlyDictionary<object, object?> map when schema is null or { Type: SchemaType.Struct } => ExtendStruct(schema, map, depth, ref columns),
+            IReadOnlyList<object?> list when schema is null or { Type: SchemaType.Array } => ExtendArray(schema, list, depth, ref columns),
             _ when schema is not null => schema,
+            _ when ++columns > MaxColumns => throw new DataException(
+                $"The inferred schema would have more than {MaxColumns} columns. Set value.schema, with a map for variable keys."
+            ),
             bool => Schema.OptionalBoolean,
             long and (> MaxExactInteger or < -MaxExactInteger) or int or short or sbyte => Schema.OptionalInt64,
             long or double or float => Schema.OptionalFloat64,
@@ -51,13 +52,15 @@ internal static class SchemaInference
             _ => Schema.OptionalString,
         };
 
-    private static Schema? ExtendArray(Schema? schema, IReadOnlyList<object?> list, int depth)
+    private static Schema? ExtendArray(Schema? schema, IReadOnlyList<object?> list, int depth, ref int columns)
     {
-        var element = list.Aggregate(schema?.ValueSchema, (known, item) => Extend(known, item, depth + 1));
+        var element = schema?.ValueSchema;
+        foreach (var item in list)
+            element = Extend(element, item, depth + 1, ref columns);
         return ReferenceEquals(element, schema?.ValueSchema) ? schema : SchemaBuilder.Array(element).Optional().Build();
     }
 
-    private static Schema? ExtendStruct(Schema? schema, IReadOnlyDictionary<object, object?> map, int depth)
+    private static Schema? ExtendStruct(Schema? schema, IReadOnlyDictionary<object, object?> map, int depth, ref int columns)
     {
         OrderedDictionary<string, Schema>? fields = null;
         foreach (var (key, value) in map)
@@ -65,7 +68,7 @@ internal static class SchemaInference
             if (key is not string { Length: > 0 and <= 1024 } name)
                 throw new DataException("A field name must be a string of 1 to 1024 characters.");
             var known = schema?.Field(name)?.Schema;
-            var extended = Extend(known, value, depth + 1);
+            var extended = Extend(known, value, depth + 1, ref columns);
             if (ReferenceEquals(extended, known))
                 continue;
             fields ??= new((schema?.Fields ?? []).Select(field => KeyValuePair.Create(field.Name, field.Schema)), StringComparer.OrdinalIgnoreCase);

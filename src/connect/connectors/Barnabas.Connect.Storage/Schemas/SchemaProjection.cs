@@ -19,7 +19,8 @@ internal static class SchemaProjection
             return IsWidened(source.Kind(), target.Kind());
         return source.Kind() switch
         {
-            ColumnKind.Decimal => LogicalTypes.ScaleOf(source) == LogicalTypes.ScaleOf(target),
+            ColumnKind.Decimal => LogicalTypes.ScaleOf(source) == LogicalTypes.ScaleOf(target)
+                && (LogicalTypes.PrecisionOf(source) ?? int.MaxValue) <= (LogicalTypes.PrecisionOf(target) ?? int.MaxValue),
             ColumnKind.Map when !PreservesValues(source.KeySchema!, target.KeySchema!, dropsAddedFields: false) => false,
             ColumnKind.Array or ColumnKind.Map => PreservesValues(source.ValueSchema!, target.ValueSchema!, dropsAddedFields),
             ColumnKind.Struct => PreservesFields(source, target, dropsAddedFields),

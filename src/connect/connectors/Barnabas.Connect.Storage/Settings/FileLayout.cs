@@ -7,6 +7,7 @@ using Barnabas.Connect.Errors;
 using Barnabas.Connect.Storage.Buffering;
 using Barnabas.Connect.Storage.Partitioning;
 using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Storage.Settings;

@@ -3,10 +3,13 @@ using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Records;
+using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Storage.Formats;
+using Barnabas.Connect.Storage.Formats.Parquet;
+using Barnabas.Connect.Storage.Hive;
 using Barnabas.Connect.Storage.Partitioning;
 using Barnabas.Connect.Storage.Schemas;
-using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Settings;
 
@@ -23,7 +26,8 @@ internal sealed class StorageConfig
             throw new ConfigException(unsupported);
         Flavor = flavor;
         Layout = new FileLayout(Directory("topics.dir"), NamePart("file.delim"), _values.GetInt("filename.offset.zero.pad.width"), flavor == SinkFlavor.Hdfs);
-        OpenStore = StoreSettings.Parse(flavor, _values, Layout);
+        var address = StoreSettings.Parse(flavor, _values, Layout);
+        OpenStore = address.Open;
         OriginalLogsDirectory = flavor == SinkFlavor.Hdfs ? Directory("logs.dir") : null;
         var zone = Text("timezone") is { Length: > 0 } zoneId and not "UTC" ? JavaTimeZones.Parse("timezone", zoneId) : TimeZoneInfo.Utc;
         Rotation = new(_values.GetInt("flush.size"), _values.GetLong("rotate.interval.ms"), _values.GetLong("rotate.schedule.interval.ms"), zone);
@@ -40,6 +44,7 @@ internal sealed class StorageConfig
         };
         Dataset = DatasetIds.Of([ClassName("format.class"), ClassName("partitioner.class"), directories], configs);
         CreateFormat = ParseFormat();
+        OpenHive = _values.GetBoolean("hive.integration") ? HiveSettings.Parse(_values, ClassName("format.class"), Partitioner, Layout, address) : null;
         IgnoresTombstones = Word("behavior.on.null.values") == "ignore";
         MemoryBytes = _values.GetLong("buffer.memory.bytes");
     }
@@ -49,6 +54,9 @@ internal sealed class StorageConfig
     public Func<TimeProvider, IFileStore> OpenStore { get; }
 
     public Func<IFileStore, FileFormat> CreateFormat { get; }
+
+    /// <summary>Starts the maintenance of the Hive tables; null without <c>hive.integration</c>.</summary>
+    public Func<IFileStore, SinkTaskContext, HiveSync>? OpenHive { get; }
 
     public FileLayout Layout { get; }
 
@@ -164,11 +172,25 @@ internal sealed class StorageConfig
         };
 
         SchemaOptions Schemas(IFileStore store) =>
-            new(schema, Text("schema.compatibility").ToUpperInvariant(), topic => new InferredSchema(
-                store,
-                Layout.SchemaDirectory(topic, Dataset.Location),
-                Layout.TopicDirectory(topic)
-            ));
+            new(
+                schema,
+                Text("schema.compatibility").ToUpperInvariant(),
+                topic => new InferredSchema(store, Layout.SchemaDirectory(topic, Dataset.Location), Layout.TopicDirectory(topic)),
+                name == "ParquetFormat" ? (topic, token) => ResolveTypesAsync(store, topic, token) : null
+            );
+    }
+
+    private Task<DatasetTypes> ResolveTypesAsync(IFileStore store, string topic, CancellationToken cancellationToken)
+    {
+        var hasAllTypes = _values.IsGiven("parquet.all.time.types") ? _values.GetBoolean("parquet.all.time.types") : OpenHive is null;
+        var directory = Layout.SchemaDirectory(topic, $"{Dataset.Location}-types");
+        return DatasetTypesFile.ResolveAsync(
+            store,
+            directory,
+            Layout.TopicDirectory(topic),
+            hasAllTypes ? DatasetTypes.All : DatasetTypes.Portable,
+            cancellationToken
+        );
     }
 
     // Read from the originals, because parsing trims white space.

@@ -33,13 +33,18 @@ internal static class StorageKeys
         .Add("s3.sse.kms.key.id", Text, "", "The KMS key for aws:kms.")
         .Add("s3.acl.canned", Text, null, "The canned ACL of the objects, such as bucket-owner-full-control.")
         .Add("aws.access.key.id", Text, "", "The access key. If unset, the AWS SDK's default credential chain is used.")
-        .Add("aws.secret.access.key", Password, "", "The secret key.");
+        .Add("aws.secret.access.key", Password, "", "The secret key.")
+        .Add("s3.credentials.provider.class", Text, null, "Confluent's AwsAssumeRoleCredentialsProvider to assume a role. Defaults to the AWS SDK's chain.")
+        .Add("s3.credentials.provider.sts.role.arn", Text, null, "The role that AwsAssumeRoleCredentialsProvider assumes.")
+        .Add("s3.credentials.provider.sts.role.session.name", Text, "barnabas", "The name of the role's session.")
+        .Add("s3.credentials.provider.sts.role.external.id", Text, null, "The external ID that the role requires.");
 
     private static readonly ConfigDef Hdfs = Common()
         .Add("format.class", Text, "io.confluent.connect.hdfs.avro.AvroFormat", "The file format: AvroFormat, ParquetFormat, JsonFormat or StringFormat.")
         .Add("behavior.on.null.values", Text, "ignore", "Whether a tombstone is a bad record or is skipped.", OneOfIgnoringCase("fail", "ignore"))
         .Add("hdfs.url", Text, null, "An hdfs, webhdfs, swebhdfs or file URL. Used if store.url is unset.")
         .Add("hdfs.http.port", Int, "9870", "The NameNode's HTTP port, which replaces the RPC port of an hdfs URL.", Between("1", "65535"))
+        .Add("hadoop.conf.dir", Text, null, "The directory of core-site.xml and hdfs-site.xml, which define name services and HTTP addresses.")
         .Add("hdfs.user", Text, null, "The HDFS user. Defaults to HADOOP_USER_NAME, or else the worker's operating system user.")
         .Add("logs.dir", Text, "logs", "The directory of the original connector's write-ahead logs, which are read when a partition is taken over.");
 
@@ -67,10 +72,22 @@ internal static class StorageKeys
             .Add("schema.compatibility", Text, "NONE", "How schema versions are projected.", OneOfIgnoringCase("NONE", "BACKWARD", "FORWARD", "FULL"))
             .Add("value.schema", Text, null, "The schema of schemaless values in Parquet and Avro, in JsonConverter's notation. Inferred if unset.")
             .Add("parquet.codec", Text, "snappy", "The compression of Parquet files.", OneOfIgnoringCase("none", "uncompressed", "snappy", "gzip", "zstd"))
+            .Add(
+                "parquet.all.time.types",
+                Flag,
+                null,
+                "Whether a new dataset stores times of day and nanosecond timestamps as times instead of integers. "
+                    + "Defaults to true without Hive integration."
+            )
             .Add("avro.codec", Text, "null", "The compression of Avro files.", OneOf("null", "deflate", "snappy"))
             .Add("json.decimal.format", Text, "BASE64", "The notation of decimals in JSON files.", OneOfIgnoringCase("BASE64", "NUMERIC"))
             .Add("format.bytearray.extension", Text, ".bin", "The file extension of ByteArrayFormat.")
             .Add("format.bytearray.separator", Text, null, "The text after each value of ByteArrayFormat, with Java's escapes. Defaults to a line feed.")
+            .Add("hive.integration", Flag, "false", "Whether to maintain an external Hive table for each topic.")
+            .Add("hive.metastore.uris", List, "", "The Hive Metastore's addresses, such as thrift://metastore:9083.")
+            .Add("hive.conf.dir", Text, null, "The directory of hive-site.xml, which is read if hive.metastore.uris is unset.")
+            .Add("hive.database", Text, "default", "The database of the tables, which must exist.", NonEmptyText)
+            .Add("hive.table.name", Text, "${topic}", "The table name, in which ${topic} is replaced with the topic.", NonEmptyText)
             .Add("buffer.memory.bytes", Long, "33554432", "The memory for the open files of a task. Further records are spilled to disk.", AtLeast("1024"))
             .Add("buffer.spill.dir", Text, null, "The local directory for spilled records. Defaults to the system's temporary directory.");
 

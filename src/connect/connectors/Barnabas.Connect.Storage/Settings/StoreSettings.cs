@@ -1,6 +1,7 @@
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Storage.Stores;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Settings;
 
@@ -21,9 +22,8 @@ internal static class StoreSettings
         "log-delivery-write",
     ];
 
-    /// <summary>Returns a function that opens the store.</summary>
     /// <exception cref="ConfigException">The settings are invalid.</exception>
-    public static Func<TimeProvider, IFileStore> Parse(SinkFlavor flavor, ConfigValues values, FileLayout layout)
+    public static StoreAddress Parse(SinkFlavor flavor, ConfigValues values, FileLayout layout)
     {
         var key = flavor == SinkFlavor.Hdfs && string.IsNullOrEmpty(values.FindString("store.url")) ? "hdfs.url" : "store.url";
         var text = values.FindString(key);
@@ -36,13 +36,13 @@ internal static class StoreSettings
         {
             if (url.Host.Length > 0)
                 throw new ConfigException(key, text, "A file URL needs three slashes and an absolute path, such as file:///data/lake");
-            return _ => new LocalStore(url.LocalPath);
+            return new(_ => new LocalStore(url.LocalPath), () => $"file://{url.LocalPath.TrimEnd('/')}");
         }
 
         return flavor == SinkFlavor.S3 ? ParseS3(url, values) : ParseHdfs(key, url, values, layout);
     }
 
-    private static Func<TimeProvider, IFileStore> ParseS3(Uri? url, ConfigValues values)
+    private static StoreAddress ParseS3(Uri? url, ConfigValues values)
     {
         if (url is { Scheme: not ("http" or "https") })
             throw new ConfigException("store.url", url, "Expected an http, https or file URL");
@@ -56,16 +56,52 @@ internal static class StoreSettings
             throw new ConfigException("s3.ssea.name", values.FindString("s3.ssea.name"), "s3.sse.kms.key.id needs aws:kms");
         if (values.FindString("s3.acl.canned") is { Length: > 0 } acl && !CannedAcls.Contains(acl))
             throw new ConfigException("s3.acl.canned", acl, $"Expected one of {string.Join(", ", CannedAcls)}");
-        return time => new S3Store(values, time);
+        const string role = "s3.credentials.provider.sts.role.";
+        var assumesRole = UnsupportedKeys.SimpleName(Find(UnsupportedKeys.ProviderKey) ?? "") == UnsupportedKeys.AssumeRoleProvider;
+        if (assumesRole && Find(role + "arn") is null)
+            throw new ConfigException(role + "arn", null, $"{UnsupportedKeys.AssumeRoleProvider} needs a role");
+        var options = new S3Options
+        {
+            Bucket = bucket,
+            Region = values.GetString("s3.region"),
+            ServiceUrl = Find("store.url"),
+            UsesPathStyle = values.GetBoolean("s3.path.style.access.enabled"),
+            Retries = values.GetInt("s3.part.retries"),
+            SendsDigest = values.GetBoolean("s3.send.digest"),
+            Encryption = Find("s3.ssea.name"),
+            KmsKey = Find("s3.sse.kms.key.id"),
+            CannedAcl = Find("s3.acl.canned"),
+            AccessKey = Find("aws.access.key.id") is { } id ? (id, values.GetString("aws.secret.access.key")) : null,
+            Role = assumesRole ? (Find(role + "arn")!, values.GetString(role + "session.name"), Find(role + "external.id")) : null,
+        };
+        return new(time => new S3Store(options, time), () => $"s3a://{bucket}");
+
+        string? Find(string name) => values.FindString(name) is { Length: > 0 } value ? value : null;
     }
 
-    private static Func<TimeProvider, IFileStore> ParseHdfs(string key, Uri? url, ConfigValues values, FileLayout layout)
+    private static StoreAddress ParseHdfs(string key, Uri? url, ConfigValues values, FileLayout layout)
     {
-        if (url is not { Scheme: "hdfs" or "webhdfs" or "swebhdfs", Host.Length: > 0 })
+        var directory = values.FindString("hadoop.conf.dir") is { Length: > 0 } given ? given : null;
+        if (url is not { Scheme: "hdfs" or "webhdfs" or "swebhdfs", Host.Length: > 0 } && (url is not null || directory is null))
             throw new ConfigException(key, url, "Expected hdfs://host:port, webhdfs://host:port, swebhdfs://host:port or file:///path");
-        var port = url.Scheme == "hdfs" || url.Port < 0 ? values.GetInt("hdfs.http.port") : url.Port;
-        var root = new Uri($"{(url.Scheme == "swebhdfs" ? "https" : "http")}://{url.Host}:{port}{url.AbsolutePath}");
         var user = values.FindString("hdfs.user") ?? Environment.GetEnvironmentVariable("HADOOP_USER_NAME") ?? Environment.UserName;
-        return time => new WebHdfsStore(root, user, layout, time);
+        // The files are read when a task starts, because the worker that validates may not have them.
+        var files = new Lazy<HadoopConfiguration>(() => HadoopConfiguration.Read(directory, "core-site.xml", "hdfs-site.xml"));
+        return new(
+            time => new WebHdfsStore(
+                NameNodes.Resolve(Root(), files.Value, values.GetInt("hdfs.http.port"), values.IsGiven("hdfs.http.port")),
+                user,
+                layout,
+                time
+            ),
+            () => Uri.UnescapeDataString(Root().OriginalString).TrimEnd('/')
+        );
+
+        Uri Root() => url ?? NameNodes.DefaultFileSystem(files.Value);
     }
 }
+
+/// <summary>A store that has not been opened.</summary>
+/// <param name="Open">Opens the store.</param>
+/// <param name="HadoopUrl">Returns the root as Hadoop's file systems address it, without a trailing slash.</param>
+internal sealed record StoreAddress(Func<TimeProvider, IFileStore> Open, Func<string> HadoopUrl);

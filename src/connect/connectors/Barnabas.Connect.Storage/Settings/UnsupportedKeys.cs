@@ -6,13 +6,21 @@ namespace Barnabas.Connect.Storage.Settings;
 /// </summary>
 internal static class UnsupportedKeys
 {
-    private const string ProviderKey = "s3.credentials.provider.class";
+    public const string ProviderKey = "s3.credentials.provider.class";
+    public const string AssumeRoleProvider = "AwsAssumeRoleCredentialsProvider";
+
+    private static readonly string[] DefaultChainProviders =
+    [
+        "",
+        "DefaultAWSCredentialsProviderChain",
+        "DefaultCredentialsProvider",
+        "WebIdentityTokenCredentialsProvider",
+        "WebIdentityTokenFileCredentialsProvider",
+    ];
 
     private static readonly (string Key, string Neutral, string Advice)[] Keys =
     [
-        ("hive.integration", "false", "Create an external table on the topic's directory instead."),
         ("hdfs.authentication.kerberos", "false", "Only simple authentication is available."),
-        ("hadoop.conf.dir", "", "Hadoop's configuration files are not read. Put the active NameNode in hdfs.url and its HTTP port in hdfs.http.port."),
         ("topic.capture.groups.regex", "", "Use the RegexRouter transform to change a topic's directory."),
         ("directory.delim", "/", "Directories are separated by slashes."),
         ("store.kafka.keys", "false", "Only values are stored."),
@@ -28,37 +36,7 @@ internal static class UnsupportedKeys
         ("file.event.enable", "false", "No file events are sent."),
     ];
 
-    // The keys that the worker reads, and the groups of them.
-    private static readonly string[] WorkerKeys =
-    [
-        "name",
-        "connector",
-        "task",
-        "tasks",
-        "topics",
-        "key.converter",
-        "value.converter",
-        "header.converter",
-        "transforms",
-        "predicates",
-        "errors",
-        "config",
-        "consumer.override",
-        "producer.override",
-        "admin.override",
-    ];
-
-    /// <summary>
-    /// Returns the keys that are set but that neither the connector nor the worker reads, such as misspelled keys and the tuning keys of Confluent's
-    /// connectors.
-    /// </summary>
-    public static IEnumerable<string> FindIgnored(SinkFlavor flavor, IReadOnlyDictionary<string, string> configs) =>
-        configs
-            .Where(pair => !string.IsNullOrEmpty(pair.Value))
-            .Select(pair => pair.Key)
-            .Except([.. Keys.Select(known => known.Key), ProviderKey, "storage.class"])
-            .Where(key => StorageKeys.Of(flavor).Find(key) is null && !WorkerKeys.Any(group => $"{key}.".StartsWith($"{group}.", StringComparison.Ordinal)))
-            .Order(StringComparer.Ordinal);
+    public static bool Contains(string key) => key is "storage.class" || Keys.Any(known => known.Key == key);
 
     public static IEnumerable<KeyValuePair<string, string>> Find(IReadOnlyDictionary<string, string> configs)
     {
@@ -68,8 +46,8 @@ internal static class UnsupportedKeys
                 yield return new(key, $"{key} is not supported{(neutral.Length > 0 ? $" with a value other than {neutral}" : "")}. {advice}");
         }
 
-        if (ClassName(configs, ProviderKey) is not ("" or "DefaultAWSCredentialsProviderChain" or "DefaultCredentialsProvider"))
-            yield return new(ProviderKey, $"{ProviderKey} supports only the default chain. Set aws.access.key.id, or configure the worker's AWS environment.");
+        if (ClassName(configs, ProviderKey) is not AssumeRoleProvider and var provider && !DefaultChainProviders.Contains(provider))
+            yield return new(ProviderKey, $"{ProviderKey} supports only the default chain, web identity tokens and {AssumeRoleProvider}.");
         if (ClassName(configs, "storage.class") is not ("" or "S3Storage" or "HdfsStorage"))
             yield return new("storage.class", "storage.class must be S3Storage or HdfsStorage. Java classes cannot be loaded.");
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Barnabas.ObjectStores;
 
 namespace Barnabas.Connect.Storage.Stores;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Barnabas.Connect.Storage.Settings;
+using Barnabas.ObjectStores;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Storage.Stores;
@@ -9,29 +10,38 @@ namespace Barnabas.Connect.Storage.Stores;
 /// HDFS through the NameNode's WebHDFS API, with simple authentication. Every file is written once under a unique name and then renamed, so no writer
 /// ever needs the lease of a file that another one left open.
 /// </summary>
-/// <param name="root">The NameNode's HTTP address, with the path of the root directory.</param>
+/// <param name="roots">The HTTP address of each NameNode, with the path of the root directory.</param>
 /// <param name="user">The HDFS user.</param>
 /// <param name="layout">Identifies the state directories.</param>
 /// <param name="time">The clock.</param>
-internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, TimeProvider time) : IFileStore
+internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLayout layout, TimeProvider time) : IFileStore
 {
     private const int RefreshedPerCall = 16;
 
-    private readonly string _server = root.GetLeftPart(UriPartial.Authority);
-    private readonly string _rootPath = Uri.UnescapeDataString(root.AbsolutePath).TrimEnd('/');
-    private readonly RemoteCalls _calls = new(root.AbsoluteUri.TrimEnd('/'), time, error =>
+    private readonly string _rootPath = Uri.UnescapeDataString(roots[0].AbsolutePath).TrimEnd('/');
+    private readonly RemoteCalls _calls = new(roots[0].AbsoluteUri.TrimEnd('/'), time, error =>
         error is JsonException or KeyNotFoundException or UnauthorizedAccessException
     );
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
+    private readonly HttpClient _http = new(
+        new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            ConnectTimeout = TimeSpan.FromSeconds(10),
+            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+        }
+    )
     {
         Timeout = Timeout.InfiniteTimeSpan,
         MaxResponseContentBufferSize = IFileStore.MaxReadBytes,
     };
 
+    // The index of the NameNode that responded last.
+    private volatile int _active;
+
     private HdfsDirectories Directories => field ??= new(user, async (method, path, operation, token) =>
         {
-            var response = await SendAsync(method, Url(path, operation), null, token);
+            var response = await SendAsync(method, Url(path, operation), token);
             return method == HttpMethod.Get && response.IsFileNotFound ? null : response.EnsureSuccess();
         });
 
@@ -45,7 +55,7 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
         async Task<bool> AddPageAsync(CancellationToken token)
         {
             var after = entries.Count == 0 ? "" : "&startAfter=" + Uri.EscapeDataString(entries[^1].Name);
-            var response = await SendAsync(HttpMethod.Get, Url(directory, "LISTSTATUS_BATCH" + after), null, token);
+            var response = await SendAsync(HttpMethod.Get, Url(directory, "LISTSTATUS_BATCH" + after), token);
             if (response.IsFileNotFound)
                 return false;
             using var json = JsonDocument.Parse(response.EnsureSuccess());
@@ -72,7 +82,7 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
             0,
             async token =>
             {
-                var response = await SendAsync(HttpMethod.Get, Url(path, "GETFILESTATUS"), null, token);
+                var response = await SendAsync(HttpMethod.Get, Url(path, "GETFILESTATUS"), token);
                 if (response.IsFileNotFound)
                     return null;
                 using var json = JsonDocument.Parse(response.EnsureSuccess());
@@ -90,7 +100,7 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
             async token =>
             {
                 await Directories.PrepareAsync(layout.StateDirectoriesOf(path), token);
-                var response = await SendAsync(HttpMethod.Put, Url(path, "CREATE&overwrite=false"), null, token);
+                var response = await SendAsync(HttpMethod.Put, Url(path, "CREATE&overwrite=false"), token);
                 if (response.Redirect is not { } dataNode)
                     throw response.Failure();
                 using var body = new StreamContent(content) { Headers = { ContentType = new("application/octet-stream") } };
@@ -120,7 +130,7 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
         // A rename onto an existing file returns status 200 and false.
         async Task<bool> RenameAsync(CancellationToken token)
         {
-            using var json = JsonDocument.Parse((await SendAsync(HttpMethod.Put, Url(temporary, Rename(path)), null, token)).EnsureSuccess());
+            using var json = JsonDocument.Parse((await SendAsync(HttpMethod.Put, Url(temporary, Rename(path)), token)).EnsureSuccess());
             return json.RootElement.GetProperty("boolean").GetBoolean();
         }
     }
@@ -131,7 +141,7 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
         RenameAsync(source, target, replaces: false, cancellationToken);
 
     public Task DeleteAsync(string path, CancellationToken cancellationToken) =>
-        RunAsync("delete", path, 0, async token => (await SendAsync(HttpMethod.Delete, Url(path, "DELETE"), null, token)).EnsureSuccess(), cancellationToken);
+        RunAsync("delete", path, 0, async token => (await SendAsync(HttpMethod.Delete, Url(path, "DELETE"), token)).EnsureSuccess(), cancellationToken);
 
     /// <summary>Applies the current permissions of <c>topics.dir</c> to the shared state directories that the user owns, for all topics.</summary>
     public Task RefreshPermissionsAsync(ILogger logger, CancellationToken cancellationToken)
@@ -204,7 +214,7 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
             0,
             async token =>
             {
-                var response = await SendAsync(HttpMethod.Get, Url(path, operation), null, token);
+                var response = await SendAsync(HttpMethod.Get, Url(path, operation), token);
                 if (response.Redirect is { } dataNode)
                     response = await SendAsync(HttpMethod.Get, dataNode, null, token);
                 return response.IsFileNotFound ? null : response.EnsureSuccess();
@@ -219,13 +229,10 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
             0,
             async token =>
             {
-                (await SendAsync(HttpMethod.Put, Url(StorePaths.Parent(target), "MKDIRS"), null, token)).EnsureSuccess();
-                var response = await SendAsync(
-                    HttpMethod.Put,
-                    Url(source, Rename(target) + "&renameoptions=" + (replaces ? "OVERWRITE" : "NONE")),
-                    null,
-                    token
-                );
+                (await SendAsync(HttpMethod.Put, Url(StorePaths.Parent(target), "MKDIRS"), token)).EnsureSuccess();
+                var response = await SendAsync(HttpMethod.Put, Url(source, Rename(target) + "&renameoptions=" + (replaces ? "OVERWRITE" : "NONE")), token);
+                if (response.IsFalse)
+                    return await RetryGatewayRenameAsync(source, target, replaces, token);
                 if (!replaces && response.IsFileAlreadyExists)
                     return false;
 
@@ -234,7 +241,7 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
                     return false;
 
                 // The same error is returned if the target's directory has been deleted meanwhile.
-                var isMoved = response.IsFileNotFound && (await SendAsync(HttpMethod.Get, Url(source, "GETFILESTATUS"), null, token)).IsFileNotFound;
+                var isMoved = response.IsFileNotFound && (await SendAsync(HttpMethod.Get, Url(source, "GETFILESTATUS"), token)).IsFileNotFound;
                 if (!isMoved)
                     response.EnsureSuccess();
                 return true;
@@ -242,12 +249,54 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
             cancellationToken
         );
 
+    // HttpFS ignores renameoptions, and gives no reason for a failed rename.
+    private async Task<bool> RetryGatewayRenameAsync(string source, string target, bool replaces, CancellationToken token)
+    {
+        if (await SizeAsync(source, token) is null)
+            return true;
+        if (await SizeAsync(target, token) is not null)
+        {
+            if (!replaces)
+                return false;
+            // The source starts with the target's content, and a repeated commit publishes it if this one is interrupted.
+            await DeleteAsync(target, token);
+        }
+        var response = await SendAsync(HttpMethod.Put, Url(source, Rename(target)), token);
+        response.EnsureSuccess();
+        return response.IsFalse ? throw new IOException("the gateway did not rename the file") : true;
+    }
+
     private string Rename(string target) => "RENAME&destination=" + Uri.EscapeDataString($"{_rootPath}/{target}");
 
-    private Uri Url(string path, string operation)
+    private string Url(string path, string operation)
     {
         var escaped = string.Join('/', $"{_rootPath}/{path}".Split('/').Select(Uri.EscapeDataString));
-        return new Uri($"{_server}/webhdfs/v1{escaped}?op={operation}&user.name={Uri.EscapeDataString(user)}");
+        return $"/webhdfs/v1{escaped}?op={operation}&user.name={Uri.EscapeDataString(user)}";
+    }
+
+    // A request is repeated on the next NameNode only if it has certainly had no effect. After any other failure, the caller's retry starts there.
+    private async Task<Response> SendAsync(HttpMethod method, string pathAndQuery, CancellationToken cancellationToken)
+    {
+        for (var (index, left) = (_active, roots.Count - 1); ; (index, left) = ((index + 1) % roots.Count, left - 1))
+        {
+            try
+            {
+                var response = await SendAsync(method, new Uri(roots[index].GetLeftPart(UriPartial.Authority) + pathAndQuery), null, cancellationToken);
+                if (response.IsStandby && left > 0)
+                    continue;
+                _active = index;
+                return response;
+            }
+            catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
+            {
+                _active = (index + 1) % roots.Count;
+                if (
+                    left == 0
+                    || error is not HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError }
+                )
+                    throw;
+            }
+        }
     }
 
     private async Task<Response> SendAsync(HttpMethod method, Uri url, HttpContent? body, CancellationToken cancellationToken)
@@ -268,6 +317,16 @@ internal sealed class WebHdfsStore(Uri root, string user, FileLayout layout, Tim
         public bool IsFileNotFound => Status >= HttpStatusCode.BadRequest && RemoteException("exception") == nameof(FileNotFoundException);
 
         public bool IsFileAlreadyExists => Status >= HttpStatusCode.BadRequest && RemoteException("exception") == "FileAlreadyExistsException";
+
+        public bool IsStandby =>
+            Status >= HttpStatusCode.BadRequest
+            && (
+                RemoteException("exception") is "StandbyException" or "RetriableException" or "ObserverRetryOnActiveException"
+                || RemoteException("message")?.Contains("StandbyException", StringComparison.Ordinal) == true
+            );
+
+        /// <summary>Whether the body is <c>{"boolean":false}</c>.</summary>
+        public bool IsFalse => Status == HttpStatusCode.OK && Body.AsSpan().IndexOf("false"u8) >= 0;
 
         public byte[] EnsureSuccess() => Status is HttpStatusCode.OK or HttpStatusCode.Created ? Body : throw Failure();
 

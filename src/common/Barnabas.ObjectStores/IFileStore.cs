@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 
-namespace Barnabas.Connect.Storage.Stores;
+namespace Barnabas.ObjectStores;
 
 /// <summary>
 /// A file system or object store. Paths are relative to its root and separated by slashes; parent directories are created as needed. Thread-safe.
@@ -14,7 +14,7 @@ internal interface IFileStore : IDisposable
     /// <summary>Lists the direct children of a directory; empty if it does not exist.</summary>
     Task<IReadOnlyList<StoreEntry>> ListAsync(string directory, CancellationToken cancellationToken);
 
-    /// <summary>Reads a file; null if it does not exist.</summary>
+    /// <summary>Reads a file; null if it does not exist, and empty if it was moved to an archive storage class.</summary>
     Task<byte[]?> ReadAsync(string path, CancellationToken cancellationToken);
 
     /// <summary>Reads a non-empty range that is within a file; null if the file does not exist.</summary>
@@ -39,7 +39,7 @@ internal interface IFileStore : IDisposable
     /// <param name="cancellationToken">Cancels the call.</param>
     Task<bool> TryMoveAsync(string source, string target, string reservation, CancellationToken cancellationToken);
 
-    /// <summary>Deletes a file if it exists.</summary>
+    /// <summary>Deletes a file if it exists. An <see cref="IObjectStore"/> keeps it if the caller lacks the permission.</summary>
     Task DeleteAsync(string path, CancellationToken cancellationToken);
 }
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Barnabas.Connect.Storage.Stores;
+namespace Barnabas.ObjectStores;
 
 /// <summary>A directory of the worker's file system. Calls block, which plugin threads allow.</summary>
 internal sealed partial class LocalStore(string root) : IFileStore

@@ -1,9 +1,7 @@
-using Barnabas.Connect.Errors;
-
-namespace Barnabas.Connect.Storage.Stores;
+namespace Barnabas.ObjectStores;
 
 /// <summary>Gives the calls to a remote store a deadline, and turns their failures into <see cref="IOException"/>s that name the operation.</summary>
-internal sealed class RemoteCalls(string store, TimeProvider time, Func<Exception, bool> isStoreFailure)
+internal sealed class RemoteCalls(string store, TimeProvider time, Func<Exception, bool> isStoreFailure, Func<Exception, string?>? describe = null)
 {
     private const int MinBytesPerSecond = 256 << 10;
     private static readonly TimeSpan BaseTimeout = TimeSpan.FromSeconds(60);
@@ -20,7 +18,12 @@ internal sealed class RemoteCalls(string store, TimeProvider time, Func<Exceptio
         catch (Exception error) when (error is IOException or HttpRequestException or OperationCanceledException or TimeoutException || isStoreFailure(error))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var reason = error is OperationCanceledException ? "the request timed out" : HostNames.Reason(error, Describe(error));
+            var reason = error switch
+            {
+                OperationCanceledException => "the request timed out",
+                HttpRequestException { HttpRequestError: HttpRequestError.NameResolutionError } => "the host's name does not resolve to an address",
+                _ => describe?.Invoke(error) ?? Describe(error),
+            };
             throw new IOException($"Failed to {action} {store}/{path}: {reason}", error);
         }
     }

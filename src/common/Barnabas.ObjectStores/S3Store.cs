@@ -4,17 +4,18 @@ using System.Security.Cryptography;
 using System.Text;
 using Amazon;
 using Amazon.Runtime;
+using Amazon.Runtime.Internal;
 using Amazon.S3;
 using Amazon.S3.Model;
-using Barnabas.Connect.Config;
 
-namespace Barnabas.Connect.Storage.Stores;
+namespace Barnabas.ObjectStores;
 
 /// <summary>An S3 bucket. The server must support conditional writes (<c>If-None-Match</c>). A move is a server-side copy and a delete.</summary>
-internal sealed class S3Store : IFileStore
+internal sealed class S3Store : IObjectStore
 {
-    // The size that a move's deadline allows for.
+    // The size that the deadline of a move or of an upload's completion allows for.
     private const long CopyAllowanceBytes = 64 << 20;
+    private const string DigestKey = "x-amz-meta-barnabas-sha256";
 
     private readonly AmazonS3Client _client;
     private readonly RemoteCalls _calls;
@@ -23,32 +24,46 @@ internal sealed class S3Store : IFileStore
     private readonly string? _kmsKey;
     private readonly S3CannedACL? _acl;
     private readonly bool _sendsDigest;
+    private volatile bool _isDeleteDenied;
 
-    public S3Store(ConfigValues values, TimeProvider time)
+    public S3Store(S3Options options, TimeProvider time)
     {
-        _bucket = values.GetString("s3.bucket.name");
-        _calls = new RemoteCalls($"s3://{_bucket}", time, error => error is AmazonServiceException or AmazonClientException);
-        _encryption = values.FindString("s3.ssea.name") is { Length: > 0 } method ? ServerSideEncryptionMethod.FindValue(method) : null;
-        _kmsKey = values.FindString("s3.sse.kms.key.id") is { Length: > 0 } key ? key : null;
-        _acl = values.FindString("s3.acl.canned") is { Length: > 0 } acl ? S3CannedACL.FindValue(acl) : null;
-        _sendsDigest = values.GetBoolean("s3.send.digest");
+        (_bucket, _kmsKey, _sendsDigest) = (options.Bucket, options.KmsKey, options.SendsDigest);
+        _calls = new RemoteCalls($"s3://{_bucket}", time, error => error is AmazonServiceException or AmazonClientException, Describe);
+        _encryption = options.Encryption is null ? null : ServerSideEncryptionMethod.FindValue(options.Encryption);
+        _acl = options.CannedAcl is null ? null : S3CannedACL.FindValue(options.CannedAcl);
         var config = new AmazonS3Config
         {
-            ForcePathStyle = values.GetBoolean("s3.path.style.access.enabled"),
-            MaxErrorRetry = values.GetInt("s3.part.retries"),
-
+            ForcePathStyle = options.UsesPathStyle,
+            MaxErrorRetry = options.Retries,
             // Many S3-compatible servers reject the trailing checksums that the SDK sends by default.
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
             ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
         };
-        var region = values.GetString("s3.region");
-        if (values.FindString("store.url") is { Length: > 0 } url)
-            (config.ServiceURL, config.AuthenticationRegion) = (url, region);
+        if (options.ServiceUrl is { } url)
+            (config.ServiceURL, config.AuthenticationRegion) = (url, options.Region);
         else
-            config.RegionEndpoint = RegionEndpoint.GetBySystemName(region);
-        _client = values.FindString("aws.access.key.id") is { Length: > 0 } id
-            ? new AmazonS3Client(new BasicAWSCredentials(id, values.GetString("aws.secret.access.key")), config)
-            : new AmazonS3Client(config);
+            config.RegionEndpoint = RegionEndpoint.GetBySystemName(options.Region);
+        _client = S3Credentials.Create(options) is { } credentials ? new AmazonS3Client(credentials, config) : new AmazonS3Client(config);
+    }
+
+    public async Task<IReadOnlyList<string>> ListAfterAsync(string directory, string after, int limit, CancellationToken cancellationToken)
+    {
+        var request = new ListObjectsV2Request
+        {
+            BucketName = _bucket,
+            Prefix = directory + "/",
+            StartAfter = $"{directory}/{after}",
+            MaxKeys = limit,
+        };
+        var names = new List<string>();
+        do
+        {
+            var page = await _calls.RunAsync("list", directory, 0, token => _client.ListObjectsV2Async(request, token), cancellationToken);
+            names.AddRange((page.S3Objects ?? []).Select(item => item.Key[request.Prefix.Length..]));
+            request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
+        } while (request.ContinuationToken is not null && names.Count < limit);
+        return [.. names.Take(limit)];
     }
 
     public async Task<IReadOnlyList<StoreEntry>> ListAsync(string directory, CancellationToken cancellationToken)
@@ -75,8 +90,10 @@ internal sealed class S3Store : IFileStore
     public Task<byte[]?> ReadRangeAsync(string path, long offset, int count, CancellationToken cancellationToken) =>
         GetAsync(path, new ByteRange(offset, offset + count - 1), cancellationToken);
 
-    public Task<long?> SizeAsync(string path, CancellationToken cancellationToken) =>
-        _calls.RunAsync<long?>(
+    public async Task<long?> SizeAsync(string path, CancellationToken cancellationToken) => (await InspectAsync(path, cancellationToken))?.Size;
+
+    public Task<ObjectInfo?> InspectAsync(string path, CancellationToken cancellationToken) =>
+        _calls.RunAsync<ObjectInfo?>(
             "inspect",
             path,
             0,
@@ -84,7 +101,8 @@ internal sealed class S3Store : IFileStore
             {
                 try
                 {
-                    return (await _client.GetObjectMetadataAsync(_bucket, path, token)).ContentLength;
+                    var found = await _client.GetObjectMetadataAsync(_bucket, path, token);
+                    return new(found.ContentLength, found.ETag, found.Metadata[DigestKey]);
                 }
                 catch (AmazonS3Exception error) when (error.StatusCode == HttpStatusCode.NotFound)
                 {
@@ -150,13 +168,114 @@ internal sealed class S3Store : IFileStore
         return isFree;
     }
 
-    public Task DeleteAsync(string path, CancellationToken cancellationToken) =>
-        _calls.RunAsync("delete", path, 0, token => _client.DeleteObjectAsync(_bucket, path, token), cancellationToken);
+    public async Task<PendingUpload> UploadAsync(string path, Stream content, string digest, CancellationToken cancellationToken)
+    {
+        var start = new InitiateMultipartUploadRequest
+        {
+            BucketName = _bucket,
+            Key = path,
+            ContentType = "application/octet-stream",
+            ServerSideEncryptionMethod = _encryption,
+            ServerSideEncryptionKeyManagementServiceKeyId = _kmsKey,
+            CannedACL = _acl,
+            Metadata = { [DigestKey] = digest },
+        };
+        var id = (await _calls.RunAsync("write", path, 0, token => _client.InitiateMultipartUploadAsync(start, token), cancellationToken)).UploadId;
+        try
+        {
+            var part = new UploadPartRequest
+            {
+                BucketName = _bucket,
+                Key = path,
+                UploadId = id,
+                PartNumber = 1,
+                PartSize = content.Length,
+                InputStream = content,
+                UseChunkEncoding = false,
+                MD5Digest = _sendsDigest ? await DigestAsync(content, cancellationToken) : null,
+            };
+            return new(id, (await _calls.RunAsync("write", path, content.Length, token => _client.UploadPartAsync(part, token), cancellationToken)).ETag);
+        }
+        catch (IOException error)
+        {
+            await FailedWrites.CleanUpAsync(AbortAsync(path, id, cancellationToken), error);
+            throw;
+        }
+    }
+
+    public Task<bool> TryCompleteAsync(string path, PendingUpload upload, string? replacedVersion, CancellationToken cancellationToken)
+    {
+        var request = new CompleteMultipartUploadRequest
+        {
+            BucketName = _bucket,
+            Key = path,
+            UploadId = upload.Id,
+            PartETags = [new(1, upload.PartTag)],
+            IfMatch = replacedVersion,
+            IfNoneMatch = replacedVersion is null ? "*" : null,
+        };
+        return _calls.RunAsync("publish", path, CopyAllowanceBytes, CompleteAsync, cancellationToken);
+
+        async Task<bool> CompleteAsync(CancellationToken token)
+        {
+            try
+            {
+                // S3 can report a failure in the body of a 200 response.
+                var response = await _client.CompleteMultipartUploadAsync(request, token);
+                return string.IsNullOrEmpty(response.ETag) ? throw new IOException("the server did not confirm the upload") : true;
+            }
+            catch (AmazonS3Exception error) when (error is { StatusCode: HttpStatusCode.PreconditionFailed } or { ErrorCode: "NoSuchUpload" or "NoSuchKey" })
+            {
+                return false;
+            }
+        }
+    }
+
+    public Task AbortAsync(string path, string uploadId, CancellationToken cancellationToken) =>
+        TryRemoveAsync("abort the upload of", path, token => _client.AbortMultipartUploadAsync(_bucket, path, uploadId, token), cancellationToken);
+
+    // After the first denial, no further requests are sent, because each one would appear in the account's audit log.
+    public async Task DeleteAsync(string path, CancellationToken cancellationToken)
+    {
+        if (!_isDeleteDenied && !await TryRemoveAsync("delete", path, token => _client.DeleteObjectAsync(_bucket, path, token), cancellationToken))
+            _isDeleteDenied = true;
+    }
 
     public void Dispose() => _client.Dispose();
 
-    private Task<byte[]?> GetAsync(string path, ByteRange? range, CancellationToken cancellationToken) =>
+    // The SDK's inner exception has only the name of its class as its message.
+    private static string? Describe(Exception error)
+    {
+        if (error is not AmazonServiceException { InnerException: HttpErrorResponseException { Response: var response } } failure)
+            return null;
+        const string header = "x-amz-bucket-region";
+        var isRedirect = failure.StatusCode is HttpStatusCode.MovedPermanently or HttpStatusCode.BadRequest && response.IsHeaderPresent(header);
+        return $"HTTP {(int)failure.StatusCode}: {failure.Message.TrimEnd('.')}{(isRedirect ? $". The bucket is in the region {response.GetHeaderValue(header)}" : "")}";
+    }
+
+    // Returns false if access is denied.
+    private Task<bool> TryRemoveAsync(string action, string path, Func<CancellationToken, Task> remove, CancellationToken cancellationToken) =>
         _calls.RunAsync(
+            action,
+            path,
+            0,
+            async token =>
+            {
+                try
+                {
+                    await remove(token);
+                    return true;
+                }
+                catch (AmazonS3Exception error) when (error.ErrorCode is "AccessDenied" or "NoSuchUpload" or "MethodNotAllowed")
+                {
+                    return error.ErrorCode == "NoSuchUpload";
+                }
+            },
+            cancellationToken
+        );
+
+    private Task<byte[]?> GetAsync(string path, ByteRange? range, CancellationToken cancellationToken) =>
+        _calls.RunAsync<byte[]?>(
             "read",
             path,
             0,
@@ -179,9 +298,9 @@ internal sealed class S3Store : IFileStore
                     await response.ResponseStream.ReadExactlyAsync(content, token);
                     return content;
                 }
-                catch (AmazonS3Exception error) when (error.ErrorCode == "NoSuchKey")
+                catch (AmazonS3Exception error) when (error.ErrorCode is "NoSuchKey" or "InvalidObjectState")
                 {
-                    return null;
+                    return error.ErrorCode == "NoSuchKey" ? null : [];
                 }
             },
             cancellationToken

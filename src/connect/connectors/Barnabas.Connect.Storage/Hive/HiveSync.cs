@@ -1,0 +1,242 @@
+using Barnabas.Connect.Data;
+using Barnabas.Connect.Sdk;
+using Barnabas.Connect.Storage.Settings;
+using Barnabas.Connect.Storage.Thrift;
+using Barnabas.ObjectStores;
+using Barnabas.Protocol.Threading;
+
+namespace Barnabas.Connect.Storage.Hive;
+
+/// <summary>
+/// Keeps the Hive tables of one task's datasets in line with their committed files. It runs in the background, so that an outage of the metastore delays
+/// no commit. It stores no state: each task first compares a table with the dataset's directories and its last files. Thread-safe.
+/// </summary>
+internal sealed class HiveSync : IAsyncDisposable
+{
+    // Beyond this, the pending directories of a dataset are found by listing it.
+    private const int MaxPending = 10_000;
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly HiveOptions _options;
+    private readonly MetastoreClient _metastore;
+    private readonly IFileStore _store;
+    private readonly FileLayout _layout;
+    private readonly SinkTaskContext _context;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Dataset> _datasets = [];
+    private readonly SemaphoreSlim _changed = new(0);
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _loop;
+    private volatile bool _isClosing;
+
+    public HiveSync(HiveOptions options, MetastoreClient metastore, IFileStore store, FileLayout layout, SinkTaskContext context)
+    {
+        (_options, _metastore, _store, _layout, _context) = (options, metastore, store, layout, context);
+        _loop = RunAsync(_stopping.Token);
+    }
+
+    /// <summary>Reports committed files, each with its schema if that is known. Only the first file of each schema is read.</summary>
+    /// <exception cref="Exception">The background loop has failed unexpectedly.</exception>
+    public void Add(IEnumerable<(string Path, Schema? Schema)> files)
+    {
+        if (_loop.Exception?.InnerException is { } failure)
+            throw new Errors.ConnectException($"Failed to update the Hive tables: {failure.Message}", failure);
+        lock (_gate)
+        {
+            foreach (var (path, schema) in files)
+            {
+                var levels = path.Split('/', StringSplitOptions.RemoveEmptyEntries)[..^1];
+                if (
+                    levels.Length <= _options.PartitionKeys.Count
+                    || !levels[^_options.PartitionKeys.Count..].Index().All(level => IsLevel(level.Item, level.Index))
+                )
+                    continue;
+                var directory = string.Join('/', levels[..^_options.PartitionKeys.Count]);
+                if (!_datasets.TryGetValue(directory, out var dataset))
+                    _datasets[directory] = dataset = new(
+                        directory,
+                        new(_options, Uri.UnescapeDataString(directory[_layout.TopicsDirectory.Length..].TrimStart('/')), directory)
+                    );
+                dataset.Add(path, string.Join('/', levels[^_options.PartitionKeys.Count..]), schema);
+            }
+            if (_changed.CurrentCount == 0)
+                _changed.Release();
+        }
+    }
+
+    /// <summary>Briefly waits for the pending updates. The next task makes those that remain.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _isClosing = true;
+        _changed.Release();
+        await _loop.WaitAsync(CloseTimeout, _context.Time).Ended();
+        await _stopping.CancelAsync();
+        await _loop.Ended();
+        _metastore.Dispose();
+        _stopping.Dispose();
+    }
+
+    private bool IsLevel(string name, int depth) =>
+        name.Split('=', 2) is [var key, _] && HiveTable.NameOf(Uri.UnescapeDataString(key)) == _options.PartitionKeys[depth];
+
+    private async Task RunAsync(CancellationToken token)
+    {
+        string? reported = null;
+        for (var isLast = false; !isLast; )
+        {
+            await (reported is null ? _changed.WaitAsync(token) : Task.Delay(RetryBackoff, _context.Time, token));
+            isLast = _isClosing;
+            List<Dataset> due;
+            lock (_gate)
+                due = [.. _datasets.Values.Where(dataset => dataset.IsDue)];
+            string? problem = null;
+            foreach (var dataset in due)
+            {
+                try
+                {
+                    await SyncAsync(dataset, token);
+                }
+                catch (IOException error)
+                {
+                    problem ??= $"The Hive table {_options.Database}.{dataset.Table.Name} is not up to date. {error.Message}";
+                    lock (_gate)
+                        (dataset.IsDue, dataset.IsListed) = (true, false);
+                }
+            }
+            // An idle connection would be closed by the server or a firewall.
+            _metastore.Dispose();
+            if (problem != reported)
+                _context.WaitsFor(reported = problem);
+        }
+    }
+
+    private async Task SyncAsync(Dataset dataset, CancellationToken token)
+    {
+        string[] files,
+            partitions;
+        bool isListed;
+        lock (_gate)
+        {
+            (files, partitions, isListed) = ([.. dataset.UnreadFiles], [.. dataset.NewPartitions], dataset.IsListed);
+            (dataset.IsDue, dataset.IsListed) = (false, true);
+            dataset.NewPartitions.Clear();
+        }
+        foreach (var path in files)
+        {
+            await ReadColumnsAsync(dataset, path, token);
+            lock (_gate)
+                dataset.UnreadFiles.Remove(path);
+        }
+        if (dataset.Columns.Count == 0)
+            return;
+
+        var (database, name) = (_options.Database, dataset.Table.Name);
+        if (await _metastore.FindTableAsync(database, name, token) is not { } table)
+        {
+            var created = dataset.Table.Create();
+            Extend(dataset, created);
+            await _metastore.CreateTableAsync(created, token);
+            StorageLogMessages.HiveTableCreated(_context.Logger, database, name);
+            (table, isListed) = (await _metastore.FindTableAsync(database, name, token) ?? throw new IOException("The table was dropped again."), false);
+        }
+        if (dataset.Table.FindConflict(table) is { } conflict)
+            throw new IOException($"The table belongs to other data: {conflict}. Drop it, or set hive.table.name.");
+
+        // Partitions first, because a rejected column must not hide new records.
+        await AddPartitionsAsync(dataset, table, isListed ? partitions : await FindMissingPartitionsAsync(dataset, token), token);
+        // Another task's concurrent change can undo this one, so every update checks all columns.
+        if (Extend(dataset, table))
+        {
+            await _metastore.AlterTableAsync(database, name, table, token);
+            StorageLogMessages.HiveTableExtended(_context.Logger, database, name);
+        }
+    }
+
+    private async Task ReadColumnsAsync(Dataset dataset, string path, CancellationToken token)
+    {
+        try
+        {
+            if (await FileColumns.ReadAsync(_store, path, _options.IsAvro, token) is not { } file)
+                return;
+            // A file that adds nothing to the earlier ones is not kept.
+            var table = dataset.Table.Create();
+            Extend(dataset, table);
+            if (dataset.Table.Extend(table, file, column => WarnOfColumn(dataset, column)))
+                dataset.Columns.Add(file);
+        }
+        catch (InvalidDataException error)
+        {
+            StorageLogMessages.HiveFileIgnored(_context.Logger, path, error.Message);
+        }
+    }
+
+    private bool Extend(Dataset dataset, ThriftStruct table) =>
+        dataset.Columns.Aggregate(false, (isChanged, file) => dataset.Table.Extend(table, file, column => WarnOfColumn(dataset, column)) || isChanged);
+
+    private void WarnOfColumn(Dataset dataset, string column)
+    {
+        if (dataset.OmittedColumns.Add(column))
+            StorageLogMessages.HiveColumnOmitted(_context.Logger, _options.Database, dataset.Table.Name, column);
+    }
+
+    private async Task AddPartitionsAsync(Dataset dataset, ThriftStruct table, IEnumerable<string> partitions, CancellationToken token)
+    {
+        foreach (var partition in partitions)
+            await _metastore.AddPartitionAsync(dataset.Table.PartitionOf(table, partition), token);
+    }
+
+    private async Task<IEnumerable<string>> FindMissingPartitionsAsync(Dataset dataset, CancellationToken token)
+    {
+        var known = (await _metastore.ListPartitionNamesAsync(_options.Database, dataset.Table.Name, token)).Select(KeyOf).ToHashSet();
+        List<string> directories = [dataset.Directory];
+        for (var depth = 0; depth < _options.PartitionKeys.Count; depth++)
+        {
+            List<string> children = [];
+            foreach (var parent in directories)
+            {
+                var entries = await _store.ListAsync(parent, token);
+                children.AddRange(entries.Where(entry => entry.IsDirectory && IsLevel(entry.Name, depth)).Select(entry => $"{parent}/{entry.Name}"));
+            }
+            directories = children;
+        }
+        return directories.Select(directory => directory[(dataset.Directory.Length + 1)..]).Where(partition => !known.Contains(KeyOf(partition)));
+
+        static string KeyOf(string partition) => string.Join('\0', HiveTable.ValuesOf(partition));
+    }
+
+    /// <summary>The pending work of one table. The loop owns <see cref="Columns"/> and <see cref="OmittedColumns"/>; the lock protects the rest.</summary>
+    private sealed record Dataset(string Directory, HiveTable Table)
+    {
+        private readonly HashSet<Schema> _schemas = [];
+        private readonly HashSet<string> _partitions = [];
+
+        public List<FileColumns> Columns { get; } = [];
+
+        public HashSet<string> OmittedColumns { get; } = [];
+
+        public List<string> UnreadFiles { get; } = [];
+
+        public HashSet<string> NewPartitions { get; } = [];
+
+        public bool IsDue { get; set; }
+
+        /// <summary>Whether the table has all directories except <see cref="NewPartitions"/>.</summary>
+        public bool IsListed { get; set; }
+
+        public void Add(string path, string partition, Schema? schema)
+        {
+            IsDue = true;
+            if (_schemas.Count >= MaxPending)
+                _schemas.Clear();
+            if ((schema is null || _schemas.Add(schema)) && UnreadFiles.Count < MaxPending)
+                UnreadFiles.Add(path);
+            if (_partitions.Count >= MaxPending)
+                _partitions.Clear();
+            if (NewPartitions.Count >= MaxPending)
+                IsListed = false;
+            else if (_partitions.Add(partition))
+                NewPartitions.Add(partition);
+        }
+    }
+}

@@ -1,0 +1,148 @@
+using System.Text.Json.Nodes;
+using Barnabas.Connect.Storage.Thrift;
+
+namespace Barnabas.Connect.Storage.Hive;
+
+/// <summary>The settings of a connector's Hive tables.</summary>
+/// <param name="Database">The database.</param>
+/// <param name="TableName">The table name, with a placeholder for the topic.</param>
+/// <param name="PartitionKeys">The names of the directory levels below a topic's directory.</param>
+/// <param name="RootUrl">The store's root as Hadoop addresses it.</param>
+/// <param name="IsAvro">Whether the files are Avro instead of Parquet.</param>
+internal sealed record HiveOptions(string Database, string TableName, IReadOnlyList<string> PartitionKeys, string RootUrl, bool IsAvro);
+
+/// <summary>Builds and changes the Table and Partition structs of one dataset. Columns are only added and widened. Performs no I/O.</summary>
+/// <param name="options">The settings.</param>
+/// <param name="topic">The topic, after transforms.</param>
+/// <param name="directory">The dataset's directory in the store.</param>
+internal sealed class HiveTable(HiveOptions options, string topic, string directory)
+{
+    private const string SchemaLiteral = "avro.schema.literal";
+
+    // The field IDs of Table and StorageDescriptor.
+    private const short Storage = 7,
+        PartitionKeys = 8,
+        Parameters = 9;
+    private const short Columns = 1,
+        Location = 2,
+        InputFormat = 3;
+
+    public string Name { get; } = NameOf(options.TableName.Replace("${topic}", topic, StringComparison.Ordinal));
+
+    private string Url => $"{options.RootUrl}/{directory}";
+
+    private (string Input, string Output, string Serde) Classes =>
+        options.IsAvro
+            ? (
+                "org.apache.hadoop.hive.ql.io.avro.AvroContainerInputFormat",
+                "org.apache.hadoop.hive.ql.io.avro.AvroContainerOutputFormat",
+                "org.apache.hadoop.hive.serde2.avro.AvroSerDe"
+            )
+            : (
+                "org.apache.hadoop.hive.ql.io.parquet.MapredParquetInputFormat",
+                "org.apache.hadoop.hive.ql.io.parquet.MapredParquetOutputFormat",
+                "org.apache.hadoop.hive.ql.io.parquet.serde.ParquetHiveSerDe"
+            );
+
+    /// <summary>Converts text to an identifier, in which dots and hyphens become underscores.</summary>
+    public static string NameOf(string text) => string.Concat(text.Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '_'));
+
+    /// <summary>Returns the values in a partition's name or relative directory.</summary>
+    public static string[] ValuesOf(string partition) => [.. partition.Split('/').Select(level => Uri.UnescapeDataString(level.Split('=', 2)[^1]))];
+
+    /// <summary>Returns a new table without columns.</summary>
+    public ThriftStruct Create() =>
+        new()
+        {
+            [1] = Name,
+            [2] = options.Database,
+            [3] = "connect",
+            [Storage] = new ThriftStruct
+            {
+                [Location] = Url,
+                [InputFormat] = Classes.Input,
+                [4] = Classes.Output,
+                [6] = -1,
+                [7] = new ThriftStruct { [2] = Classes.Serde, [3] = ThriftMap.Of(new Dictionary<string, string>()) },
+            },
+            [PartitionKeys] = ThriftList.Of(options.PartitionKeys.Select(key => new ThriftStruct { [1] = key, [2] = "string" })),
+            [Parameters] = ThriftMap.Of(new Dictionary<string, string> { ["EXTERNAL"] = "TRUE" }),
+            [12] = "EXTERNAL_TABLE",
+        };
+
+    /// <summary>Returns the reason why an existing table does not describe this dataset, or null.</summary>
+    public string? FindConflict(ThriftStruct table)
+    {
+        var (storage, keys) = (table.Struct(Storage), table.Structs(PartitionKeys).Select(key => key.Text(1)).ToList());
+        // The same NameNode or bucket can have several names.
+        if (storage?.Text(Location)?.TrimEnd('/').EndsWith($"/{directory}", StringComparison.Ordinal) != true)
+            return $"its location is {storage?.Text(Location)} instead of {Url}";
+        if (!keys.SequenceEqual(options.PartitionKeys, StringComparer.OrdinalIgnoreCase))
+            return $"it is partitioned by ({string.Join(", ", keys)}) instead of ({string.Join(", ", options.PartitionKeys)})";
+        return storage.Text(InputFormat) == Classes.Input ? null : $"its input format is {storage.Text(InputFormat)}";
+    }
+
+    /// <summary>Adds and widens the table's columns, so that they cover a file's. Returns whether the table has changed.</summary>
+    /// <param name="table">The table.</param>
+    /// <param name="file">The file's columns.</param>
+    /// <param name="omitted">Receives the name of each column that the table cannot cover.</param>
+    public bool Extend(ThriftStruct table, FileColumns file, Action<string> omitted)
+    {
+        var storage = table.Struct(Storage)!;
+        var columns = storage.Structs(Columns);
+        var byName = columns.DistinctBy(column => column.Text(1)).ToDictionary(column => column.Text(1) ?? "", StringComparer.OrdinalIgnoreCase);
+        HashSet<string> changed = [];
+        foreach (var (name, found) in file.Columns.Where(column => !IsPartitionKey(column.Name)))
+        {
+            var column = byName.GetValueOrDefault(name);
+            var type =
+                found is null || name.Contains(',', StringComparison.Ordinal) ? null
+                : column is null ? found
+                : HiveType.Merge(column.Text(2) ?? "", found);
+            if (type is null)
+                omitted(name);
+            if (type is null || type.Equals(column?.Text(2), StringComparison.OrdinalIgnoreCase))
+                continue;
+            if (column is null)
+                columns.Add(byName[name] = column = new() { [1] = name.ToLowerInvariant() });
+            column[2] = type;
+            changed.Add(name);
+        }
+        storage[Columns] = ThriftList.Of(columns);
+        if (changed.Count > 0 && file.AvroSchema is { } schema)
+        {
+            var parameters = (table[Parameters] as ThriftMap)?.ToTexts() ?? [];
+            parameters[SchemaLiteral] = MergeAvro(parameters.GetValueOrDefault(SchemaLiteral), schema, changed);
+            table[Parameters] = ThriftMap.Of(parameters);
+        }
+        return changed.Count > 0;
+    }
+
+    /// <summary>Returns the partition for a directory, which is relative to the dataset's.</summary>
+    public ThriftStruct PartitionOf(ThriftStruct table, string partition)
+    {
+        var storage = table.Struct(Storage)!.Copy();
+        storage[Location] = $"{storage.Text(Location)!.TrimEnd('/')}/{partition}";
+        return new()
+        {
+            [1] = ThriftList.Of(ValuesOf(partition)),
+            [2] = options.Database,
+            [3] = Name,
+            [6] = storage,
+            [7] = ThriftMap.Of(new Dictionary<string, string>()),
+        };
+    }
+
+    // The literal is the reader's schema. It takes the changed fields from the file.
+    private static string MergeAvro(string? declared, string found, HashSet<string> changed)
+    {
+        var (record, fields) = (JsonNode.Parse(declared ?? found)!, new OrderedDictionary<string, JsonNode>());
+        var earlier = declared is null ? [] : record["fields"]!.AsArray().ToList();
+        foreach (var field in earlier.Concat(JsonNode.Parse(found)!["fields"]!.AsArray().Where(field => changed.Contains($"{field!["name"]}"))))
+            fields[$"{field!["name"]}"] = field.DeepClone();
+        record["fields"] = new JsonArray([.. fields.Values]);
+        return record.ToJsonString();
+    }
+
+    private bool IsPartitionKey(string column) => options.PartitionKeys.Contains(column, StringComparer.OrdinalIgnoreCase);
+}

@@ -1,0 +1,66 @@
+using System.Globalization;
+
+namespace Barnabas.Connect.Storage.Hive;
+
+/// <summary>Combines Hive's type names, such as <c>array&lt;struct&lt;id:int&gt;&gt;</c>.</summary>
+internal static class HiveType
+{
+    private static readonly string[] Integers = ["tinyint", "smallint", "int", "bigint"];
+
+    /// <summary>Returns the type of a struct's fields, without those that Hive cannot declare; null if none remains.</summary>
+    public static string? OfStruct(IEnumerable<(string Name, string? Type)> fields) =>
+        fields.Where(field => field.Type is not null && field.Name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')).ToList() is { Count: > 0 } valid
+            ? $"struct<{string.Join(',', valid.Select(field => $"{field.Name}:{field.Type}"))}>"
+            : null;
+
+    /// <summary>Returns a type that covers both: with the fields of both structs, or the wider number. Null if there is none.</summary>
+    public static string? Merge(string declared, string found)
+    {
+        if (declared.Equals(found, StringComparison.OrdinalIgnoreCase))
+            return declared;
+        var ((kind, parts), (otherKind, others)) = (Split(declared), Split(found));
+        if (Array.IndexOf(Integers, kind) is >= 0 and var width && Array.IndexOf(Integers, otherKind) is >= 0 and var otherWidth)
+            return Integers[Math.Max(width, otherWidth)];
+        return (kind, otherKind) switch
+        {
+            ("float", "double") or ("double", "float") => "double",
+            ("varchar" or "char", "string") => declared,
+            ("decimal", "decimal") when Sizes(parts) is [var digits, var scale] && Sizes(others) is [var otherDigits, var otherScale] =>
+                $"decimal({Math.Min(38, Math.Max(digits - scale, otherDigits - otherScale) + Math.Max(scale, otherScale))},{Math.Max(scale, otherScale)})",
+            ("array", "array") or ("map", "map") when parts.Zip(others, Merge).ToList() is var merged && !merged.Contains(null) =>
+                $"{kind}<{string.Join(',', merged)}>",
+            ("struct", "struct") => MergeFields(parts, others),
+            _ => null,
+        };
+
+        static int[] Sizes(List<string> sizes) => [.. sizes.Select(size => int.Parse(size, CultureInfo.InvariantCulture))];
+    }
+
+    private static string? MergeFields(List<string> declared, List<string> found)
+    {
+        var fields = new OrderedDictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        foreach (var field in declared.Concat(found).Select(field => field.Split(':', 2)))
+            fields[field[0]] = fields.GetValueOrDefault(field[0]) is { } earlier ? Merge(earlier, field[^1]) : field[^1];
+        return fields.ContainsValue(null) ? null : $"struct<{string.Join(',', fields.Select(field => $"{field.Key}:{field.Value}"))}>";
+    }
+
+    private static (string Kind, List<string> Parts) Split(string type)
+    {
+        var open = type.AsSpan().IndexOfAny('<', '(');
+        List<string> parts = [];
+        for (int at = open + 1, start = at, depth = 0; open >= 0 && at < type.Length; at++)
+        {
+            depth += type[at] switch
+            {
+                '<' or '(' => 1,
+                '>' or ')' => -1,
+                _ => 0,
+            };
+            if (depth >= 0 && (depth > 0 || type[at] != ','))
+                continue;
+            parts.Add(type[start..at].Trim());
+            start = at + 1;
+        }
+        return ((open < 0 ? type : type[..open]).ToLowerInvariant(), parts);
+    }
+}
