@@ -96,7 +96,7 @@ public sealed class MySqlSinkTests(MySqlServer server)
         await sink.PutAsync([
             Row(("id", Schema.Int32, -1), required, ("g", Schema.Int32, 99)),
             .. bad.Select((field, at) => Row(("id", Schema.Int32, at), required, field)),
-            Row(("id", Schema.Int32, 100)),
+            Row(("id", Schema.Int32, 100), ("required", Schema.OptionalInt32, null)),
             Row(("id", Schema.Int32, -1), required),
             Row(("id", Schema.Int32, -2), required, ("n", Schema.Float64, 2.0)),
         ]);

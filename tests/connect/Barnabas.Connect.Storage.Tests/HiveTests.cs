@@ -62,6 +62,18 @@ public sealed class HiveTests
     public void A_column_is_widened_only_to_a_type_that_covers_both(string declared, string found, string? expected) =>
         Assert.Equal(expected, HiveType.Merge(declared, found));
 
+    [Fact]
+    public void An_Avro_table_reads_files_that_lack_a_field_or_have_a_null()
+    {
+        const string file =
+            "{'type':'record','name':'R','fields':[{'name':'a','type':'int','default':1},{'name':'b','type':{'type':'record','name':'B','fields':[{'name':'c','type':'string'}]}}]}";
+        const string expected =
+            "{'type':'record','name':'R','fields':[{'name':'a','type':['int','null'],'default':1},{'name':'b','type':['null',{'type':'record','name':'B','fields':[{'name':'c','type':['null','string'],'default':null}]}],'default':null}]}";
+        var literal = AvroReaderSchema.Merge(null, file.Replace('\'', '"'), ["a", "b"]);
+        Assert.Equal(expected.Replace('\'', '"'), literal);
+        Assert.True(AvroReaderSchema.IsLenient(literal));
+    }
+
     private static string[] Settings(StubMetastore metastore) =>
         [
             "store.url=",

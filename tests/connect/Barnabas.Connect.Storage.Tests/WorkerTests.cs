@@ -80,6 +80,26 @@ public sealed class WorkerTests : IDisposable
     }
 
     [Fact]
+    public async Task A_dead_letter_in_a_put_that_commits_no_file_does_not_stall_the_task()
+    {
+        await using var connect = await ConnectorHarness.StartAsync(() => new StorageSinkConnector(SinkFlavor.S3, TimeProvider.System));
+        await connect.ProduceAsync("t", "a", null);
+        await connect.ConfigureAsync(
+            TaskDriver.Config(
+                $"store.url={_datasets.Url}",
+                "topics=t",
+                "format.class=StringFormat",
+                "flush.size=2",
+                "errors.tolerance=all",
+                "errors.deadletterqueue.topic.name=dead"
+            )
+        );
+        Assert.Single(await connect.ReadDeadLettersAsync(1));
+        await connect.ProduceAsync("t", "b");
+        await connect.WaitUntilAsync("the records are stored", () => _datasets.Lines("topics/t").SequenceEqual(["a", "b"]));
+    }
+
+    [Fact]
     public async Task The_documented_example_writes_Parquet()
     {
         var page = await File.ReadAllTextAsync(Path.Join(Distribution.Checkout, "docs", "connect-storage.md"));

@@ -56,6 +56,7 @@ public sealed class FailureModelTests(PostgreSql server)
 
         await PostgreSql.ExecuteAsync(database, "alter table a rename id to other; insert into a values (2); insert into b values (1)");
         await connect.WaitUntilAsync("the table is paused", () => Reason(connect).Contains("table=public.a} is paused", StringComparison.Ordinal));
+        Assert.Contains("is paused", connect.Status!.Tasks[0].Trace);
         await PostgreSql.ExecuteAsync(database, "insert into b values (2)");
         await connect.ReadAsync("b", 2);
 

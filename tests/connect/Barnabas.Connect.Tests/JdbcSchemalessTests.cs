@@ -1,6 +1,7 @@
 using System.Text;
 using Barnabas.Connect.Converters;
 using Barnabas.Connect.Data;
+using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Tests.Support;
 
@@ -31,6 +32,37 @@ public sealed class JdbcSchemalessTests(PostgreSql server)
                 "select string_agg(concat_ws(' ', id, price, extract(epoch from at)::bigint, big, tags), ';' order by id) from t"
             )
         );
+    }
+
+    [Fact]
+    public async Task A_decimal_column_gets_every_digit_and_text_times_use_the_time_zone()
+    {
+        var (url, database) = await server.CreateDatabaseAsync();
+        await PostgreSql.ExecuteAsync(database, "create table t(price numeric, instant timestamptz, local timestamp)");
+        await using var sink = await JdbcSink.StartAsync(url, isTolerant: false, ("db.timezone", "Asia/Seoul"));
+        await PutAsync(sink, """{"price":99999999999999.99,"instant":"2024-05-04 12:00:00","local":"2024-05-04 03:00:00 UTC"}""");
+        Assert.Equal(
+            "99999999999999.99 2024-05-04 03:00:00 2024-05-04 12:00:00",
+            await PostgreSql.QueryAsync(database, "select concat_ws(' ', price, instant at time zone 'UTC', local) from t")
+        );
+    }
+
+    [Theory]
+    [InlineData("create table t(id int) partition by range(id)", "no partition")]
+    [InlineData("create table t(id int, n smallserial); select setval('t_n_seq', 32767)", "maximum value")]
+    [InlineData("create materialized view t as select 1 id", "materialized view")]
+    [InlineData("create table t(id int, dropped int not null)", "requires a column that the records lack")]
+    [InlineData(
+        "create table t(id int); create function f() returns trigger language plpgsql as 'begin perform gone(); end'; create trigger f before insert on t for each row execute function f()",
+        "gone()"
+    )]
+    public async Task A_table_that_rejects_every_row_is_retried_and_no_record_is_skipped(string table, string reason)
+    {
+        var (url, database) = await server.CreateDatabaseAsync();
+        await PostgreSql.ExecuteAsync(database, table);
+        await using var sink = await JdbcSink.StartAsync(url, isTolerant: true);
+        Assert.Contains(reason, (await Assert.ThrowsAsync<RetriableException>(() => sink.PutAsync("t", JdbcSink.Row(("id", Schema.Int32, 1))))).Message);
+        Assert.Empty(sink.Rejected);
     }
 
     [Fact]

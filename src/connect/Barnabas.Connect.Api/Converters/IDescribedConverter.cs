@@ -7,7 +7,7 @@ internal interface IDescribedConverter
 {
     ConfigDef Config { get; }
 
-    /// <summary>A warning if the configured converter would change the values of a source; otherwise null.</summary>
+    /// <summary>A warning if the configured converter would change the values of a source or block its schema evolution; otherwise null.</summary>
     string? SourceWarning { get; }
 
     /// <summary>Receives a warning when the converter first changes a value that it reads.</summary>

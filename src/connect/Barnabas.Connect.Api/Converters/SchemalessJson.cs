@@ -76,13 +76,17 @@ internal sealed class SchemalessJson(bool roundsNumbers)
         var mantissa = text.IndexOfAny("eE"u8) is >= 0 and var mark ? text[..mark] : text;
         var significant = mantissa.Trim("-0."u8);
         var digits = significant.Length - significant.Count((byte)'.');
-        // JSON libraries disagree on the last digit when they print the same double, but none prints a fraction for an exact integer.
-        var isInteger = !text.ContainsAny(".eE"u8);
-        if (digits == 0 || (double.IsNormal(nearest) && digits <= (isInteger ? ExactDoubleDigits : MaxDoubleDigits)))
+        if (digits == 0 || (double.IsNormal(nearest) && digits <= ExactDoubleDigits))
             return nearest;
+        Span<byte> printed = stackalloc byte[32];
+        if (nearest.TryFormat(printed, out var length, "R", CultureInfo.InvariantCulture) && printed[..length].SequenceEqual(text))
+            return nearest;
+        var isInteger = !text.ContainsAny(".eE"u8);
         try
         {
             var exact = BigDecimal.Parse(Encoding.ASCII.GetString(text));
+            if (double.IsNormal(nearest) && !isInteger && digits <= MaxDoubleDigits)
+                return PrintsAs("R") ? nearest : RoundedNumbers.Box(nearest, exact);
             return double.IsFinite(nearest) && (PrintsAs("R") || (!isInteger && PrintsAs($"G{digits}"))) ? nearest : exact;
 
             bool PrintsAs(string format) => BigDecimal.Parse(nearest.ToString(format, CultureInfo.InvariantCulture)).HasValueOf(exact);

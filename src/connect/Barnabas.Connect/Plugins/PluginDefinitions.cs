@@ -16,6 +16,10 @@ internal static class PluginDefinitions
     public static ConfigDef? OfConverter(PluginCatalog plugins, string name) =>
         Read(() => plugins.CreateConverter("plugin", name), Describe) ?? Read(() => plugins.CreateHeaderConverter("plugin", name), Describe);
 
+    /// <summary>Whether a converter rejects unknown keys itself. It also accepts keys that its definition lacks.</summary>
+    public static bool RejectsUnknownKeys(PluginCatalog plugins, string name) =>
+        Read(() => plugins.CreateConverter("plugin", name), converter => (converter as IDescribedConverter)?.Config) is not null;
+
     private static ConfigDef? Describe(object converter) =>
         converter switch
         {

@@ -11,6 +11,9 @@ public sealed record Waiting(string Reason, DateTimeOffset Since)
     /// <summary>Whether the reason is a problem that does not block the work. A status shows it as its trace.</summary>
     internal bool IsWarning { get; init; }
 
+    /// <summary>Whether a status also shows the reason as its trace, because it concerns only some source partitions.</summary>
+    internal bool IsPartial { get; init; }
+
     /// <summary>The time in ISO 8601, to the second.</summary>
     public string SinceText => Since.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
@@ -114,7 +117,7 @@ internal sealed class WaitReport(string subject, TimeProvider time, ILogger logg
                 TaskLogMessages.GoesOn(logger, subject, time.GetUtcNow() - _wait!.Since);
             else if (_wait is null)
                 TaskLogMessages.Waits(logger, subject, reason.TrimEnd('.'));
-            _wait = reason is null ? null : new Waiting(reason, _wait?.Since ?? time.GetUtcNow());
+            _wait = reason is null ? null : new Waiting(reason, _wait?.Since ?? time.GetUtcNow()) { IsPartial = reason == _pausedPartitions };
         }
 
         changed();

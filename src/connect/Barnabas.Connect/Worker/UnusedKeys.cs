@@ -44,7 +44,12 @@ internal sealed class UnusedKeys(IReadOnlyDictionary<string, string> configs)
             _known.UnionWith(definition.Keys.Select(key => prefix + key.Name));
         _warnings.AddRange(OmittedConverters(configs).Select(DescribeOmitted));
         foreach (var key in Converters)
-            AddPlugin(key + ".", configs.GetValueOrDefault(key), name => PluginDefinitions.OfConverter(plugins, name), Version);
+            AddPlugin(
+                key + ".",
+                configs.GetValueOrDefault(key),
+                name => PluginDefinitions.RejectsUnknownKeys(plugins, name) ? null : PluginDefinitions.OfConverter(plugins, name),
+                Version
+            );
         AddAliases("transforms", name => PluginDefinitions.OfTransformation(plugins, name), "type", Version, "predicate", "negate");
         AddAliases("predicates", name => PluginDefinitions.OfPredicate(plugins, name), "type", Version);
 

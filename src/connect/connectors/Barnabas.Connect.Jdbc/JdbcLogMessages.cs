@@ -13,9 +13,6 @@ internal static partial class JdbcLogMessages
     [LoggerMessage(Level = LogLevel.Information, Message = "The tables to read have changed: {Tables}. Reconfiguring the tasks.")]
     public static partial void TablesChanged(ILogger logger, string tables);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The table {Table} no longer exists. If it reappears, reading resumes from the last offset.")]
-    public static partial void TableMissing(ILogger logger, string table);
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "Not reading {Tables}, because a table with the same name in another schema uses the topic.")]
     public static partial void TablesIgnored(ILogger logger, string tables);
 

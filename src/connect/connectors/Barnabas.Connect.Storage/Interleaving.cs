@@ -10,6 +10,8 @@ internal sealed class Interleaving : SynchronizationContext
         new() { SingleReader = true, AllowSynchronousContinuations = true }
     );
 
+    private readonly SynchronizationContext _outer = Current ?? new();
+
     /// <summary>Runs an operation for each item, on the caller's threads. Waits for all of them even if one fails, and then throws the first failure.</summary>
     public static async Task ForEachAsync<T>(IEnumerable<T> items, int concurrency, Func<T, Task> operation)
     {
@@ -22,6 +24,9 @@ internal sealed class Interleaving : SynchronizationContext
             var (callback, state) = await context._ready.Reader.ReadAsync();
             context.Run(callback, state);
         }
+        context._ready.Writer.Complete();
+        while (context._ready.Reader.TryRead(out var late))
+            context.Post(late.Callback, late.State);
         await all;
 
         async Task RunAllAsync() => await Task.WhenAll(items.Select(RunAsync).ToList());
@@ -40,7 +45,12 @@ internal sealed class Interleaving : SynchronizationContext
         }
     }
 
-    public override void Post(SendOrPostCallback d, object? state) => _ready.Writer.TryWrite((d, state));
+    // Work that an operation has started without awaiting it, such as a dead letter, continues in the caller's context.
+    public override void Post(SendOrPostCallback d, object? state)
+    {
+        if (!_ready.Writer.TryWrite((d, state)))
+            _outer.Post(d, state);
+    }
 
     private void Run(SendOrPostCallback callback, object? state)
     {

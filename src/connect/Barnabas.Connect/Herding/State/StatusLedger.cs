@@ -31,6 +31,8 @@ internal sealed class StatusLedger(string workerId, Func<IReadOnlyDictionary<str
     {
         if (waiting is { IsWarning: true })
             (trace, waiting) = (trace ?? waiting.Reason, null);
+        else if (waiting is { IsPartial: true })
+            trace ??= waiting.Reason;
         if (_owned.TryGetValue(key, out var last) && (last.State, last.Trace, last.Waiting) == (state, trace, waiting))
             return;
         _writtenSinceAudit.Add(key);

@@ -10,6 +10,7 @@ internal static class MySqlFailures
         !IsResourceLimit(error)
         && !IsAccessDenied(error)
         && !IsTableDamaged(error)
+        && !IsTableIncomplete(error)
         && (
             error.SqlState is ['2', '1' or '2' or '3', ..] or ['4', '2' or '4' or '5', ..]
             || error.Number
@@ -33,8 +34,7 @@ internal static class MySqlFailures
                     or 6137
                     or 6138 // An invalid time, spatial reference or vector.
                     or 1117 // Too many columns.
-                    or 1526
-        ); // No partition for the value.
+        );
 
     /// <summary>Whether a row violates a foreign key, which another writer can resolve.</summary>
     public static bool ViolatesForeignKey(MySqlException error) => error.Number is 1216 or 1217 or 1451 or 1452;
@@ -45,6 +45,9 @@ internal static class MySqlFailures
 
     // These and the access errors have the SQLSTATE of a syntax error.
     private static bool IsResourceLimit(MySqlException error) => error.Number is 1203 or 1226 or 1461;
+
+    // AUTO_INCREMENT is exhausted, or a trigger calls a missing function.
+    private static bool IsTableIncomplete(MySqlException error) => error.Number is 167 or 1305 or 1630;
 
     private static bool IsTableDamaged(MySqlException error) => error.Number is 1932;
 

@@ -46,15 +46,26 @@ internal static partial class ColumnPrecision
     }
 
     /// <summary>Converts a schemaless value that the column's type would misread.</summary>
-    public static object Adapt(object value, TargetColumn column, bool isSqlite) =>
+    public static object Adapt(object value, TargetColumn column, bool isSqlite, TimeZoneInfo zone) =>
         value switch
         {
             // SQLite formats a number with 15 digits.
             double number when isSqlite && IsSqliteText(column.TypeName) => number.ToString("R", CultureInfo.InvariantCulture),
             // PostgreSQL ignores the UTC offset of text in a column without a time zone.
             string text
-                when column.TypeName == "timestamp" && UtcOffset().IsMatch(text) && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) =>
+                when column.TypeName == "timestamp"
+                    && UtcOffset().IsMatch(text)
+                    && DateTimeOffset.TryParse(text.Replace("UTC", "Z", StringComparison.Ordinal), CultureInfo.InvariantCulture, out var time) =>
                 time.UtcDateTime,
+            // It reads text without an offset in the session's time zone, which is UTC.
+            string text
+                when column.TypeName == "timestamptz"
+                    && LocalTime().IsMatch(text)
+                    && DateTime.TryParse(text, CultureInfo.InvariantCulture, out var local)
+                    && zone.GetUtcOffset(local) is { Ticks: not 0 } offset => string.Create(
+                CultureInfo.InvariantCulture,
+                $@"{text}{(offset.Ticks < 0 ? '-' : '+')}{offset:hh\:mm\:ss}"
+            ),
             _ => value,
         };
 
@@ -129,6 +140,9 @@ internal static partial class ColumnPrecision
     [GeneratedRegex(@"^[0-9-]{10}[T ][0:.]*[1-9]")]
     private static partial Regex TimeOfDay();
 
-    [GeneratedRegex(@"^[0-9-]{10}[T ][0-9:.]+(Z|[-+][0-9:]{2,5})$")]
+    [GeneratedRegex(@"^[0-9-]{10}[T ][0-9:.]+ ?(Z|UTC|GMT|[-+][0-9:]{2,5})$")]
     private static partial Regex UtcOffset();
+
+    [GeneratedRegex(@"^[0-9-]{10}[T ][0-9:.]+$")]
+    private static partial Regex LocalTime();
 }

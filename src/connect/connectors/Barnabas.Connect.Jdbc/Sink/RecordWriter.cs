@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Jdbc.Dialects;
 using Barnabas.Connect.Records;
@@ -28,6 +29,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
 
     private readonly Dictionary<(string Topic, Schema? Key, Schema? Value, bool IsDelete), RowPlan> _plans = [];
     private readonly HashSet<(TableId Table, string Column)> _roundingColumns = [];
+    private readonly TimeZoneInfo _zone = JavaTimeZones.Parse("db.timezone", config.Values.GetString("db.timezone"));
     private readonly SchemalessRecords _schemaless = new(config);
     private readonly TableStructure _structure = new(dialect, config, logger);
 
@@ -175,6 +177,11 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         await ExecuteAsync(transaction, "release savepoint sift", cancellationToken);
         if (rows.Count == 1)
         {
+            // Every record with this schema would be rejected.
+            if (rows[0].Plan is { IsSchemaless: false, Write: { } write } plan && WriteFailures.OmitsRequiredColumn(refusal, write))
+                throw new MissingTargetException(
+                    $"Table {plan.Table} requires a column that the records lack: {WriteFailures.Describe(refusal)}. Give the column a default, or make it nullable"
+                );
             refuse(new RejectedRecord(rows[0].Record, refusal));
             return;
         }
@@ -309,7 +316,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
             return plan;
         var (table, shape) = (TableOf(record), RowShape.Of(record, config));
         var write = await _structure.EnsureAsync(connection, table, record.Value is null ? WriteMode.Delete : config.Mode, shape, cancellationToken);
-        plan = new RowPlan(table, shape, write, dialect is SqliteSink, column =>
+        plan = new RowPlan(table, shape, write, dialect is SqliteSink, _zone, column =>
         {
             if (_roundingColumns.Add((table, column.Name)))
                 JdbcLogMessages.ColumnRounds(logger, column.TypeName, column.Name, table.ToString());

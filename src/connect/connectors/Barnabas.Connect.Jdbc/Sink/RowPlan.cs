@@ -12,14 +12,17 @@ internal readonly record struct Row(SinkRecord Record, RowPlan Plan, object?[] V
 /// <param name="shape">The fields.</param>
 /// <param name="write">The write; null for a delete from a table that does not exist.</param>
 /// <param name="isSqlite">Whether SQLite's type affinity applies.</param>
+/// <param name="zone">The time zone of text without a UTC offset.</param>
 /// <param name="rounded">Receives the column, once, if it rounds a value that has a schema and is not a key.</param>
-internal sealed class RowPlan(TableId table, RowShape shape, TableWrite? write, bool isSqlite, Action<TargetColumn> rounded)
+internal sealed class RowPlan(TableId table, RowShape shape, TableWrite? write, bool isSqlite, TimeZoneInfo zone, Action<TargetColumn> rounded)
 {
     private readonly Func<object, bool>?[] _tests = [.. write?.Columns.Select(column => ColumnPrecision.TestFor(column, isSqlite)) ?? []];
 
     public TableId Table => table;
 
     public TableWrite? Write => write;
+
+    public bool IsSchemaless => shape.IsSchemaless;
 
     /// <summary>Reads the values of a row.</summary>
     /// <exception cref="DataException">A column would round a schemaless value, or a key that could then match another row.</exception>
@@ -32,6 +35,8 @@ internal sealed class RowPlan(TableId table, RowShape shape, TableWrite? write, 
                 continue;
             var (target, schema) = write!.Columns[i];
             var isKey = i < write.Keys.Count && write.Mode != WriteMode.Insert;
+            if (schema.Name == AnyValue.Name && !isSqlite && target.TypeName is "numeric" or "decimal" && RoundedNumbers.FindExact(value) is { } exact)
+                value = exact;
             if (_tests[i]?.Invoke(value) == false)
             {
                 if (isKey || shape.IsSchemaless)
@@ -42,7 +47,7 @@ internal sealed class RowPlan(TableId table, RowShape shape, TableWrite? write, 
                 rounded(target);
             }
             if (schema.Name == AnyValue.Name)
-                values[i] = ColumnPrecision.Adapt(value, target, isSqlite);
+                values[i] = ColumnPrecision.Adapt(value, target, isSqlite, zone);
         }
         return values;
     }

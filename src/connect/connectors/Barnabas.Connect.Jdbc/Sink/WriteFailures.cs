@@ -13,22 +13,18 @@ namespace Barnabas.Connect.Jdbc.Sink;
 /// <summary>Classifies write failures.</summary>
 internal static class WriteFailures
 {
-    private const string IdleInTransactionSessionTimeout = "25P03";
+    private const string SequenceExhausted = "2200H";
 
     /// <summary>
-    /// Whether the database, not a row, is at fault: it is unreachable, full or busy, rolled back a conflicting transaction, or lacks a table, a column or a
-    /// permission.
+    /// Whether the database, not a row, is at fault: it is unreachable, full or busy, rolled back a conflicting transaction, or lacks a table, a column, a
+    /// partition or a permission. For PostgreSQL and MySQL, that includes every error that is not known to be caused by a row.
     /// </summary>
     public static bool IsRetriable(Exception error) =>
         error is MissingTargetException
         || (error is DbException failure && DatabaseErrors.LacksObjectOrPermission(failure))
         || error switch
         {
-            PostgresException postgres => postgres.SqlState[..2] is "08" or "40" or "53" or "55" or "57" or "58" or "XX"
-                || postgres.SqlState
-                    is PostgresErrorCodes.InvalidColumnReference
-                        or PostgresErrorCodes.ReadOnlySqlTransaction
-                        or IdleInTransactionSessionTimeout,
+            PostgresException postgres => !RejectsRow(postgres),
             SqliteException sqlite => sqlite.SqliteErrorCode
                 is raw.SQLITE_BUSY
                     or raw.SQLITE_LOCKED
@@ -76,6 +72,16 @@ internal static class WriteFailures
             _ => false,
         };
 
+    /// <summary>Whether a column of the table needs a value, but the statement does not write it.</summary>
+    public static bool OmitsRequiredColumn(Exception error, TableWrite write) =>
+        error switch
+        {
+            PostgresException { SqlState: PostgresErrorCodes.NotNullViolation, ColumnName: { } column } => IsOmitted(write, column),
+            SqliteException { SqliteExtendedErrorCode: raw.SQLITE_CONSTRAINT_NOTNULL } => IsOmitted(write, error.Message.TrimEnd('.', '\'').Split('.')[^1]),
+            MySqlException mySql => mySql.Number is 1364 or 1423,
+            _ => false,
+        };
+
     /// <summary>Returns the database's error message without Npgsql's additions.</summary>
     public static string Describe(Exception error) =>
         error switch
@@ -84,6 +90,25 @@ internal static class WriteFailures
                 $"{postgres.SqlState}: {postgres.MessageText}; insert.mode=upsert needs a primary key or a unique index over exactly the columns of pk.fields",
             PostgresException postgres => $"{postgres.SqlState}: {postgres.MessageText}",
             _ => error.Message,
+        };
+
+    private static bool IsOmitted(TableWrite write, string column) =>
+        write.Table.Find(column) is not null && write.Columns.All(written => written.Target.Name != column);
+
+    private static bool RejectsRow(PostgresException error) =>
+        error.SqlState switch
+        {
+            // Without a constraint, the table has no partition for the row.
+            PostgresErrorCodes.CheckViolation => error.ConstraintName is not null,
+            SequenceExhausted => false,
+            PostgresErrorCodes.InsufficientPrivilege => !DatabaseErrors.LacksObjectOrPermission(error),
+            PostgresErrorCodes.DatatypeMismatch
+            or PostgresErrorCodes.CannotCoerce
+            or PostgresErrorCodes.DuplicateColumn
+            or PostgresErrorCodes.NameTooLong
+            or PostgresErrorCodes.InvalidName => true,
+            // Cardinality, data, constraint, check option, size and PL/pgSQL errors. A class outside the standard's ranges comes from a trigger.
+            var state => state[..2] is "21" or "22" or "23" or "44" or "54" or "P0" || state[0] is (>= '6' and <= '9') or (>= 'I' and <= 'W'),
         };
 }
 

@@ -107,6 +107,8 @@ public sealed class JdbcSourceTask : SourceTask
         {
             _connection ??= await ReconnectAsync(cancellationToken);
             var hasMore = await _connections!.WatchQueryAsync(ReadAsync(_connection), query.Name);
+            if (query.IsMissing)
+                return Pause(query, $"The table {query.Name} no longer exists. If it reappears, reading resumes from the last offset");
             (query.IsPaused, query.HasSucceeded) = (false, true);
             _context!.Partitions.Resume(query.Partition);
             if (hasMore)

@@ -42,6 +42,8 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
     /// <summary>Whether the last query failed for a reason that concerns only this table.</summary>
     public bool IsPaused { get; set; }
 
+    public bool IsMissing { get; private set; }
+
     public bool HasSucceeded { get; set; }
 
     public IReadOnlyDictionary<string, object?> Partition => _partition;
@@ -73,7 +75,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
         };
     }
 
-    /// <summary>Queries the new rows. A missing table is treated as empty, because it may be re-created.</summary>
+    /// <summary>Queries the new rows. Sets <see cref="IsMissing"/> if the table does not exist.</summary>
     public async Task OpenAsync(DbConnection connection, CancellationToken cancellationToken)
     {
         _areColumnsFresh = _isAltered;
@@ -214,10 +216,9 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
         if (table is not null)
         {
             _columns = await dialect.ColumnsAsync(connection, table, cancellationToken);
-            if (_columns.Count == 0)
+            IsMissing = _columns.Count == 0;
+            if (IsMissing)
             {
-                if (_new is not null)
-                    JdbcLogMessages.TableMissing(context.Logger, Name);
                 _new = null;
                 return false;
             }

@@ -37,6 +37,12 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
             AllowsRounding = Settings.GetBoolean(JsonNumbers.AllowRoundingKey),
         };
 
+    public override string? SourceWarning =>
+        Settings.IsGiven("object.additional.properties") || !Settings.GetBoolean("auto.register.schemas")
+            ? null
+            : "JsonSchemaConverter registers open objects, to which no field can be added under BACKWARD compatibility. "
+                + "Set object.additional.properties=false before the first record, or true to accept that.";
+
     protected override string DeriveSchema(Schema? schema, ColumnDetails details) => new ConnectToJsonSchema(Options, details).Translate(schema).ToJsonString();
 
     protected override PayloadWriter CreateWriter(Schema? schema, ParsedSchema target)

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Barnabas.Connect.Storage.Thrift;
 
 namespace Barnabas.Connect.Storage.Hive;
@@ -109,13 +108,13 @@ internal sealed class HiveTable(HiveOptions options, string topic, string direct
             changed.Add(name);
         }
         storage[Columns] = ThriftList.Of(columns);
-        if (changed.Count > 0 && file.AvroSchema is { } schema)
-        {
-            var parameters = (table[Parameters] as ThriftMap)?.ToTexts() ?? [];
-            parameters[SchemaLiteral] = MergeAvro(parameters.GetValueOrDefault(SchemaLiteral), schema, changed);
-            table[Parameters] = ThriftMap.Of(parameters);
-        }
-        return changed.Count > 0;
+        var parameters = (table[Parameters] as ThriftMap)?.ToTexts() ?? [];
+        var declared = parameters.GetValueOrDefault(SchemaLiteral);
+        if (file.AvroSchema is not { } schema || (declared is not null && changed.Count == 0 && AvroReaderSchema.IsLenient(declared)))
+            return changed.Count > 0;
+        parameters[SchemaLiteral] = AvroReaderSchema.Merge(declared, schema, changed);
+        table[Parameters] = ThriftMap.Of(parameters);
+        return true;
     }
 
     /// <summary>Returns the partition for a directory, which is relative to the dataset's.</summary>
@@ -131,17 +130,6 @@ internal sealed class HiveTable(HiveOptions options, string topic, string direct
             [6] = storage,
             [7] = ThriftMap.Of(new Dictionary<string, string>()),
         };
-    }
-
-    // The literal is the reader's schema. It takes the changed fields from the file.
-    private static string MergeAvro(string? declared, string found, HashSet<string> changed)
-    {
-        var (record, fields) = (JsonNode.Parse(declared ?? found)!, new OrderedDictionary<string, JsonNode>());
-        var earlier = declared is null ? [] : record["fields"]!.AsArray().ToList();
-        foreach (var field in earlier.Concat(JsonNode.Parse(found)!["fields"]!.AsArray().Where(field => changed.Contains($"{field!["name"]}"))))
-            fields[$"{field!["name"]}"] = field.DeepClone();
-        record["fields"] = new JsonArray([.. fields.Values]);
-        return record.ToJsonString();
     }
 
     private bool IsPartitionKey(string column) => options.PartitionKeys.Contains(column, StringComparer.OrdinalIgnoreCase);

@@ -79,7 +79,9 @@ internal sealed class MetastoreClient(IReadOnlyList<(string Host, int Port)> ser
     // Field 0 of a result is the return value, and the others are the method's exceptions.
     private static ThriftStruct Check(string method, ThriftStruct result, bool isFailure, short tolerated) =>
         (isFailure ? result : result.Fields.FirstOrDefault(field => field.Key != 0 && field.Key != tolerated).Value as ThriftStruct) is { } error
-            ? throw new IOException($"The Hive Metastore rejected {method}: {error.Text(1)?.Split('\n')[0]}")
+            ? throw new IOException(
+                $"The Hive Metastore rejected {method}: {error.Text(1)?.Split('\n')[0]}{(method == "create_table" ? ". Check that hive.database exists" : "")}"
+            )
             : result;
 
     private async Task<ThriftStruct> CallAsync(string method, ThriftStruct arguments, short tolerated, CancellationToken token)
