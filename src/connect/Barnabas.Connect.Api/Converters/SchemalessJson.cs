@@ -17,7 +17,7 @@ internal sealed class SchemalessJson(bool roundsNumbers)
     private static readonly object False = false;
 
     // Consecutive records usually have the same names in the same order, so they can share the strings.
-    private readonly string?[] _namesByPosition = new string?[128];
+    private readonly string?[] _namesByPosition = new string?[1024];
 
     /// <exception cref="JsonException">The text is not exactly one JSON value.</exception>
     /// <exception cref="InvalidOperationException">A string is not valid Unicode.</exception>
@@ -71,7 +71,7 @@ internal sealed class SchemalessJson(bool roundsNumbers)
     {
         var nearest = reader.GetDouble();
         var text = reader.ValueSpan;
-        if (roundsNumbers)
+        if (roundsNumbers || (text.Length <= ExactDoubleDigits && double.IsNormal(nearest)))
             return nearest;
         var mantissa = text.IndexOfAny("eE"u8) is >= 0 and var mark ? text[..mark] : text;
         var significant = mantissa.Trim("-0."u8);

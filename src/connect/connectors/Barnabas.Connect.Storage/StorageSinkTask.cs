@@ -133,8 +133,14 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
         var time = _services.Context.Time;
         var (startedAt, now) = (time.GetTimestamp(), time.GetUtcNow().ToUnixTimeMilliseconds());
         var queues = _writers.ToDictionary(pair => pair.Key, _ => new Queue<SinkRecord>());
+        (TopicPartition Partition, Queue<SinkRecord>? Queue) last = default;
         foreach (var record in records)
-            queues[new TopicPartition(record.OriginalTopic, record.OriginalPartition)].Enqueue(record);
+        {
+            var partition = new TopicPartition(record.OriginalTopic, record.OriginalPartition);
+            if (last.Queue is null || partition != last.Partition)
+                last = (partition, queues[partition]);
+            last.Queue.Enqueue(record);
+        }
 
         var isLate = false;
         await Interleaving.ForEachAsync(_writers.Values, MaxConcurrentPartitions, async writer =>

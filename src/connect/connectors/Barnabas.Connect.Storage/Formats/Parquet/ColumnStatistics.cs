@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using Barnabas.Connect.Storage.Thrift;
 
 namespace Barnabas.Connect.Storage.Formats.Parquet;
@@ -17,6 +18,8 @@ internal static class ColumnStatistics
         var statistics = new ThriftStruct { [3] = nulls };
         ReadOnlySpan<byte> min = default,
             max = default;
+        if (type == PhysicalType.Double && BitConverter.IsLittleEndian && !values.IsEmpty)
+            values = Extremes(MemoryMarshal.Cast<byte, double>(values));
         var isFloatingPoint = type is PhysicalType.Float or PhysicalType.Double;
         for (var position = 0; position < values.Length; )
         {
@@ -38,6 +41,15 @@ internal static class ColumnStatistics
             highest[^1] = 0;
         (statistics[5], statistics[6]) = (highest, lowest);
         return statistics;
+    }
+
+    // A fast path for the most common type. Math.Min and Math.Max propagate NaN.
+    private static byte[] Extremes(ReadOnlySpan<double> values)
+    {
+        var (min, max) = (values[0], values[0]);
+        foreach (var value in values)
+            (min, max) = (Math.Min(min, value), Math.Max(max, value));
+        return [.. MemoryMarshal.AsBytes<double>([min, max])];
     }
 
     private static double Real(ReadOnlySpan<byte> value) =>

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 
@@ -13,7 +12,8 @@ internal sealed class ColumnValues(int maxEntries)
     private const int MaxDictionaryBytes = 1 << 20;
 
     // The distinct values while there is a dictionary, and then all values.
-    private readonly ArrayBufferWriter<byte> _plain = new();
+    private byte[] _plain = new byte[64];
+    private int _length;
     private readonly List<int> _entryEnds = [];
     private readonly List<ushort> _indexes = [];
 
@@ -28,18 +28,28 @@ internal sealed class ColumnValues(int maxEntries)
     public int EntryCount => _entryEnds.Count;
 
     /// <summary>The dictionary's entries, or all values if there is no dictionary.</summary>
-    public ReadOnlySpan<byte> Plain => _plain.WrittenSpan;
+    public ReadOnlySpan<byte> Plain => _plain.AsSpan(0, _length);
 
     public int IndexBits => Math.Max(1, RunLengthEncoding.BitWidth(EntryCount - 1));
 
     public ReadOnlySpan<ushort> Indexes => CollectionsMarshal.AsSpan(_indexes);
 
-    public void Add(ReadOnlySpan<byte> value)
+    /// <summary>Returns the space for the next value.</summary>
+    public Span<byte> GetSpan(int length)
+    {
+        if (_length + length > _plain.Length)
+            Array.Resize(ref _plain, Math.Max(_length + length, _plain.Length * 2));
+        return _plain.AsSpan(_length, length);
+    }
+
+    /// <summary>Adds the value that has been written to <see cref="GetSpan"/>.</summary>
+    public void Add(int length)
     {
         Count++;
-        _plainBytes += value.Length;
+        _plainBytes += length;
         if (HasDictionary)
         {
+            var value = _plain.AsSpan(_length, length);
             ref var slot = ref Find(value);
             if (slot > 0)
             {
@@ -55,9 +65,11 @@ internal sealed class ColumnValues(int maxEntries)
             else
             {
                 DropDictionary();
+                value.CopyTo(GetSpan(length));
             }
         }
-        _plain.Write(value);
+
+        _length += length;
         if (EntryCount * 2 > _table.Length)
             Grow();
     }
@@ -67,6 +79,15 @@ internal sealed class ColumnValues(int maxEntries)
     {
         if (HasDictionary && Plain.Length + ((long)Count * IndexBits / 8) >= _plainBytes)
             DropDictionary();
+    }
+
+    /// <summary>Starts the next chunk. A column whose dictionary has been dropped does not try again.</summary>
+    public void Clear()
+    {
+        _entryEnds.Clear();
+        _indexes.Clear();
+        Array.Clear(_table);
+        (Count, _length, _plainBytes) = (0, 0, 0);
     }
 
     private ReadOnlySpan<byte> Entry(ReadOnlySpan<byte> entries, int index) => entries[(index == 0 ? 0 : _entryEnds[index - 1]).._entryEnds[index]];
@@ -102,10 +123,15 @@ internal sealed class ColumnValues(int maxEntries)
 
     private void DropDictionary()
     {
-        var entries = Plain.ToArray();
-        _plain.ResetWrittenCount();
+        var entries = _plain;
+        (_plain, _length) = (new byte[_plainBytes], 0);
         foreach (var index in _indexes)
-            _plain.Write(Entry(entries, index));
+        {
+            var entry = Entry(entries, index);
+            entry.CopyTo(_plain.AsSpan(_length));
+            _length += entry.Length;
+        }
+
         _entryEnds.Clear();
         _indexes.Clear();
         (_table, HasDictionary) = ([], false);

@@ -18,10 +18,9 @@ internal sealed class ParquetColumn
     private readonly (int Definition, int Repetition) _maxLevels;
     private readonly PhysicalType _type;
     private readonly int _width;
-    private readonly int _maxEntries;
     private readonly List<byte> _definitions = [];
     private readonly List<byte> _repetitions = [];
-    private ColumnValues _values;
+    private readonly ColumnValues _values;
     private int _cells;
 
     /// <param name="element">The column's SchemaElement.</param>
@@ -38,8 +37,7 @@ internal sealed class ParquetColumn
             PhysicalType.Int64 or PhysicalType.Double => 8,
             _ => element[ParquetTypes.TypeLength] as int? ?? 0,
         };
-        _maxEntries = _type == PhysicalType.Boolean ? 0 : maxEntries;
-        _values = new(_maxEntries);
+        _values = new(_type == PhysicalType.Boolean ? 0 : maxEntries);
     }
 
     public void AddLevels(int definition, int repetition)
@@ -53,31 +51,29 @@ internal sealed class ParquetColumn
 
     public void AddValue(ref RowReader reader)
     {
-        Span<byte> buffer = stackalloc byte[256];
         switch (_type)
         {
             case PhysicalType.Int32 or PhysicalType.Int64:
-                BinaryPrimitives.WriteInt64LittleEndian(buffer, reader.ReadLong());
-                _values.Add(buffer[.._width]);
+                BinaryPrimitives.WriteInt64LittleEndian(_values.GetSpan(sizeof(long)), reader.ReadLong());
+                _values.Add(_width);
                 break;
             case PhysicalType.ByteArray:
                 var bytes = reader.ReadBytes();
-                var rented = bytes.Length + 4 > buffer.Length ? ArrayPool<byte>.Shared.Rent(bytes.Length + 4) : null;
-                var prefixed = (rented is null ? buffer : rented)[..(bytes.Length + 4)];
+                var prefixed = _values.GetSpan(bytes.Length + 4);
                 BinaryPrimitives.WriteInt32LittleEndian(prefixed, bytes.Length);
                 bytes.CopyTo(prefixed[4..]);
-                _values.Add(prefixed);
-                if (rented is not null)
-                    ArrayPool<byte>.Shared.Return(rented);
+                _values.Add(bytes.Length + 4);
                 break;
             case PhysicalType.FixedLengthByteArray:
                 var unscaled = reader.ReadBytes();
-                buffer[.._width].Fill((sbyte)unscaled[0] < 0 ? byte.MaxValue : (byte)0);
-                unscaled.CopyTo(buffer[(_width - unscaled.Length)..]);
-                _values.Add(buffer[.._width]);
+                var padded = _values.GetSpan(_width);
+                padded.Fill((sbyte)unscaled[0] < 0 ? byte.MaxValue : (byte)0);
+                unscaled.CopyTo(padded[(_width - unscaled.Length)..]);
+                _values.Add(_width);
                 break;
             default:
-                _values.Add(reader.ReadFixed(_width));
+                reader.ReadFixed(_width).CopyTo(_values.GetSpan(_width));
+                _values.Add(_width);
                 break;
         }
     }
@@ -129,7 +125,8 @@ internal sealed class ParquetColumn
             [11] = hasDictionary ? start : null,
             [12] = ColumnStatistics.Of(_type, _width, _values.Plain, _cells - _values.Count),
         };
-        (_values, _cells) = (new(_maxEntries), 0);
+        _values.Clear();
+        _cells = 0;
         return new() { [2] = start, [3] = metadata };
     }
 
