@@ -220,7 +220,18 @@ internal sealed partial class RowEncoder
         var fields = schema.Fields;
         var found = 0;
         WriteLong(fields.Count);
-        for (var i = 0; i < fields.Count; i++)
+        // Records usually have their fields in the schema's order, which needs no lookups.
+        if (map is Dictionary<object, object?> ordered)
+        {
+            foreach (var (key, value) in ordered)
+            {
+                if (found == fields.Count || key as string != fields[found].Name)
+                    break;
+                WriteField(fields[found++], value);
+            }
+        }
+
+        for (var i = found; i < fields.Count; i++)
         {
             var field = fields[i];
             if (map.TryGetValue(field.Name, out var value))
