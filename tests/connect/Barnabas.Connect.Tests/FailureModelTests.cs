@@ -45,6 +45,28 @@ public sealed class FailureModelTests(PostgreSql server)
         Assert.Equal(first, (await worker.TryReadAsync("t")).Count);
     }
 
+    [Theory]
+    [InlineData("bulk", "does not restart automatically")]
+    [InlineData("incrementing", "Restart attempt 1")]
+    public async Task A_task_restarts_automatically_only_if_its_offsets_cover_the_rows_before_the_bad_one(string mode, string expected)
+    {
+        var (url, database) = await server.CreateDatabaseAsync();
+        await PostgreSql.ExecuteAsync(
+            database,
+            "create table t as select id, repeat('x', case id when 26 then 2000000 else 1 end) v from generate_series(1, 26) id"
+        );
+        await using var connect = await ConnectorHarness.StartAsync(() => new JdbcSourceConnector());
+        await connect.ConfigureAsync(
+            new Settings(Source(url))
+            {
+                ["mode"] = mode,
+                ["batch.max.rows"] = "10",
+                ["task.restart.enable"] = "true",
+            }
+        );
+        Assert.Contains(expected, (await connect.WaitForStateAsync(RunState.Failed)).Tasks[0].Trace);
+    }
+
     [Fact]
     public async Task A_table_that_cannot_be_read_is_paused_while_the_others_continue()
     {

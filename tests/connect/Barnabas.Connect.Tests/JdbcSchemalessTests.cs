@@ -51,7 +51,7 @@ public sealed class JdbcSchemalessTests(PostgreSql server)
     [InlineData("create table t(id int) partition by range(id)", "no partition")]
     [InlineData("create table t(id int, n smallserial); select setval('t_n_seq', 32767)", "maximum value")]
     [InlineData("create materialized view t as select 1 id", "materialized view")]
-    [InlineData("create table t(id int, dropped int not null)", "requires a column that the records lack")]
+    [InlineData("create table t(id int, dropped int not null)", "The records lack that column")]
     [InlineData(
         "create table t(id int); create function f() returns trigger language plpgsql as 'begin perform gone(); end'; create trigger f before insert on t for each row execute function f()",
         "gone()"

@@ -17,6 +17,9 @@ public sealed record SourceRecord : ConnectRecord
     /// <summary>Whether the offset is a start position that a restart would not find again. It is committed without waiting for the commit interval.</summary>
     internal bool IsStartOffset { get; init; }
 
+    /// <summary>Whether the offset does not cover the record, so that a restarted task would send it again.</summary>
+    internal bool IsUnresumable { get; init; }
+
     /// <summary>The batch that is sent instead of a key and a value, or null. <see cref="SourceOffset"/> is then the offset of its last record.</summary>
     internal SourceBatch? Batch { get; init; }
 }

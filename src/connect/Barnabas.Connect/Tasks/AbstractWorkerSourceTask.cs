@@ -23,6 +23,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
 
     private readonly CancellationTokenSource _sending = new();
     private readonly Lock _deadlineGate = new();
+    private readonly HashSet<string> _unresumableTopics = [];
     private readonly SkippedRecords _skipped;
     private ITimer? _sendDeadline;
     private int _failedPolls;
@@ -85,6 +86,9 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     private protected TimeSpan ShutdownStepTimeout =>
         TimerLimits.Clamp(UntilAbandoned / 2 is { } half && half < Setup.FlushTimeout ? half : Setup.FlushTimeout);
 
+    /// <summary>Whether the task has failed at a record, after it sent others that its offsets do not cover.</summary>
+    internal bool RestartWouldDuplicate { get; private set; }
+
     /// <inheritdoc/>
     protected sealed override async Task ExecuteAsync()
     {
@@ -103,6 +107,27 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
         }
 
         TaskLogMessages.Started(Logger, Id);
+        try
+        {
+            await PollUntilStoppedAsync();
+        }
+        catch (Exception error)
+        {
+            RestartWouldDuplicate = _unresumableTopics.Count > 0 && WouldRecur(error);
+            throw;
+        }
+    }
+
+    private static bool WouldRecur(Exception? error) =>
+        error switch
+        {
+            null => false,
+            KafkaException rejection => IsCausedByRecord(rejection),
+            _ => error is Data.DataException or DependencyException { IsTransient: false } || WouldRecur(error.InnerException),
+        };
+
+    private async Task PollUntilStoppedAsync()
+    {
         var isSourcePaused = false;
         while (!Stopping.IsCancellationRequested)
         {
@@ -131,6 +156,10 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             using (AllowTimeToFinish())
             using (Watch("a batch of records to be transformed and converted"))
                 await SendAsync(records);
+            if (records is [.., { IsUnresumable: true } last])
+                _unresumableTopics.Add(last.Topic);
+            else if (records.Count > 0 && _unresumableTopics.Count > 0)
+                _unresumableTopics.Remove(records[^1].Topic);
         }
     }
 

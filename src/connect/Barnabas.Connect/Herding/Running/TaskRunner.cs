@@ -127,7 +127,10 @@ internal sealed class TaskRunner(
             if (state == RunState.Failed)
             {
                 var (trace, now, rejected) = (error?.ToString() ?? "", time.GetUtcNow(), (_task as WorkerSourceTask)?.Rejected);
-                loop.Post(machine => machine.Tasks.OnFailed(instance, trace, Policy, now, rejected));
+                var duplicates = _task is AbstractWorkerSourceTask { RestartWouldDuplicate: true };
+                if (duplicates)
+                    trace += "\nThe task does not restart automatically, because it would send earlier records again. Correct the cause, and then restart it.";
+                loop.Post(machine => machine.Tasks.OnFailed(instance, trace, duplicates ? null : Policy, now, rejected));
             }
             else if (state is RunState.Running or RunState.Paused)
             {

@@ -64,10 +64,12 @@ internal sealed class EntityPoll
         try
         {
             var response = await _endpoint.SendAsync(call, _slots, reason => _partitions.Pause(_partition, reason), cancellationToken);
+            var records = response.IsUnchanged ? [] : Take(call.Url, response);
             _partitions.Resume(_partition);
-            return response.IsUnchanged ? [] : Take(call.Url, response);
+            return records;
         }
-        catch (HttpFailureException error) when (_endpoint.WaitsFor(error) && !_config.Values.IsGiven("behavior.on.error"))
+        catch (HttpFailureException error)
+            when ((_endpoint.WaitsFor(error) || (error.Status == 404 && _entity.Length > 0)) && !_config.Values.IsGiven("behavior.on.error"))
         {
             var backoff = _partitions.Pause(_partition, $"{Redirects.DisplayUrl(call.Url)} could not be read: {error.Message}");
             await Task.Delay(_endpoint.Delays.After(1, error.RetryAfter) is var delay && delay > backoff ? delay : backoff, _time, cancellationToken);
@@ -78,7 +80,7 @@ internal sealed class EntityPoll
             var url = Redirects.DisplayUrl(call.Url);
             if (!_config.IgnoresErrors)
                 throw new ConnectException($"{url} could not be read: {error.Message}", error);
-            _partitions.Resume(_partition);
+            _partitions.Pause(_partition, $"{url} could not be read: {error.Message}");
             HttpLogMessages.AnswerIgnored(_logger, url, error.Message);
             return [];
         }

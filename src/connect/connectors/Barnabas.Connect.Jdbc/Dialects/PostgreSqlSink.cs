@@ -25,7 +25,7 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
                             else quote_ident(bn.nspname) || '.' || quote_ident(b.typname) end,
                case when k.collname <> 'default' then ' collate ' || quote_ident(kn.nspname) || '.' || quote_ident(k.collname) else '' end,
                coalesce(to_jsonb(a) ->> 'attgenerated', '') <> '', coalesce(to_jsonb(a) ->> 'attidentity', '') = 'a',
-               {Types}
+               {Types}, a.attnotnull and not a.atthasdef and coalesce(to_jsonb(a) ->> 'attidentity', '') = ''
         from pg_class c
         join pg_namespace n on n.oid = c.relnamespace
         join pg_attribute a on a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped
@@ -68,6 +68,7 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
                     Cast = reader.GetString(6) + reader.GetString(7),
                     IsGenerated = reader.GetBoolean(8),
                     IsIdentity = reader.GetBoolean(9),
+                    IsRequired = reader.GetBoolean(11),
                 }
             );
         }

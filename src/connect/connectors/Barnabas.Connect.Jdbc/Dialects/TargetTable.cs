@@ -50,6 +50,9 @@ public sealed record TargetColumn(string Name, string TypeName)
     /// <summary>Whether it is an identity column, whose generated value cannot be updated.</summary>
     public bool IsIdentity { get; init; }
 
+    /// <summary>Whether the column is known to be NOT NULL without a default.</summary>
+    internal bool IsRequired { get; init; }
+
     /// <summary>The maximum number of characters, if the dialect has to enforce it.</summary>
     internal int? MaxLength { get; init; }
 

@@ -30,6 +30,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
     private readonly Dictionary<(string Topic, Schema? Key, Schema? Value, bool IsDelete), RowPlan> _plans = [];
     private readonly HashSet<(TableId Table, string Column)> _roundingColumns = [];
     private readonly TimeZoneInfo _zone = JavaTimeZones.Parse("db.timezone", config.Values.GetString("db.timezone"));
+    private readonly RowBlame _blame = new();
     private readonly SchemalessRecords _schemaless = new(config);
     private readonly TableStructure _structure = new(dialect, config, logger);
 
@@ -127,16 +128,22 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         CancellationToken cancellationToken
     )
     {
+        HashSet<TableId> accepting = [];
         for (var pass = 1; rows.Count > 0; pass++)
         {
             var failures = new Dictionary<SinkRecord, RejectedRecord>(ReferenceEqualityComparer.Instance);
             await WriteValidRowsAsync(transaction, rows, failure => failures[failure.Record] = failure, cancellationToken);
+            accepting.UnionWith(rows.Where(row => !failures.ContainsKey(row.Record)).Select(row => row.Plan.Table));
             var isLastPass = failures.Count == rows.Count || pass == MaxForeignKeyPasses;
             List<Row> retried = [];
             foreach (var (index, row) in rows.Index())
             {
                 if (!failures.TryGetValue(row.Record, out var failure))
                     continue;
+                if (_blame.FindTableFault(row, failure.Error, accepting.Contains(row.Plan.Table)) is { } fault)
+                    throw new MissingTargetException(
+                        $"Table {row.Plan.Table} rejects the {RecordCheck.Place(row.Record)}: {WriteFailures.Describe(failure.Error).TrimEnd('.')}. {fault}"
+                    );
                 var isRetried = !isLastPass && WriteFailures.ViolatesForeignKey(failure.Error);
                 // A retry must not overwrite a later change of its key.
                 var later = isRetried ? rows.FindIndex(index + 1, other => !failures.ContainsKey(other.Record) && HasSameKey(row, other)) : -1;
@@ -177,11 +184,6 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
         await ExecuteAsync(transaction, "release savepoint sift", cancellationToken);
         if (rows.Count == 1)
         {
-            // Every record with this schema would be rejected.
-            if (rows[0].Plan is { IsSchemaless: false, Write: { } write } plan && WriteFailures.OmitsRequiredColumn(refusal, write))
-                throw new MissingTargetException(
-                    $"Table {plan.Table} requires a column that the records lack: {WriteFailures.Describe(refusal)}. Give the column a default, or make it nullable"
-                );
             refuse(new RejectedRecord(rows[0].Record, refusal));
             return;
         }
@@ -321,6 +323,7 @@ internal sealed class RecordWriter(ISinkDialect dialect, JdbcSinkConfig config, 
             if (_roundingColumns.Add((table, column.Name)))
                 JdbcLogMessages.ColumnRounds(logger, column.TypeName, column.Name, table.ToString());
         });
+        _blame.Observe(plan);
         if (_plans.Count >= MaxCachedPlans)
             _plans.Clear();
         // Do not cache a missing table, because it may be created later.

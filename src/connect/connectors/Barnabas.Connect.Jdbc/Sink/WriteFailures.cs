@@ -48,7 +48,7 @@ internal static class WriteFailures
             _ => false,
         };
 
-    /// <summary>Whether the rows themselves are invalid, so that a retry would also fail.</summary>
+    /// <summary>Whether the error can be caused by a row. Once that row is isolated, <see cref="RowBlame"/> decides.</summary>
     public static bool IsRowRejection(Exception error) =>
         error
             is DbException
@@ -72,16 +72,6 @@ internal static class WriteFailures
             _ => false,
         };
 
-    /// <summary>Whether a column of the table needs a value, but the statement does not write it.</summary>
-    public static bool OmitsRequiredColumn(Exception error, TableWrite write) =>
-        error switch
-        {
-            PostgresException { SqlState: PostgresErrorCodes.NotNullViolation, ColumnName: { } column } => IsOmitted(write, column),
-            SqliteException { SqliteExtendedErrorCode: raw.SQLITE_CONSTRAINT_NOTNULL } => IsOmitted(write, error.Message.TrimEnd('.', '\'').Split('.')[^1]),
-            MySqlException mySql => mySql.Number is 1364 or 1423,
-            _ => false,
-        };
-
     /// <summary>Returns the database's error message without Npgsql's additions.</summary>
     public static string Describe(Exception error) =>
         error switch
@@ -92,17 +82,13 @@ internal static class WriteFailures
             _ => error.Message,
         };
 
-    private static bool IsOmitted(TableWrite write, string column) =>
-        write.Table.Find(column) is not null && write.Columns.All(written => written.Target.Name != column);
-
     private static bool RejectsRow(PostgresException error) =>
         error.SqlState switch
         {
-            // Without a constraint, the table has no partition for the row.
-            PostgresErrorCodes.CheckViolation => error.ConstraintName is not null,
             SequenceExhausted => false,
             PostgresErrorCodes.InsufficientPrivilege => !DatabaseErrors.LacksObjectOrPermission(error),
-            PostgresErrorCodes.DatatypeMismatch
+            PostgresErrorCodes.SyntaxError
+            or PostgresErrorCodes.DatatypeMismatch
             or PostgresErrorCodes.CannotCoerce
             or PostgresErrorCodes.DuplicateColumn
             or PostgresErrorCodes.NameTooLong

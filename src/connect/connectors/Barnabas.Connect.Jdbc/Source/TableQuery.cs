@@ -204,6 +204,7 @@ internal sealed class TableQuery(JdbcSourceConfig config, IDatabaseDialect diale
                     Value = _group[i],
                     SourcePartition = _partition,
                     SourceOffset = _last ?? _startOffset,
+                    IsUnresumable = !isComplete || config.QueryMode == SourceMode.Bulk,
                 }
             );
         }

@@ -1,0 +1,72 @@
+using Barnabas.Connect.Jdbc.Dialects;
+using Microsoft.Data.Sqlite;
+using MySqlConnector;
+using Npgsql;
+using SQLitePCL;
+
+namespace Barnabas.Connect.Jdbc.Sink;
+
+/// <summary>
+/// Decides whether a rejected row may be skipped. An error code alone cannot tell, because a broken table rejects valid rows with the same codes. A row is
+/// at fault only if the error concerns its own values, or if other records show that the table works. Performs no I/O.
+/// </summary>
+internal sealed class RowBlame
+{
+    private const int MaxColumns = 100_000;
+
+    private readonly HashSet<(TableId Table, string Column)> _supplied = [];
+
+    /// <summary>Notes the columns for which a record has a field.</summary>
+    public void Observe(RowPlan plan)
+    {
+        if (_supplied.Count < MaxColumns)
+            _supplied.UnionWith(plan.Write?.Columns.Select(column => (plan.Table, column.Target.Name)) ?? []);
+    }
+
+    /// <summary>Returns the table's fault, or null if the row is at fault.</summary>
+    /// <param name="row">The row.</param>
+    /// <param name="error">The error of writing it alone.</param>
+    /// <param name="hasAcceptedOthers">Whether the table has accepted another row of the same put.</param>
+    public string? FindTableFault(Row row, Exception error, bool hasAcceptedOthers)
+    {
+        var write = row.Plan.Write!;
+        if (IsRaisedIndirectly(error))
+            return hasAcceptedOthers
+                ? null
+                : "It has accepted no row of the batch. If only this row is invalid, restart the task after more records have arrived";
+
+        // Without a constraint, the table has no partition for the row. No partition could take a null in a required column.
+        if (error is PostgresException { SqlState: PostgresErrorCodes.CheckViolation, ConstraintName: null })
+        {
+            var present = write.Columns.Where((_, index) => row.Values[index] is not null).Select(column => column.Target.Name).ToHashSet();
+            return write.Table.Columns.Any(column => column.IsRequired && !present.Contains(column.Name) && IsExpected(column.Name))
+                ? null
+                : "Create the partition";
+        }
+
+        return NullColumnOf(error) is { } name && write.Table.Find(name) is { } required && !IsExpected(required.Name)
+            ? "The records lack that column. Give it a default, or make it nullable"
+            : null;
+
+        // All records with a schema have the same fields. A schemaless record is at fault for lacking a field that others have.
+        bool IsExpected(string column) =>
+            row.Plan.IsSchemaless ? _supplied.Contains((row.Plan.Table, column)) : write.Columns.Any(written => written.Target.Name == column);
+    }
+
+    // A row-level security policy, or a statement in a trigger other than the trigger's own RAISE.
+    private static bool IsRaisedIndirectly(Exception error) =>
+        error is PostgresException postgres
+        && (
+            postgres.SqlState == PostgresErrorCodes.InsufficientPrivilege
+            || (postgres.Routine != "exec_stmt_raise" && postgres.Where?.Contains("PL/pgSQL", StringComparison.Ordinal) == true)
+        );
+
+    private static string? NullColumnOf(Exception error) =>
+        error switch
+        {
+            PostgresException { SqlState: PostgresErrorCodes.NotNullViolation } postgres => postgres.ColumnName,
+            SqliteException { SqliteExtendedErrorCode: raw.SQLITE_CONSTRAINT_NOTNULL } => error.Message.TrimEnd('.', '\'').Split('.')[^1],
+            MySqlException { Number: 1364 } when error.Message.Split('\'') is [_, var column, ..] => column,
+            _ => null,
+        };
+}
