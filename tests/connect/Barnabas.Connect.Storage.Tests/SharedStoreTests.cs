@@ -304,7 +304,7 @@ public sealed class SharedStoreTests
         Assert.Equal(2, _store.DataFiles.Count);
 
         var task = await TaskDriver.StartAsync(_store, [.. Parquet, "name=new"], isTolerant: true);
-        await task.PutJsonAsync("""{"zip":"1"}""");
+        await task.PutJsonAsync("""{"zip":"a"}""");
         Assert.Contains($"delete {schema}.", Assert.Single(task.DeadLetters));
     }
 

@@ -26,7 +26,7 @@ public sealed class MqttTests
         await using var server = await MqttServer.StartAsync();
         await using var worker = await TestWorker.StartAsync();
         await worker.CreateAsync("source", Source(server, ("mqtt.topics", "plant/+/sensor, alarm/#"), ("mqtt.qos", $"{qos}"), ("mqtt.version", version)));
-        await worker.AwaitStateAsync("source", "RUNNING");
+        await worker.AwaitStartedAsync("source");
         await server.PublishAsync("plant/a/sensor", "1", qos);
         await server.PublishAsync("plant/a/motor", "not asked for", qos);
         await server.PublishAsync("alarm/b/c", "2", qos, "-D", "publish", "user-property", "unit", "C");
@@ -43,7 +43,7 @@ public sealed class MqttTests
         await using var server = await MqttServer.StartAsync();
         await using var worker = await TestWorker.StartAsync();
         await worker.CreateAsync("source", Source(server, ("mqtt.topics", "t/#"), ("mqtt.clean.session.enabled", "false")));
-        await worker.AwaitStateAsync("source", "RUNNING");
+        await worker.AwaitStartedAsync("source");
         await server.PublishAsync("t/1", "before", 1);
         await worker.ReadAsync("mqtt", 1);
         await worker.StopAsync();
@@ -60,7 +60,7 @@ public sealed class MqttTests
         await using var worker = await TestWorker.StartAsync();
         (string, string)[] good = [.. Source(server, ("mqtt.topics", "t"), ("mqtt.clean.session.enabled", "false"))];
         await worker.CreateAsync("source", [.. good, ("transforms", "x"), ("transforms.x.type", "ReplaceField$Value"), ("transforms.x.exclude", "a")]);
-        await worker.AwaitStateAsync("source", "RUNNING");
+        await worker.AwaitStartedAsync("source");
         await server.PublishAsync("t", "precious", 1);
         await worker.AwaitFailureAsync("source", "");
         var config = new System.Text.Json.Nodes.JsonObject(good.Select(pair => KeyValuePair.Create(pair.Item1, (System.Text.Json.Nodes.JsonNode?)pair.Item2)));
@@ -74,7 +74,7 @@ public sealed class MqttTests
         await using var server = await MqttServer.StartAsync();
         await using var worker = await TestWorker.StartAsync();
         await worker.CreateAsync("source", Source(server, ("mqtt.topics", "t")));
-        await worker.AwaitStateAsync("source", "RUNNING");
+        await worker.AwaitStartedAsync("source");
         await server.KillAsync();
         await server.LaunchAsync();
         await TestWorker.AwaitAsync("a message comes through again", async () =>
@@ -82,7 +82,7 @@ public sealed class MqttTests
             await server.PublishAsync("t", "again", 1);
             return (await worker.TryReadAsync("mqtt")).Contains("again");
         });
-        await worker.AwaitStateAsync("source", "RUNNING");
+        await worker.AwaitStartedAsync("source");
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class MqttTests
         await using var worker = await TestWorker.StartAsync();
         (string, string)[] tls = [.. Source(server, ("mqtt.topics", "t")).Where(pair => pair.Item1 != "mqtt.server.uri"), ("mqtt.server.uri", server.TlsUrl)];
         await worker.CreateAsync("trusting", [.. tls, ("mqtt.ssl.ca.location", server.CaFile)]);
-        await worker.AwaitStateAsync("trusting", "RUNNING");
+        await worker.AwaitStartedAsync("trusting");
         await server.PublishAsync("t", "over TLS", 1);
         Assert.Equal(["over TLS"], await worker.ReadAsync("mqtt", 1));
         await worker.CreateAsync("careful", tls);
@@ -126,7 +126,7 @@ public sealed class MqttTests
             ("mqtt.ssl.ca.location", server.CaFile),
         ];
         await worker.CreateAsync("known", [.. web, ("mqtt.ssl.certificate.location", server.ClientFile)]);
-        await worker.AwaitStateAsync("known", "RUNNING");
+        await worker.AwaitStartedAsync("known");
         await server.PublishAsync("t", "over the web", 1);
         Assert.Equal(["over the web"], await worker.ReadAsync("mqtt", 1));
         await worker.CreateAsync("stranger", web);
@@ -145,7 +145,7 @@ public sealed class MqttTests
             ("mqtt.ssl.ca.location", server.CaFile),
         ];
         await worker.CreateAsync("known", [.. careful, ("mqtt.ssl.certificate.location", server.ChainFile)]);
-        await worker.AwaitStateAsync("known", "RUNNING");
+        await worker.AwaitStartedAsync("known");
         await worker.CreateAsync("stranger", careful);
         await worker.AwaitFailureAsync("stranger", "No MQTT server could be reached");
     }
@@ -194,7 +194,7 @@ public sealed class MqttTests
         await using var worker = await TestWorker.StartAsync();
         (string, string)[] source = [.. Source(server, ("mqtt.topics", "t"), ("mqtt.clean.session.enabled", "false"))];
         await worker.CreateAsync("source", source);
-        await worker.AwaitStateAsync("source", "RUNNING");
+        await worker.AwaitStartedAsync("source");
         await server.PublishBytesAsync("t", 2 * 1024 * 1024);
         await worker.AwaitFailureAsync("source", "larger");
         await server.PublishAsync("t", "after", 1);

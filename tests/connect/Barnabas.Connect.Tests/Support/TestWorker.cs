@@ -155,6 +155,14 @@ internal sealed class TestWorker : IAsyncDisposable
         );
     }
 
+    /// <summary>Waits until the connector's tasks have started. A task that still waits for its server is RUNNING too.</summary>
+    public Task AwaitStartedAsync(string name) =>
+        AwaitAsync($"the tasks of {name} have started", async () =>
+            await GetAsync($"/connectors/{name}/status") is (HttpStatusCode.OK, { } body)
+            && body["tasks"]!.AsArray() is { Count: > 0 } tasks
+            && tasks.All(task => (string?)task!["state"] == "RUNNING" && task["waits_for"] is null)
+        );
+
     /// <summary>Waits until a task of the connector has failed with a reason.</summary>
     public async Task AwaitFailureAsync(string name, string reason)
     {
