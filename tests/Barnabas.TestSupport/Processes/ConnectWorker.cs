@@ -200,4 +200,17 @@ public sealed class ConnectWorker : IAsyncDisposable
         await kill.WaitForExitAsync();
         await _process.WaitForExitAsync().WaitAsync(WaitTimeout);
     }
+
+    /// <summary>Whether the committed offsets of each sink add up to at least a number of records.</summary>
+    public async Task<bool> HasCommittedAsync(IEnumerable<string> sinks, int count)
+    {
+        foreach (var sink in sinks)
+        {
+            var offsets = (await TryGetAsync($"/connectors/{sink}/offsets"))?["offsets"]!.AsArray() ?? [];
+            if (offsets.Sum(partition => (long?)partition!["offset"]?["kafka_offset"] ?? 0) < count)
+                return false;
+        }
+
+        return true;
+    }
 }

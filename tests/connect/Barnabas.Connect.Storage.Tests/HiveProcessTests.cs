@@ -37,7 +37,7 @@ public sealed class HiveProcessTests(Servers servers) : IDisposable
         await using var broker = await ServerProcess.StartAsync(Distribution.Barnabas, folder);
         await using var scenario = new FaultScenario(broker);
         await scenario.AddWorkerAsync();
-        var produced = scenario.StartProducing("sensor-stream", Partitions, Reading, IsCommittedAsync);
+        var produced = scenario.StartProducing("sensor-stream", Partitions, Reading, count => scenario.Worker.HasCommittedAsync(Formats, count));
         foreach (var format in Formats)
             await scenario.Worker.PutAsync(format, [.. Config(format, await hdfs).Select(pair => (pair.Key, pair.Value))]);
 
@@ -67,18 +67,6 @@ public sealed class HiveProcessTests(Servers servers) : IDisposable
             await action();
             await StartMetastoreAsync();
         }
-
-        async Task<bool> IsCommittedAsync(int count)
-        {
-            foreach (var format in Formats)
-            {
-                var offsets = (await scenario.Worker.TryGetAsync($"/connectors/{format}/offsets"))?["offsets"]!.AsArray() ?? [];
-                if (offsets.Sum(partition => (long?)partition!["offset"]?["kafka_offset"] ?? 0) < count)
-                    return false;
-            }
-
-            return true;
-        }
     }
 
     private string Reading(int n) => $$"""{"site":"site{{n / 20}}","n":{{n}}{{(n >= _firstWithHumidity ? ",\"humidity\":0.5" : "")}}}""";
@@ -103,12 +91,12 @@ public sealed class HiveProcessTests(Servers servers) : IDisposable
 
     private async Task StartMetastoreAsync()
     {
-        var spark = await Command.RunAsync(DataTools.Python, ["-c", "import importlib.util as u; print(u.find_spec('pyspark').submodule_search_locations[0])"]);
+        var spark = await Servers.FindSparkHomeAsync();
         string[] java =
         [
             "-XX:TieredStopAtLevel=1",
             "-cp",
-            $"{spark.EnsureSuccess().Lines[0]}/jars/*",
+            $"{spark}/jars/*",
             "-Dhive.async.log.enabled=false",
             $"-Dhive.metastore.warehouse.dir={_directory.Url}/warehouse",
             "-Dhive.metastore.schema.verification=false",

@@ -66,23 +66,11 @@ public sealed class ProcessTests(Servers servers)
     {
         await using var scenario = new FaultScenario(broker);
         await scenario.AddWorkerAsync();
-        var produced = scenario.StartProducing("t", Partitions, RecordOf, IsCommittedAsync);
+        var produced = scenario.StartProducing("t", Partitions, RecordOf, count => scenario.Worker.HasCommittedAsync(sinks.Select(sink => sink.Name), count));
         foreach (var sink in sinks)
             await scenario.Worker.PutAsync(sink.Name, sink.Config);
         await scenario.RunAsync(servers.WhileDownAsync, remoteSinks, "Failed to");
         return produced.Count;
-
-        async Task<bool> IsCommittedAsync(int count)
-        {
-            foreach (var sink in sinks)
-            {
-                var offsets = (await scenario.Worker.TryGetAsync($"/connectors/{sink.Name}/offsets"))?["offsets"]!.AsArray() ?? [];
-                if (offsets.Sum(partition => (long?)partition!["offset"]?["kafka_offset"] ?? 0) < count)
-                    return false;
-            }
-
-            return true;
-        }
     }
 
     private static string RecordOf(int n) =>

@@ -1,3 +1,5 @@
+using Barnabas.Connect.Threading;
+
 namespace Barnabas.Connect.Sdk;
 
 /// <summary>
@@ -31,7 +33,7 @@ public sealed class SourcePartitions
                 Paused(name, reason);
             _paused[name] = (reason, attempts + 1);
             Changed(Describe());
-            return TimeSpan.FromTicks(Math.Min(MaxBackoff.Ticks, FirstBackoff.Ticks << Math.Min(attempts, 8)));
+            return Backoff.Exponential(FirstBackoff, MaxBackoff, attempts + 1);
         }
     }
 

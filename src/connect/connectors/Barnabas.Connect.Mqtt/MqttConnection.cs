@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Barnabas.Connect.Errors;
+using Barnabas.Connect.Threading;
 using Microsoft.Extensions.Logging;
 using MQTTnet;
 using MQTTnet.Diagnostics.Logger;
@@ -10,7 +11,8 @@ namespace Barnabas.Connect.Mqtt;
 /// <summary>One connection to an MQTT server. If it is lost, its owner must create a new one.</summary>
 internal sealed class MqttConnection : IDisposable
 {
-    private const int MaxStartBackoffSeconds = 10;
+    private static readonly TimeSpan FirstStartBackoff = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxStartBackoff = TimeSpan.FromSeconds(10);
 
     private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -96,7 +98,7 @@ internal sealed class MqttConnection : IDisposable
     /// <exception cref="ConnectException">The server rejects the client. Only a restart reads a rotated password.</exception>
     public static async Task ConnectAtStartAsync(Func<Task> connect, Action<string?> waitsFor, TimeProvider time, CancellationToken cancellationToken)
     {
-        for (var seconds = 1; ; seconds = Math.Min(seconds * 2, MaxStartBackoffSeconds))
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
@@ -110,7 +112,7 @@ internal sealed class MqttConnection : IDisposable
                 waitsFor(error.IsOutage ? reason : throw new ConnectException(reason, error));
             }
 
-            await Task.Delay(TimeSpan.FromSeconds(seconds), time, cancellationToken);
+            await Task.Delay(Backoff.Exponential(FirstStartBackoff, MaxStartBackoff, attempt), time, cancellationToken);
         }
     }
 

@@ -54,6 +54,12 @@ public sealed class Servers : IAsyncDisposable
         Directory.Delete(_directory, recursive: true);
     }
 
+    internal static async Task<string> FindSparkHomeAsync()
+    {
+        var spark = await Command.RunAsync(DataTools.Python, ["-c", "import importlib.util as u; print(u.find_spec('pyspark').submodule_search_locations[0])"]);
+        return spark.EnsureSuccess().Lines[0];
+    }
+
     internal static IFileStore Open(SinkFlavor flavor, string[] settings) =>
         new StorageConfig(flavor, TaskDriver.Config(settings)).OpenStore(TimeProvider.System);
 
@@ -106,14 +112,14 @@ public sealed class Servers : IAsyncDisposable
     private async Task<string[]> StartHdfsAsync()
     {
         Assert.SkipUnless(IsHdfsInstalled, "mini-hdfs or Java is not installed");
-        var spark = await Command.RunAsync(DataTools.Python, ["-c", "import importlib.util as u; print(u.find_spec('pyspark').submodule_search_locations[0])"]);
+        var spark = await FindSparkHomeAsync();
         var (rpc, http) = (FreePorts.Next(), FreePorts.Next());
         await StartAsync(
             new Launch(
                 "hdfs",
                 "mini-hdfs ready",
                 ["bash", HdfsScript, "--dir", Path.Join(_directory, "hdfs"), "--rpc-port", $"{rpc}", "--http-port", $"{http}"],
-                [$"SPARK_HOME={spark.EnsureSuccess().Lines[0]}"]
+                [$"SPARK_HOME={spark}"]
             )
         );
         return ["store.url=", $"hdfs.url=hdfs://127.0.0.1:{rpc}/base", $"hdfs.http.port={http}"];
