@@ -44,6 +44,14 @@ public sealed class SchemaUnionTests() : ConverterTest("AvroConverter", SchemaRe
     }
 
     [Fact]
+    public async Task An_inferred_integer_is_marked_for_sinks_that_create_columns()
+    {
+        var row = await ReadRowAsync(await WriteAsync(Row("r", ("inferred", InferredTypes.Int32, 1), ("declared", Schema.Int32, 1))));
+
+        Assert.Equal([true, false], row.Schema.Fields.Select(field => field.Schema.Parameters.ContainsKey(InferredTypes.AnyNumberParameter)));
+    }
+
+    [Fact]
     public async Task A_mistyped_value_is_converted_exactly_or_affects_only_its_record()
     {
         await using var registry = await TestSchemaRegistry.StartAsync();

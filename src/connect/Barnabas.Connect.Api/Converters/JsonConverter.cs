@@ -146,6 +146,7 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
             return SchemaAndValue.Null;
         if (!_hasSchemas)
             return new SchemaAndValue(null, ReadWithoutSchema(bytes));
+        _values.BeginRecord();
         if (_envelope.TryRead(bytes, _values) is { } known)
             return known;
         using var document = Parse(Trim(bytes));
@@ -186,7 +187,7 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
     {
         try
         {
-            using var document = JsonDocument.Parse(content);
+            using var document = JsonDocument.Parse(content, ConverterLimits.Json);
             return JsonSchemas.Read(document.RootElement, _values);
         }
         catch (Exception error) when (error is JsonException or DataException)
@@ -199,7 +200,7 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
     {
         try
         {
-            return JsonDocument.Parse(bytes);
+            return JsonDocument.Parse(bytes, ConverterLimits.Json);
         }
         catch (JsonException error)
         {

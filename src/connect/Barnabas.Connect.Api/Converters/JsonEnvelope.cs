@@ -59,7 +59,7 @@ internal sealed class JsonEnvelope
     {
         try
         {
-            return JsonDocument.Parse(payload);
+            return JsonDocument.Parse(payload, ConverterLimits.Json);
         }
         catch (JsonException)
         {

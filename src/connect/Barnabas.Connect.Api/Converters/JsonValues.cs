@@ -17,6 +17,10 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool 
 
     private readonly FieldNames _names = new();
     private readonly SchemalessJson _schemaless = new(roundsNumbers);
+    private long _values;
+
+    /// <summary>Resets the count of the values that have been read.</summary>
+    public void BeginRecord() => _values = 0;
 
     /// <exception cref="DataException">The value does not match the schema.</exception>
     public void Write(JsonText json, Schema? schema, object? value)
@@ -220,7 +224,7 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool 
             SchemaType.Boolean => json.GetBoolean(),
             SchemaType.String => json.GetString()!,
             SchemaType.Bytes => json.GetBytesFromBase64(),
-            SchemaType.Array => json.EnumerateArray().Select(element => Read(schema.ValueSchema, element)).ToList(),
+            SchemaType.Array => ReadArray(schema, json),
             SchemaType.Map => ReadMap(schema, json),
             _ => ReadStruct(schema, json),
         };
@@ -241,9 +245,23 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool 
         : json.TryGetDecimal(out var exact) ? unchecked((long)(Int128)exact)
         : (long)json.GetDouble();
 
+    private List<object?> ReadArray(Schema schema, JsonElement json)
+    {
+        ConverterLimits.CheckValues(_values += json.GetArrayLength());
+        return [.. json.EnumerateArray().Select(element => Read(schema.ValueSchema, element))];
+    }
+
     private Dictionary<object, object?> ReadMap(Schema schema, JsonElement json)
     {
         var map = new Dictionary<object, object?>();
+        ConverterLimits.CheckValues(
+            _values += json.ValueKind switch
+            {
+                JsonValueKind.Object => json.GetPropertyCount(),
+                JsonValueKind.Array => json.GetArrayLength(),
+                _ => 0,
+            }
+        );
         if (schema.KeySchema!.Type == SchemaType.String)
         {
             if (json.ValueKind != JsonValueKind.Object)
@@ -278,6 +296,7 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool 
     {
         if (json.ValueKind != JsonValueKind.Object)
             throw new DataException("Structs should be encoded as JSON objects, but found " + Kind(json));
+        ConverterLimits.CheckValues(_values += schema.Fields.Count);
         var structure = new Struct(schema);
         var fields = schema.Fields;
         var names = _names.Of(schema);

@@ -18,13 +18,14 @@ internal sealed class SchemalessJson(bool roundsNumbers)
 
     // Consecutive records usually have the same names in the same order, so they can share the strings.
     private readonly string?[] _namesByPosition = new string?[1024];
+    private int _values;
 
     /// <exception cref="JsonException">The text is not exactly one JSON value.</exception>
     /// <exception cref="InvalidOperationException">A string is not valid Unicode.</exception>
     public object? Read(ReadOnlySpan<byte> json, JsonReaderOptions options = default)
     {
-        var reader = new Utf8JsonReader(json, options);
-        var position = 0;
+        var reader = new Utf8JsonReader(json, options with { MaxDepth = ConverterLimits.MaxJsonDepth });
+        var position = _values = 0;
         reader.Read();
         var value = ReadValue(ref reader, ref position);
 
@@ -35,6 +36,7 @@ internal sealed class SchemalessJson(bool roundsNumbers)
 
     private object? ReadValue(ref Utf8JsonReader reader, ref int position)
     {
+        ConverterLimits.CheckValues(++_values);
         switch (reader.TokenType)
         {
             case JsonTokenType.True:

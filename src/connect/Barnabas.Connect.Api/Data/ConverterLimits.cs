@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Barnabas.Connect.Data;
 
 /// <summary>The limits that the converters share. <c>docs/connect-schemas.md</c> lists them.</summary>
@@ -8,6 +10,23 @@ internal static class ConverterLimits
 
     /// <summary>The number of digits that fit in <see cref="MaxDecimalBytes"/>.</summary>
     public const int MaxDecimalDigits = 157_826;
+
+    public const int MaxDepth = 100;
+
+    /// <summary>The values of one record. Nulls and defaults occupy no bytes, so a record's size does not bound the work.</summary>
+    public const int MaxValues = 10_000_000;
+
+    /// <summary>A struct's schema and a map of pairs take two JSON levels each, and the envelope and the innermost schema add a few.</summary>
+    public const int MaxJsonDepth = (2 * MaxDepth) + 4;
+
+    public static JsonDocumentOptions Json => new() { MaxDepth = MaxJsonDepth };
+
+    /// <exception cref="DataException">The count exceeds <see cref="MaxValues"/>.</exception>
+    public static void CheckValues(long count)
+    {
+        if (count > MaxValues)
+            throw new DataException($"The record expands to more than {MaxValues} values.");
+    }
 
     /// <exception cref="DataException">The decimal is too large.</exception>
     public static void CheckDecimal(int bytes)

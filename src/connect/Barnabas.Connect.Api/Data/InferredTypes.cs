@@ -18,6 +18,9 @@ internal static class InferredTypes
     /// <summary>A double represents every integer up to this magnitude exactly.</summary>
     public const long MaxExactDouble = 1L << 53;
 
+    /// <summary>The schema parameter of an integer field whose later values can be larger or have a fraction.</summary>
+    public const string AnyNumberParameter = "barnabas.inferred.number";
+
     public static Schema Boolean { get; } = Create(SchemaType.Boolean);
 
     public static Schema Int32 { get; } = Create(SchemaType.Int32);

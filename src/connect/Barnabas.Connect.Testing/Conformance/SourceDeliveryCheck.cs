@@ -1,5 +1,6 @@
 using System.Text;
 using Barnabas.Connect.Testing.Hosting;
+using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Testing.Conformance;
 
@@ -10,7 +11,17 @@ internal sealed class SourceDeliveryCheck(ConnectorHarness harness, SourceConfor
 
     public override ValueTask DisposeAsync() => _reader.DisposeAsync();
 
-    protected override Task PrepareAsync() => Harness.CreateTopicAsync(options.Topic, partitions: 2);
+    protected override async Task PrepareAsync()
+    {
+        try
+        {
+            await Harness.CreateTopicAsync(options.Topic, partitions: 2);
+        }
+        catch (KafkaException error) when (error.ErrorCode == ErrorCode.TopicAlreadyExists)
+        {
+            // The connector created it during the check of its start.
+        }
+    }
 
     protected override Task WriteAsync(IReadOnlyList<string> ids) => options.Write(ids);
 

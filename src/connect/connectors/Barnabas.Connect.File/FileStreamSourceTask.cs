@@ -93,9 +93,8 @@ public sealed class FileStreamSourceTask : SourceTask
     {
         if (_follower!.Current is null)
         {
-            if (Begin())
-                return true;
-            return records.Count > 0 ? false : throw Missing();
+            // The records that were read must not be lost with an exception.
+            return records.Count == 0 && (Begin(canRetry: true) ? true : throw Missing());
         }
 
         if (!_follower.TryRead(out var bytes))
@@ -140,7 +139,7 @@ public sealed class FileStreamSourceTask : SourceTask
         return read;
     }
 
-    private bool Begin()
+    private bool Begin(bool canRetry)
     {
         try
         {
@@ -149,7 +148,8 @@ public sealed class FileStreamSourceTask : SourceTask
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            throw new ConnectException(Directory.Exists(_file) ? $"{_file} is a directory, not a file." : $"{_file} cannot be read: {error.Message}", error);
+            var reason = Directory.Exists(_file) ? $"{_file} is a directory, not a file." : $"{_file} cannot be read: {error.Message}";
+            throw canRetry && !Directory.Exists(_file) ? new RetriableException(reason, error) : new ConnectException(reason, error);
         }
 
         Enter();
@@ -162,7 +162,7 @@ public sealed class FileStreamSourceTask : SourceTask
         var mark = _follower!.Current!.Mark;
         var held = _lines.TakeRest(out var bytes);
         var before = (_text, _position);
-        var hasBegun = Begin();
+        var hasBegun = Begin(canRetry: false);
         if (hasBegun && _place is { Position: > 0 } && _position == _place.Position)
             return;
         var after = (_text, _position);

@@ -9,16 +9,16 @@ namespace Barnabas.Connect.Schemas;
 /// </summary>
 internal sealed class MappingBudget
 {
-    private const int MaxDepth = 100;
     private const int MaxBytes = 32 << 20;
     private const int BytesPerType = 320;
 
     private long _bytes;
 
+    // The members of the innermost struct are one level below it.
     public void AddType(int depth)
     {
-        if (depth > MaxDepth)
-            throw new DataException($"The schema is nested more than {MaxDepth} levels deep.");
+        if (depth > ConverterLimits.MaxDepth + 1)
+            throw new DataException($"The schema is nested more than {ConverterLimits.MaxDepth} levels deep.");
         AddBytes(BytesPerType);
     }
 

@@ -45,7 +45,7 @@ internal sealed partial class SchemaUnion(Func<string, string> nameOf)
         {
             (Struct fields, SchemaType.Struct) => WidenStruct(union, fields, path),
             (IReadOnlyList<object?> items, SchemaType.Array) => WidenArray(union, schema, items, path),
-            _ => union is null ? schema : WidenNumber(union, schema),
+            _ => union is null ? MarkInteger(schema) : WidenNumber(union, schema),
         };
     }
 
@@ -91,6 +91,11 @@ internal sealed partial class SchemaUnion(Func<string, string> nameOf)
 
     private static Schema WithItem(Schema array, Schema item) => SchemaBuilder.Array(item).Named(array.Name).Optional(array.IsOptional).Build();
 
+    private static Schema MarkInteger(Schema schema) =>
+        schema is { Origin: TypeOrigin.Inferred, Type: SchemaType.Int32 or SchemaType.Int64 }
+            ? SchemaBuilder.Like(schema).Parameter(InferredTypes.AnyNumberParameter, "true").Build()
+            : schema;
+
     private static Schema WidenNumber(Schema union, Schema schema)
     {
         if (union.Name == LogicalTypes.Decimal && schema.Name == LogicalTypes.Decimal)
@@ -99,7 +104,7 @@ internal sealed partial class SchemaUnion(Func<string, string> nameOf)
             return union;
         if (schema.Name == LogicalTypes.Decimal || schema.Type is SchemaType.Float32 or SchemaType.Float64)
             return Schema.OptionalFloat64;
-        return schema.Name is null && Array.IndexOf(Integers, schema.Type) > width ? Optional(schema) : union;
+        return schema.Name is null && Array.IndexOf(Integers, schema.Type) > width ? Optional(MarkInteger(schema)) : union;
     }
 
     // Returns null unless the type represents the text exactly.

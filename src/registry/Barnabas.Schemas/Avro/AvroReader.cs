@@ -6,12 +6,12 @@ using System.Text.Unicode;
 namespace Barnabas.Schemas.Avro;
 
 /// <summary>Reads untrusted data in Avro's binary encoding. Every method throws <see cref="InvalidDataException"/> if the data is malformed.</summary>
-internal ref struct AvroReader(ReadOnlySpan<byte> data)
+internal ref struct AvroReader(ReadOnlySpan<byte> data, int? maxValues = null)
 {
     private ReadOnlySpan<byte> _data = data;
 
     // Nulls and records occupy no bytes, so the payload's length alone does not bound the work.
-    private long _remainingValues = 100_000 + (8L * data.Length);
+    private long _remainingValues = maxValues ?? 100_000 + (8L * data.Length);
 
     public readonly int Remaining => _data.Length;
 
@@ -88,5 +88,5 @@ internal ref struct AvroReader(ReadOnlySpan<byte> data)
         return count <= Math.Min(_remainingValues, int.MaxValue) ? (int)count : throw TooManyValues();
     }
 
-    private static InvalidDataException TooManyValues() => new("The Avro data has too many values for its size.");
+    private static InvalidDataException TooManyValues() => new("The Avro data expands to too many values.");
 }

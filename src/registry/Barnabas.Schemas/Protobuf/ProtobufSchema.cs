@@ -75,7 +75,7 @@ internal sealed class ProtobufSchema : ParsedSchema
 
     /// <summary>Decodes the message indexes and the message that follows them. <see cref="WireDecoder"/> describes the options.</summary>
     /// <exception cref="InvalidDataException">The payload does not match the schema, or exceeds a limit.</exception>
-    public DynamicMessage Decode(ReadOnlySpan<byte> payload, bool isExact = false, Action<ProtoMessage, int>? onUndeclared = null)
+    public DynamicMessage Decode(ReadOnlySpan<byte> payload, bool isExact = false, Action<ProtoMessage, int>? onUndeclared = null, int? maxValues = null)
     {
         var indexes = MessageIndexes.Read(ref payload);
         // Serializers disagree on whether map entries have an index (see MessageTable). The schema's own numbering takes precedence.
@@ -83,7 +83,7 @@ internal sealed class ProtobufSchema : ParsedSchema
             ?? FindMessage(indexes, scope => scope.Messages.Where(message => !message.IsMapEntry))
             ?? FindMessage(indexes, scope => scope.Messages.OrderBy(message => !message.IsInline))
             ?? throw new InvalidDataException($"The schema has no message at the indexes [{string.Join(", ", indexes)}].");
-        return new WireDecoder(_symbols) { IsExact = isExact, OnUndeclared = onUndeclared }.Decode(type, payload);
+        return new WireDecoder(_symbols, maxValues) { IsExact = isExact, OnUndeclared = onUndeclared }.Decode(type, payload);
     }
 
     /// <summary>Finds a message of this file by its name, with or without the package.</summary>

@@ -23,7 +23,11 @@ public sealed class FileConformanceTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("barnabas-conformance-").FullName;
 
-    private string Lines => Path.Combine(_directory, "lines");
+    public FileConformanceTests() => Directory.CreateDirectory(Folder);
+
+    private string Folder => Path.Combine(_directory, "folder");
+
+    private string Lines => Path.Combine(Folder, "lines");
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -38,6 +42,7 @@ public sealed class FileConformanceTests : IDisposable
                 Config = new Settings { ["file"] = Lines, ["topic"] = "lines" },
                 Topic = "lines",
                 Write = ids => System.IO.File.AppendAllLinesAsync(Lines, ids),
+                Disrupt = MoveFolderAsync,
                 Harness = new() { ExactlyOnce = exactlyOnce },
             }
         );
@@ -50,8 +55,31 @@ public sealed class FileConformanceTests : IDisposable
             {
                 Config = new Settings { ["file"] = Lines, ["topics"] = "lines" },
                 Read = async () => System.IO.File.Exists(Lines) ? await System.IO.File.ReadAllLinesAsync(Lines) : [],
+                Disrupt = MoveFolderAsync,
             }
         );
+
+    [Fact]
+    public async Task Sink_waits_for_a_missing_directory()
+    {
+        var restore = await MoveFolderAsync();
+        await using var harness = await ConnectorHarness.StartAsync(() => new FileStreamSinkConnector());
+        await harness.CreateTopicAsync("lines", partitions: 1);
+        await harness.ProduceAsync(new Client.Producer.ProducerRecord<byte[]?, byte[]?>("lines", null, "a"u8.ToArray()));
+        await harness.ConfigureAsync(new Settings { ["file"] = Lines, ["topics"] = "lines" });
+
+        await harness.WaitUntilAsync("the status names the file", () =>
+            harness.Status?.Tasks.GetValueOrDefault(0)?.Waiting?.Reason.Contains(Lines, StringComparison.Ordinal) == true
+        );
+        await restore();
+        await harness.WaitUntilAsync("the record is stored", () => System.IO.File.Exists(Lines) && System.IO.File.ReadAllText(Lines) == "a\n");
+    }
+
+    private Task<Func<Task>> MoveFolderAsync()
+    {
+        Directory.Move(Folder, Folder + "-moved");
+        return Task.FromResult<Func<Task>>(() => Task.Run(() => Directory.Move(Folder + "-moved", Folder)));
+    }
 }
 
 /// <summary>The JDBC connectors pass the conformance check on both databases.</summary>

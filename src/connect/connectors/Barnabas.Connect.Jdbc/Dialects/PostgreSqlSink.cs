@@ -21,7 +21,8 @@ internal sealed class PostgreSqlSink(bool isQuoting, TimeZoneInfo zone) : ISinkD
                c.relkind in ('r', 'p') and not c.relhasrules and not row_security_active(c.oid),
                a.attname, coalesce(e.typname, b.typname), e.typdelim::text,
                '::' || case when b.oid = 'money'::regtype then 'numeric::money'
-                            when b.typname in ('numeric', 'timestamp', 'timestamptz', 'time', 'timetz', 'interval') and bn.nspname = 'pg_catalog' then format_type(b.oid, x.typmod)
+                            when coalesce(e.typname, b.typname) in ('numeric', 'timestamp', 'timestamptz', 'time', 'timetz', 'interval') and bn.nspname = 'pg_catalog'
+                   then format_type(b.oid, x.typmod)
                             else quote_ident(bn.nspname) || '.' || quote_ident(b.typname) end,
                case when k.collname <> 'default' then ' collate ' || quote_ident(kn.nspname) || '.' || quote_ident(k.collname) else '' end,
                coalesce(to_jsonb(a) ->> 'attgenerated', '') <> '', coalesce(to_jsonb(a) ->> 'attidentity', '') = 'a',

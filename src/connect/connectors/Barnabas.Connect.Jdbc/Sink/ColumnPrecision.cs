@@ -20,8 +20,10 @@ internal static partial class ColumnPrecision
     {
         var (target, schema) = column;
         var isAny = schema.Name == AnyValue.Name;
-        if (target.Delimiter is not null || target.IsGenerated)
+        if (target.IsGenerated)
             return null;
+        if (target.Delimiter is not null)
+            return TestForArray(column);
         if (isSqlite)
             return TestForSqlite(target.TypeName);
         var sizes = Sizes().Match(target.Cast);
@@ -68,6 +70,17 @@ internal static partial class ColumnPrecision
             ),
             _ => value,
         };
+
+    private static Func<object, bool>? TestForArray(WriteColumn column)
+    {
+        var element = column.Schema;
+        while (element.Type == SchemaType.Array)
+            element = element.ValueSchema!;
+        return TestFor(new(column.Target with { Delimiter = null }, element), isSqlite: false) is { } test ? value => Fits(value, test) : null;
+
+        static bool Fits(object? value, Func<object, bool> test) =>
+            value is IReadOnlyList<object?> items ? items.All(item => Fits(item, test)) : value is null || test(value);
+    }
 
     // SQLite converts numeric text, so 007 and 7 are the same value.
     private static Func<object, bool>? TestForSqlite(string type) =>

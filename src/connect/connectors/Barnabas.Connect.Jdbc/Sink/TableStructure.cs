@@ -11,6 +11,9 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
 {
     private const int MaxSeenColumns = 100_000;
 
+    // Holds every 64-bit integer and the fractions that can follow it.
+    private static readonly Schema AnyNumber = LogicalTypes.DecimalBuilder(30).Build();
+
     private readonly Dictionary<TableId, TargetTable> _known = [];
     private readonly Dictionary<TableId, HashSet<string>> _columnNames = [];
 
@@ -137,6 +140,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
             },
             IColumnTypeChooser chooser when field.Schema.Name == LogicalTypes.Timestamp && config.Times.Contains(field.Name) => chooser.PreciseTimestampType,
             IColumnTypeChooser chooser when keys.Contains(field) => chooser.KeyTypeFor(field.Schema, [.. keys.Select(key => key.Schema)]),
+            _ when !keys.Contains(field) && field.Schema.Parameters.ContainsKey(InferredTypes.AnyNumberParameter) => dialect.TypeFor(AnyNumber),
             _ => dialect.TypeFor(field.Schema),
         };
 

@@ -8,7 +8,7 @@ internal ref struct AvroValueReader(ReadOnlySpan<byte> data, bool replacesNull)
 {
     private const int ValuesPerEmptyRecord = 7;
 
-    private AvroReader _reader = new(data);
+    private AvroReader _reader = new(data, ConverterLimits.MaxValues);
 
     /// <exception cref="InvalidDataException">The data is malformed.</exception>
     /// <exception cref="DataException">Connect cannot represent a value.</exception>

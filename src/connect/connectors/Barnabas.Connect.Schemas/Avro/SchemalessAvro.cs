@@ -32,7 +32,7 @@ internal static class SchemalessAvro
 
     public static object? Read(ReadOnlySpan<byte> data)
     {
-        var reader = new AvroReader(data);
+        var reader = new AvroReader(data, ConverterLimits.MaxValues);
         var value = Read(ref reader, 0);
         return reader.Remaining == 0 ? value : throw new InvalidDataException($"{reader.Remaining} bytes remain after the value.");
     }

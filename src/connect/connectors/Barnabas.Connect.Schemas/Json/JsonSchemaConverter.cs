@@ -66,7 +66,7 @@ internal sealed class JsonSchemaConverter() : RegistryConverter(SchemaRegistry.S
             validator?.Validate(payload.Span);
             try
             {
-                using var document = JsonDocument.Parse(payload, new() { AllowDuplicateProperties = false });
+                using var document = JsonDocument.Parse(payload, ConverterLimits.Json with { AllowDuplicateProperties = false });
                 return reader.ReadRoot(root, document.RootElement);
             }
             catch (Exception error) when (error is JsonException or InvalidOperationException)

@@ -11,9 +11,7 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
 {
     private const long NoMatch = -1;
 
-    // An empty object costs one value per field of its struct, and a union costs one per branch, so the payload's size does not bound the work.
-    private const int MaxValues = 10_000_000;
-    private const long PointsPerValue = MaxValues;
+    private const long PointsPerValue = ConverterLimits.MaxValues;
     private const int ValuesPerValidation = 100;
 
     private readonly JsonValues _scalars = new(isDecimalNumeric: false, options.ReplacesNull);
@@ -205,10 +203,6 @@ internal sealed class JsonValueReader(JsonMappingOptions options)
         return scores?.Aggregate(points, (sum, score) => sum == NoMatch || score == NoMatch ? NoMatch : sum + score) ?? 0;
     }
 
-    private void CountValues(int count)
-    {
-        _values += count;
-        if (_values > MaxValues)
-            throw new DataException($"The record expands to more than {MaxValues} values.");
-    }
+    // An empty object costs one value per field of its struct, and a union one per branch.
+    private void CountValues(int count) => ConverterLimits.CheckValues(_values += count);
 }

@@ -76,11 +76,11 @@ internal sealed class ProtobufConverter() : RegistryConverter(SchemaRegistry.Sch
         Action<ProtoMessage, int>? onUndeclared = IgnoresUndeclared ? null : (type, number) => throw LossChecks.Undeclared($"{type.Name}.{number}");
         return payload =>
         {
-            var message = protobuf.Decode(payload.Span, isExact: true, onUndeclared);
+            var message = protobuf.Decode(payload.Span, isExact: true, onUndeclared, ConverterLimits.MaxValues);
             var type = message.Type;
             if (!readers.TryGetValue(type, out var reader))
                 readers[type] = reader = new(() => factory.ForRecord(type, version));
-            return new(reader.Value.Schema, reader.Value.Read(message, new RecordBudget()));
+            return new(reader.Value.Schema, reader.Value.Read(message, new RecordBudget(ConverterLimits.MaxValues)));
         };
     }
 

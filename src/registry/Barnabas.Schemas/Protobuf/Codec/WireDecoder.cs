@@ -7,9 +7,9 @@ using WireType = Google.Protobuf.WireFormat.WireType;
 namespace Barnabas.Schemas.Protobuf;
 
 /// <summary>Decodes the binary format, and skips unknown fields. All calls share one memory limit. Not thread-safe.</summary>
-internal sealed class WireDecoder(SymbolTable symbols)
+internal sealed class WireDecoder(SymbolTable symbols, int? maxValues = null)
 {
-    private readonly RecordBudget _budget = new();
+    private readonly RecordBudget _budget = new(maxValues);
 
     /// <summary>Whether to reject the values that Protobuf's parsers alter: integers that overflow 32 bits, and proto2 strings that are not UTF-8.</summary>
     public bool IsExact { get; init; }
