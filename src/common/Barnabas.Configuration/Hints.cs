@@ -59,7 +59,7 @@ internal static class Hints
     private const string UnknownTopicConfig = "Unknown topic config name: ";
 
     // The first entry whose texts all occur in a message applies.
-    private static readonly (string[] Texts, string Hint)[] Table =
+    internal static readonly (string[] Texts, string Hint)[] Table =
     [
         (["does it expect TLS?"], $"If the listener uses TLS, set security.protocol=SSL or SASL_SSL {ConfigFile}. Otherwise, check that this is a Kafka port."),
         (["does it require a client certificate?"], $"Set ssl.keystore.location {ConfigFile}."),
@@ -113,7 +113,11 @@ internal static class Hints
             ["No readable meta.properties", "Format the log"],
             "Run kafka-storage.sh format --config FILE --cluster-id ID. To join a cluster, use the ID that kafka-cluster.sh cluster-id prints. For a new single node, use kafka-storage.sh random-uuid, and add --standalone."
         ),
-        (["Invalid cluster.id in"], "The directory is already formatted. Start the node as it is, or empty log.dirs to discard its data."),
+        (
+            ["Invalid cluster.id in", " as in "],
+            "The directories belong to different clusters. Check that the right disks are mounted, and the paths in log.dirs."
+        ),
+        (["Invalid cluster.id in"], "The directory is already formatted for another cluster. Start the node as it is, or set log.dirs to an empty directory."),
         (["all configs to be added must be in the format"], "Put a list in brackets, as in cleanup.policy=[compact,delete]."),
         (["Cannot update these configs dynamically"], "Set them in the broker's properties file, and restart it."),
         (["is not known to the cluster"], "kafka-cluster.sh list-endpoints lists the broker IDs."),
@@ -134,6 +138,7 @@ internal static class Hints
             "Connect takes the worker's file first, such as config/connect-standalone.properties, and then the connectors' files."
         ),
         (["main class", "ConsumerOffsetChecker"], "Use kafka-consumer-groups.sh --describe --group GROUP."),
+        (["Invalid topics", ","], "--topic takes one name. To consume several topics, use --include 'first|second'."),
         (["Invalid topics"], "A topic name has at most 249 characters, which are letters, digits, '.', '_' and '-'."),
         (["Access to the path", "is denied"], "Run as the owner of this path, or change its owner with chown. A node's data is in log.dirs."),
         (["max.request.size"], "Raise the producer's limit with --command-property max.request.size=BYTES, and max.message.bytes of the topic."),
@@ -162,7 +167,6 @@ internal static class Hints
             ["controller.listener.names must contain at least one"],
             "Add the controller's listener to listeners, as in listeners=PLAINTEXT://:9094,CONTROLLER://:9095."
         ),
-        (["Invalid topics", ","], "--topic takes one name. To consume several topics, use --include 'first|second'."),
         (
             ["failed to bind", "already in use"],
             "Another process has this port. Stop that process, or set another port in listeners, and in advertised.listeners if it is set (barnabas start: --port)."

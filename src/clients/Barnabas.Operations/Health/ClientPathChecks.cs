@@ -1,5 +1,5 @@
-using System.Net;
 using Barnabas.Configuration;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Operations.Snapshots;
 
 namespace Barnabas.Operations.Health;
@@ -61,7 +61,9 @@ internal static class ClientPathChecks
                 "Give each broker its own address in advertised.listeners."
             )!;
 
-        var local = path.Advertised.Where(probe => probe.Error is null && IsLoopback(probe.Node.Host) && !IsLoopback(working!.Node.Host));
+        var local = path.Advertised.Where(probe =>
+            probe.Error is null && HostAndPort.IsLoopback(probe.Node.Host) && !HostAndPort.IsLoopback(working!.Node.Host)
+        );
         const string Title = "Brokers that advertise a loopback address, which other machines cannot use";
         if (
             Finding.ForNodes(
@@ -97,7 +99,4 @@ internal static class ClientPathChecks
                 .GroupBy(probe => probe.ClusterId, probe => probe.Address)
                 .Select(group => $"{group.Key} at {string.Join(", ", group.Distinct())}"),
         ];
-
-    private static bool IsLoopback(string host) =>
-        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 }

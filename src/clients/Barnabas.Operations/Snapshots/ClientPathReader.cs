@@ -1,5 +1,6 @@
 using Barnabas.Client;
 using Barnabas.Client.Networking;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Transport;
@@ -20,7 +21,7 @@ internal sealed record AddressProbe(Node Node, string? Error)
 
     public IReadOnlyList<Node> Brokers { get; init; } = [];
 
-    public string Address => Node.Host.Contains(':', StringComparison.Ordinal) ? $"[{Node.Host}]:{Node.Port}" : $"{Node.Host}:{Node.Port}";
+    public string Address => HostAndPort.Join(Node.Host, Node.Port);
 }
 
 /// <summary>The addresses that a client uses: the bootstrap servers, and then the brokers that the first of them advertises.</summary>

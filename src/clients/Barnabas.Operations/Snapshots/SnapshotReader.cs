@@ -25,9 +25,10 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
         }
     }
 
-    /// <summary>Returns the snapshot with its hanging transactions, or with a gap if the transaction coordinators do not respond.</summary>
-    public async Task<ClusterState> AddHangingTransactionsAsync(ClusterState cluster, CancellationToken stop)
+    /// <summary>Returns the snapshot with the coordinators' faults, or with a gap if the transaction coordinators do not respond.</summary>
+    public async Task<ClusterState> AddCoordinatorsAsync(ClusterState cluster, CancellationToken stop)
     {
+        cluster = cluster with { UnloadedCoordinators = await new CoordinatorReader(admin, timeout).ReadAsync(cluster, stop) };
         try
         {
             return cluster with { HangingTransactions = await new HangingTransactionReader(admin, time, timeout).ReadAsync(cluster, stop) };

@@ -118,11 +118,9 @@ public sealed partial class BrokerConfig
         if (bound.Host is not ("" or "0.0.0.0"))
             return bound;
         var isQuorumListener = bound.ListenerName == ControllerListenerNames[0] && bound.Port != 0;
-        var own = isQuorumListener ? QuorumVoters.Where(voter => voter.Id == NodeId && !IsLoopback(voter.Host)) : [];
-        return own.Select(voter => bound with { Host = voter.Host, Port = voter.Port }).FirstOrDefault(bound with { Host = "" });
-
         // A single node often lists itself as localhost, which remote admin clients cannot reach.
-        static bool IsLoopback(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+        var own = isQuorumListener ? QuorumVoters.Where(voter => voter.Id == NodeId && !HostAndPort.IsLoopback(voter.Host)) : [];
+        return own.Select(voter => bound with { Host = voter.Host, Port = voter.Port }).FirstOrDefault(bound with { Host = "" });
     }
 
     private bool IsControllerName(Endpoint endpoint) => ControllerListenerNames.Contains(endpoint.ListenerName);

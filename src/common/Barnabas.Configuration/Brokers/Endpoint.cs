@@ -8,5 +8,5 @@ namespace Barnabas.Configuration.Brokers;
 public sealed record Endpoint(string ListenerName, SecurityProtocol SecurityProtocol, string Host, int Port)
 {
     /// <summary>Formats the endpoint in configuration file syntax.</summary>
-    public override string ToString() => $"{ListenerName}://{(Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host)}:{Port}";
+    public override string ToString() => $"{ListenerName}://{HostAndPort.Join(Host, Port)}";
 }

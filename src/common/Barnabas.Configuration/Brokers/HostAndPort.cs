@@ -1,3 +1,6 @@
+using System.Globalization;
+using System.Net;
+
 namespace Barnabas.Configuration.Brokers;
 
 /// <summary>Parses host:port addresses. Avoids regular expressions, because loading that library would dominate startup time.</summary>
@@ -35,4 +38,11 @@ internal static class HostAndPort
         port = text[(colon + 1)..];
         return true;
     }
+
+    /// <summary>Formats an address, with an IPv6 address in brackets.</summary>
+    public static string Join(string host, int port) =>
+        string.Create(CultureInfo.InvariantCulture, $"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host}]" : host)}:{port}");
+
+    public static bool IsLoopback(string host) =>
+        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 }

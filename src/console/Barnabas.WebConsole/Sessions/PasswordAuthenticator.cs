@@ -2,6 +2,7 @@ using System.Globalization;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Networking;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Providers;
 using Barnabas.Configuration.Security;
 using Barnabas.Protocol;
@@ -64,14 +65,14 @@ internal sealed class PasswordAuthenticator
             if (cluster is null)
                 throw error!;
             // Later checks must succeed while the bootstrap servers are down.
-            client = client with { BootstrapServers = [.. client.BootstrapServers.Union(cluster.Nodes.Select(AddressOf))] };
+            client = client with
+            {
+                BootstrapServers = [.. client.BootstrapServers.Union(cluster.Nodes.Select(node => HostAndPort.Join(node.Host, node.Port)))],
+            };
             return new ConsoleSession(new SessionClients(login.User, properties, _environment), async closed => (await ConnectAsync(client, closed)).Error);
         }
         return null;
     }
-
-    private static string AddressOf(Node node) =>
-        string.Create(CultureInfo.InvariantCulture, $"{(node.Host.Contains(':', StringComparison.Ordinal) ? $"[{node.Host}]" : node.Host)}:{node.Port}");
 
     private async Task<(ClusterDescription? Cluster, KafkaException? Error)> ConnectAsync(AdminClientOptions options, CancellationToken stop)
     {

@@ -62,8 +62,7 @@ internal sealed record MembershipRecord(string Path, string ClusterId, IReadOnly
         $"This node belongs to cluster {ClusterId}, which has other nodes. If its disk is not mounted, mount it. "
         + $"To abandon that cluster and create a new one, delete {Path} and restart the node";
 
-    public static string FormatAddress((string Host, int Port) address) =>
-        address.Host.Contains(':', StringComparison.Ordinal) ? $"[{address.Host}]:{address.Port}" : $"{address.Host}:{address.Port}";
+    public static string FormatAddress((string Host, int Port) address) => HostAndPort.Join(address.Host, address.Port);
 
     private static (string Host, int Port) ParseAddress(string text) =>
         HostAndPort.TrySplit(text, out var host, out var digits) && ushort.TryParse(digits, CultureInfo.InvariantCulture, out var port)

@@ -70,10 +70,7 @@ internal sealed class HealthVerb : MaintenanceVerb
         try
         {
             var cluster = await snapshots.ReadAsync(stop);
-            return (
-                cluster,
-                nodeId is { } id ? NodeSafety.CheckStop(cluster, id) : HealthChecks.Run(await snapshots.AddHangingTransactionsAsync(cluster, stop))
-            );
+            return (cluster, nodeId is { } id ? NodeSafety.CheckStop(cluster, id) : HealthChecks.Run(await snapshots.AddCoordinatorsAsync(cluster, stop)));
         }
         catch (KafkaException error)
         {

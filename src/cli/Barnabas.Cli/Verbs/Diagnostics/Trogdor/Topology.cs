@@ -1,5 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Specs;
+using Barnabas.Configuration.Brokers;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor;
 
@@ -29,7 +30,7 @@ internal sealed record TrogdorNode(string Name, string Hostname, int AgentPort, 
     public const string BindAddressKey = "trogdor.bind.address";
     public const string AllowedHostsKey = "trogdor.allowed.hosts";
 
-    public string AgentAddress => $"{(Hostname.Contains(':', StringComparison.Ordinal) ? $"[{Hostname}]" : Hostname)}:{AgentPort}";
+    public string AgentAddress => HostAndPort.Join(Hostname, AgentPort);
 
     // As in Kafka, a node may have any other keys.
     public static TrogdorNode Read(string name, FieldReader node) =>

@@ -3,6 +3,7 @@ using System.Text;
 using Barnabas.Cli.Framework;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Networking;
+using Barnabas.Configuration.Brokers;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Server.Jvm;
@@ -62,8 +63,6 @@ internal sealed class ShellConnection : IAsyncDisposable
             ? string.Create(CultureInfo.InvariantCulture, $"{server}:{DefaultPort}")
             : server;
 
-    private static string AddressOf(Node node) => $"{(node.Host.Contains(':', StringComparison.Ordinal) ? $"[{node.Host}]" : node.Host)}:{node.Port}";
-
     private async Task<IMetadataSource> ConnectAsync()
     {
         var failures = new List<string>();
@@ -74,7 +73,9 @@ internal sealed class ShellConnection : IAsyncDisposable
             if (await QueryStatusAsync(server) is var status && !status.StartsWith("Zookeeper version", StringComparison.Ordinal))
                 continue;
             if (!status.Contains(FourLetterWords.Version, StringComparison.Ordinal))
-                throw new VerbException($"{AddressOf(server)} is an Apache ZooKeeper server. Use ZooKeeper's zkCli.sh, or specify a broker's address.");
+                throw new VerbException(
+                    $"{HostAndPort.Join(server.Host, server.Port)} is an Apache ZooKeeper server. Use ZooKeeper's zkCli.sh, or specify a broker's address."
+                );
             // A stand-in that starts its controller on demand closes the first connection.
             if (await TryConnectAsync(server, failures) is { } started)
                 return started;
@@ -83,7 +84,9 @@ internal sealed class ShellConnection : IAsyncDisposable
         // Tutorials use this address even if the user has started a KRaft node, which does not listen on it.
         if (IsDefaultAddress && await TryConnectAsync(LocalBroker, failures) is { } local)
         {
-            _context.Error.WriteLine($"No controller is running on {AddressOf(_servers[0])}. Using the broker at {LocalNode.DefaultAddress}.");
+            _context.Error.WriteLine(
+                $"No controller is running on {HostAndPort.Join(_servers[0].Host, _servers[0].Port)}. Using the broker at {LocalNode.DefaultAddress}."
+            );
             return local;
         }
 
@@ -104,13 +107,17 @@ internal sealed class ShellConnection : IAsyncDisposable
         }
 
         await source.DisposeAsync();
-        _context.Error.WriteLine($"No broker uses the controller on {AddressOf(_servers[0])}. Using the broker at {LocalNode.DefaultAddress}.");
+        _context.Error.WriteLine(
+            $"No broker uses the controller on {HostAndPort.Join(_servers[0].Host, _servers[0].Port)}. Using the broker at {LocalNode.DefaultAddress}."
+        );
         return local;
     }
 
     private async Task<IMetadataSource?> TryConnectAsync(Node server, List<string> failures)
     {
-        var options = AdminClientOptions.Parse(new Dictionary<string, string>(_properties) { ["bootstrap.servers"] = AddressOf(server) });
+        var options = AdminClientOptions.Parse(
+            new Dictionary<string, string>(_properties) { ["bootstrap.servers"] = HostAndPort.Join(server.Host, server.Port) }
+        );
         var environment = ToolEnvironment.Of(_context);
         try
         {
@@ -125,7 +132,7 @@ internal sealed class ShellConnection : IAsyncDisposable
         }
         catch (DisconnectedException error)
         {
-            failures.Add($"{AddressOf(server)} ({error.GetBaseException().Message.TrimEnd('.')})");
+            failures.Add($"{HostAndPort.Join(server.Host, server.Port)} ({error.GetBaseException().Message.TrimEnd('.')})");
             return null;
         }
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Barnabas.Configuration.Brokers;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.ZooKeeperShell;
 
@@ -24,9 +25,7 @@ internal static class ZnodeData
     {
         // The host and port fields predate listeners and describe the first plaintext endpoint.
         var plaintext = broker.Endpoints.FirstOrDefault(endpoint => endpoint.SecurityProtocol == 0);
-        var endpoints = broker.Endpoints.Select(endpoint =>
-            (JsonNode)$"{endpoint.Name}://{(endpoint.Host.Contains(':', StringComparison.Ordinal) ? $"[{endpoint.Host}]" : endpoint.Host)}:{endpoint.Port}"
-        );
+        var endpoints = broker.Endpoints.Select(endpoint => (JsonNode)$"{endpoint.Name}://{HostAndPort.Join(endpoint.Host, endpoint.Port)}");
         var data = new JsonObject
         {
             ["listener_security_protocol_map"] = Map(broker.Endpoints.Select(endpoint => (endpoint.Name, (JsonNode)ProtocolName(endpoint.SecurityProtocol)))),
