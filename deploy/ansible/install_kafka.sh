@@ -80,9 +80,8 @@ unpack() {
 }
 
 check_existing_config() {
-  ! is_playbook_config || fail "Ansible manages this host. Run kafka_install.yml instead."
-  if [[ -n $host && $(config_list listeners) != *"://$host:"* ]] || { [ -n "$port" ] && ! grep -q ":$port$" <(config_list listeners); } ||
-    [[ -n $data && $(config_list log.dirs | paste -sd ,) != "$data" ]]; then
+  if [[ -n $host && $(installer listeners) != *"://$host:"* ]] || { [ -n "$port" ] && ! grep -q ":$port$" <(installer listeners); } ||
+    [[ -n $data && $(installer log-dirs) != "$data" ]]; then
     fail "--host, --port and --data apply only to the first installation. Edit $config instead."
   fi
 }
@@ -117,7 +116,7 @@ copy_config() {
 initialize_config() {
   local file found=()
   for file in "${earlier_configs[@]}"; do
-    if [ -e "$file" ] && [ -n "$(config=$file cluster_id)" ]; then found+=("$file"); fi
+    if [ -e "$file" ] && [ -n "$(config=$file installer cluster-id)" ]; then found+=("$file"); fi
   done
   case ${#found[@]} in
     0) create_config ;;
@@ -144,18 +143,22 @@ archive='' host='' port='' data='' python=true
 [ ! -e "$settings" ] || . "$settings"
 parse_arguments "$@"
 [ $EUID = 0 ] || fail "Run this script as root."
-[ ! -e "$config" ] || check_existing_config
+! is_playbook_config || fail "Ansible manages this host. Run kafka_install.yml instead."
 requested_archive=$archive
 unpack
 if [ -z "$requested_archive" ] && is_earlier_release "$release" && [ -h "$INSTALL_DIR" ] && [ -e "$INSTALL_DIR" ] && [ ! "$release" -ef "$INSTALL_DIR" ]; then
   release=$(readlink -f "$INSTALL_DIR")
   echo "Keeping the active release, $release. To return to an earlier one, pass its archive."
 fi
-if [ ! -e "$config" ]; then
+# The scripts of version 0.1.0 contain their own safety rules, and its program has none.
+[ ! -e "$release/deploy/ansible/host/check-storage.sh" ] || exec bash "$release/deploy/ansible/install_kafka.sh" "$@"
+if [ -e "$config" ]; then
+  check_existing_config
+else
   # If the checks reject the options, the next run must be able to change them.
   trap 'rm -f "$config"' EXIT
   initialize_config
-  if [ -n "$(cluster_id)" ] && [ ! -e /usr/lib/barnabas/bin/barnabas ]; then
+  if [ -n "$(installer cluster-id)" ] && [ ! -e /usr/lib/barnabas/bin/barnabas ]; then
     # The user has not seen the new file yet, so neither --adopt-data nor an earlier installation on this host approves it.
     ADOPT_DATA=''
     echo unconfirmed > "$started_cluster"
@@ -163,9 +166,8 @@ if [ ! -e "$config" ]; then
     check_existing_config
   fi
 fi
-install -D -t "$scripts" "$here"/host/*
-"$scripts/check.sh" "$release" "$config" > /dev/null
-"$scripts/setup.sh" "$release"
+bash "$release/deploy/ansible/host/check.sh" "$release" "$config" > /dev/null
+bash "$release/deploy/ansible/host/setup.sh" "$release"
 trap - EXIT
 format_new_node
 if [ "$("$scripts/barnabas-service" state)" = outdated ]; then
@@ -177,4 +179,4 @@ else
 fi
 "$scripts/barnabas-service" check-min-isr
 if $python; then bash "$here/install_python_client.sh"; fi
-echo "Barnabas is running. Listeners: $(config_list listeners | paste -sd ' '). Log: $SERVER_LOGS/server.log"
+echo "Barnabas is running. Listeners: $(installer listeners | paste -sd ' '). Log: $SERVER_LOGS/server.log"

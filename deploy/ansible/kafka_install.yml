@@ -1,6 +1,6 @@
 # Installs Barnabas on the hosts of the group kafka and starts them as one cluster: ansible-playbook -i hosts kafka_install.yml
 # If the archive or the settings have changed, the playbook does a rolling restart and waits for replicas to catch up before each node.
-# The scripts in host/ do the work on each host; install_kafka.sh uses them too.
+# The release's own scripts in host/ do the work on each host; install_kafka.sh uses them too.
 - name: Install
   hosts: kafka
   strategy: linear
@@ -27,6 +27,7 @@
 
     source_root: "{{ playbook_dir | dirname | dirname }}"
     scripts: /usr/local/lib/barnabas-service
+    release_scripts: "{{ folder.path }}/deploy/ansible/host"
     service: "{{ scripts }}/barnabas-service"
     staged_config: /etc/barnabas.properties.new
     node_ids: "{{ groups['kafka'] | map('extract', hostvars) | map(attribute='node_id', default='') | map('string') | list }}"
@@ -122,8 +123,6 @@
     - name: Unpack the archive
       ansible.builtin.unarchive: { src: "{{ archive }}", dest: "{{ folder.path }}", extra_opts: [--strip-components=1, --no-same-owner] }
       when: not unpacked.stat.exists and not ansible_check_mode
-    - name: Copy the service scripts
-      ansible.builtin.copy: { src: host/, dest: "{{ scripts }}/", mode: "0755", directory_mode: "0755" }
     # Every host must pass before any configuration is replaced, because a node reads that file after its next crash or reboot.
     - name: Check the new configuration
       when: not ansible_check_mode
@@ -133,7 +132,7 @@
           diff: false
           changed_when: false
         - name: Check the host, the settings and the data directories
-          ansible.builtin.command: "{{ scripts }}/check.sh {{ folder.path | quote }} {{ staged_config }}"
+          ansible.builtin.command: "bash {{ release_scripts | quote }}/check.sh {{ folder.path | quote }} {{ staged_config }}"
           environment: "{{ host_settings }}"
           register: storage
           changed_when: false
@@ -166,7 +165,10 @@
       when: ansible_check_mode
     # If the node is running, a changed configuration stays staged until its restart.
     - name: Set up the service user, the systemd unit, the file limits and the PATH
-      ansible.builtin.command: "{{ scripts }}/setup.sh {{ folder.path | quote }} {{ staged_config }}"
+      # The setup.sh of version 0.1.0 does not install its scripts.
+      ansible.builtin.shell: >-
+        bash {{ release_scripts | quote }}/setup.sh {{ folder.path | quote }} {{ staged_config }} &&
+        install -C -D -t {{ scripts }} {{ release_scripts | quote }}/*
       environment: "{{ host_settings }}"
       register: host_setup
       changed_when: "'changed:' in host_setup.stdout"

@@ -14,19 +14,6 @@ is_running_with_snapshot() {
   grep -qszxF "$start_marker" "/proc/${pid%%$'\n'*}/environ" || { has_systemd && systemctl --quiet is-active barnabas.service; }
 }
 
-# Even a failed start can place replicas in a new directory, register the node or vote.
-check_rollback() {
-  local key
-  [ -d "$previous_snapshot" ] || fail "The node has exited. Nothing was restored, because no running configuration was recorded."
-  ! has_same_output "$previous_snapshot/config" config_lines ||
-    fail "The node has exited, although its configuration is unchanged. Check the files that it names, and the unit's overrides." \
-      "To return to an earlier release, install its archive."
-  for key in log.dirs log.dir metadata.log.dir node.id broker.id process.roles controller.quorum.{voters,bootstrap.servers} zookeeper.connect; do
-    has_same_output "$previous_snapshot/config" config_list "$key" ||
-      fail "The node has exited. The previous configuration, $previous_snapshot/config, was not restored, because reverting $key could lose data."
-  done
-}
-
 # The command config may have changed together with the listeners.
 # shellcheck source=/dev/null
 serves_after_rollback() { (. "$previous_snapshot/settings"; serves) || serves; }
@@ -40,31 +27,24 @@ restore_client_settings() {
   cp "$settings" "$snapshot/settings"
 }
 
-# check_restart CONFIGURATION: a rollback cannot repair a JAAS file, a key store or a change of data directories, so these are validated first.
-# shellcheck disable=SC2034
+# check_restart CONFIGURATION
 check_restart() {
-  local data id installed=$config config=$1
-  mapfile -t data < <(data_directories)
-  check_recorded_directories
-  previous is_running || [ "$config" != "$installed" ] || return 0
-  id=$(cluster_id)
-  [ -n "$id" ] || fail "The metadata directory ${data[0]-} is not formatted. Mount its disk, or see docs/recovery.md."
-  check_nested_directories
-  check_added_directories
-  check_node_id
+  local data config=$1
+  mapfile -t data < <(installer directories)
+  installer check-restart
+  config=$installed is_running || [ "$config" != "$installed" ] || return 0
   check_confirmed
   check_reachable "${data[@]}"
   { prepare_logs && as_service_user tee -a "$SERVER_LOGS/kafkaServer.out" < /dev/null; } || fail "The user $SERVICE_USER cannot write to $SERVER_LOGS."
   [ "$config" != "$installed" ] || as_service_user test -r "$config" || fail "The user $SERVICE_USER cannot read $config. Run the installer again."
   check_runnable "$INSTALL_DIR"
   check_named_files
-  release=$INSTALL_DIR check_startup
 }
 
 # Ctrl+C or a lost SSH session must not leave the node stopped. Writing to a closed terminal would fail.
 stop_and_start() {
   trap 'exit 130' INT
-  (trap '' HUP INT; stop; start) > /dev/null
+  (trap '' HUP INT; stop; start unchecked) > /dev/null
   trap - INT
   printf '%s\n' stopped started
 }
@@ -78,13 +58,13 @@ restart_or_roll_back() {
   [ -z "$1" ] || replace_config "$1"
   stop_and_start
   if serves_or_exits serves; then rm -rf "$previous_snapshot"; return; fi
-  check_rollback
+  installer check-rollback "$previous_snapshot/config"
   # Cancels systemd's automatic restart.
   stop
   install -m 600 "$config" "$config.rejected"
   replace_config "$previous_snapshot/config"
   echo "Restored the previous configuration. The rejected one is in $config.rejected." >&2
-  start
+  start unchecked
   serves_or_exits serves_after_rollback || fail "The node has also exited with the previous configuration."
   restore_client_settings
   rm -r "$previous_snapshot"

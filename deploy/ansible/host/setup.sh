@@ -8,7 +8,7 @@ umask 022
 . "$(dirname "$0")/common.sh"
 release=${1:?} staged=${2-}
 : "${INSTALLER:?}" "${INSTALL_DIR:?}" "${SERVER_LOGS:?}" "${SERVICE_USER:?}" "${OPEN_FILES:?}" "${START_TIMEOUT:?}" "${ADDRESS=}" "${COMMAND_CONFIG=}"
-mapfile -t data < <(config=${staged:-$config} data_directories)
+mapfile -t data < <(config=${staged:-$config} installer directories)
 
 write_file() {
   local text
@@ -51,7 +51,7 @@ create_directories() {
 # A running node keeps its settings until its own restart, so that a crash or reboot cannot start it with unproven ones.
 install_staged_config() {
   [ -n "$staged" ] || return 0
-  if [ -e "$config" ] && is_running && ! has_same_output "$staged" config_lines; then return; fi
+  if [ -e "$config" ] && is_running && [ "$(config=$staged installer settings)" != "$(installer settings)" ]; then return; fi
   if ! cmp -s "$staged" "$config"; then
     replace_config "$staged"
     echo "changed: $config"
@@ -124,6 +124,9 @@ RequiresMountsFor=$paths
 StartLimitIntervalSec=0
 
 [Service]
+# The start succeeds once the node has checked its settings and directories, and bound its listeners.
+Type=notify
+NotifyAccess=all
 User=$SERVICE_USER
 Environment="LOG_DIR=$SERVER_LOGS"
 ExecStartPre=+$scripts/barnabas-service prepare
@@ -161,6 +164,7 @@ check_access
 install_staged_config
 restrict_config
 activate_release
+install -C -D -t "$scripts" "$release"/deploy/ansible/host/*
 link_tools
 install_service
-cluster_id > "$started_cluster"
+installer cluster-id > "$started_cluster"

@@ -4,10 +4,12 @@ using Barnabas.Broker.Telemetry;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Formatting;
+using Barnabas.Server.Installing;
 using Barnabas.Server.Jvm;
 using Barnabas.Server.Logging;
 using Barnabas.Server.Memory;
 using Barnabas.Server.Otlp;
+using Barnabas.Server.Processes;
 using Barnabas.Server.ZooKeeper;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
@@ -66,6 +68,8 @@ internal static class NodeRunner
         try
         {
             ValidateHostSettings(config);
+            if (DirectoryRecord.Of(config)?.Check() is { } removed)
+                ServerLogMessages.ConfigurationWarning(logger, removed);
             await RunAsync(context, config, loggers, logger, onStarted, startServices, status, wrapControllerTransport);
             return 0;
         }
@@ -93,6 +97,7 @@ internal static class NodeRunner
         try
         {
             ValidateHostSettings(config);
+            DirectoryRecord.Of(config)?.Check();
             var transport = new SocketTransport(NodeSockets.Of(config));
             await StartupValidation.DryRunAsync(config, transport, new PhysicalDisk(), context.Time, Random.Shared);
         }
@@ -138,17 +143,21 @@ internal static class NodeRunner
                 ServerLogMessages.ConfigurationWarning(logger, warning);
         }
 
+        var environment = new NodeEnvironment(transport, new PhysicalDisk(), context.Time, random, loggers, status)
+        {
+            AwaitingPeers = ServiceManager.NotifyReady,
+        };
         if (config is { IsController: true, IsBroker: false })
         {
-            await using var controller = await ControllerNode.StartAsync(
+            await using var controller = await ControllerNode.StartInAsync(
                 config,
-                wrapControllerTransport is null ? transport : wrapControllerTransport(transport),
-                new PhysicalDisk(),
-                context.Time,
-                random,
-                loggers,
+                environment with
+                {
+                    Transport = wrapControllerTransport?.Invoke(transport) ?? transport,
+                },
                 context.Stop
             );
+            ServiceManager.NotifyReady();
             await using var exported = OtlpOptions.Of(config) is { } target ? StartExport(target, controller.ReadMetrics, context.Time, loggers) : null;
             ServerLogMessages.Started(logger, config.NodeId);
             await WaitAsync(context, controller.Failed);
@@ -156,10 +165,12 @@ internal static class NodeRunner
         }
 
         using var disk = new NodeDisk(config, context.Time);
-        var node = await BrokerNode.StartAsync(config, transport, disk.Disk, context.Time, random, loggers, context.Stop, status);
+        var node = await BrokerNode.StartInAsync(config, environment with { Disk = disk.Disk }, context.Stop);
         try
         {
             status?.Clear();
+            if (DirectoryRecord.Of(config)?.Save() is { } problem)
+                ServerLogMessages.ConfigurationWarning(logger, problem);
             await using var export = OtlpOptions.Of(config) is { } options
                 ? StartExport(options, node.ReadMetrics, context.Time, loggers, node.RefreshMetricsAsync)
                 : null;

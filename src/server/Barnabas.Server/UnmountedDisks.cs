@@ -43,14 +43,14 @@ internal static class UnmountedDisks
 
     private static bool Contains(string parent, string path) => (path + "/").StartsWith(parent + "/", StringComparison.Ordinal);
 
-    private static IEnumerable<string> MountPoints(string[] table) =>
+    internal static IEnumerable<string> MountPoints(string[] table) =>
         from line in table
         let fields = line.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)
         where fields is [[not '#', ..], ['/', _, ..], ..]
         select fields[1].Replace(@"\040", " ", StringComparison.Ordinal).TrimEnd('/');
 
     // The kernel lists mount points without symbolic links.
-    private static string Resolve(string path)
+    internal static string Resolve(string path)
     {
         if (Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(path)) is not { Length: > 0 } parent)
             return path;
@@ -58,7 +58,7 @@ internal static class UnmountedDisks
         return entry is { Exists: true, LinkTarget: not null } ? Resolve(entry.ResolveLinkTarget(returnFinalTarget: true)!.FullName) : entry.FullName;
     }
 
-    private static string[]? ReadTable(string path)
+    internal static string[]? ReadTable(string path)
     {
         try
         {

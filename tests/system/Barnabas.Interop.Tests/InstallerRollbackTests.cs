@@ -43,8 +43,8 @@ public sealed class InstallerRollbackTests
             tail -n 1 broken >> $config
             barnabas-service restart-now > output 2>&1 || expect 'Nothing was restored'
 
-            # The node is stopped, and its last start attempt omitted the second disk.
-            cp working $config; barnabas-service prepare
+            # The node is stopped, and its configuration omits the second disk.
+            cp working $config
             barnabas-service restart > output 2>&1 || expect 'has data in /opt/disk'
             """
         );
@@ -75,6 +75,9 @@ public sealed class InstallerRollbackTests
             barnabas-service topics --create --topic orders --partitions 2 > output
             barnabas-service restart-now > output; barnabas-service stop > output
 
+            sed -i.saved '/^log.dirs/s|,/opt/disk||' /etc/barnabas.properties
+            barnabas-service start 2>&1 | grep -q 'has data in /opt/disk'
+            mv /etc/barnabas.properties{.saved,}
             rm -r /opt/disk; mkdir /opt/disk; touch /opt/disk/report
             run || expect 'contains other files'
             rm /opt/disk/report; format
@@ -99,7 +102,8 @@ public sealed class InstallerRollbackTests
             mkdir $unit.d; printf '[Service]\nEnvironment=KAFKA_OPTS=-Djava.security.auth.login.config=%s\n' $jaas > $unit.d/override.conf
             barnabas-service restart-now 2>&1 | grep -o 'cannot read'
             chmod 644 $jaas
-            mkdir next; $scripts/check.sh $PWD/next $config 2>&1 | grep -o 'inside the active release'
+            mkdir next; tar -C next --strip-components=1 -xzf $packages/barnabas-*-linux-x64.tar.gz
+            $scripts/check.sh $PWD/next $config 2>&1 | grep -o 'inside the active release'
             echo num.partitions=many >> $config
             barnabas-service restart-now 2>&1 | grep -o 'was rejected'
             sed -i s/=many/=3/ $config

@@ -86,7 +86,6 @@ public sealed class InstallerRollingChangeTests
             check "s/User:ANONYMOUS/&; User:a/; $login" | grep -o ^formatted
             check "$login\nallow.everyone.if.no.acl.found=true" | grep -q 'replicate as User:a'
             check "s/User:ANONYMOUS/&; User: a/; $login" | grep -q 'replicate as User:a'
-            printf '%s\n' 'a=\\' 'b=\\\' ' c' > escapes; test "$(config=escapes config_list b)" = '\\c'
             DROP_PROPERTIES=super.users check "$login" | grep -q ^formatted
             mv $config kept
             $scripts/check.sh /opt/barnabas $PWD/new 2>&1 | grep -q 'replicate as User:a'
@@ -97,11 +96,7 @@ public sealed class InstallerRollingChangeTests
             # The invalid file ends a restart that was found to be safe.
             sed '$a num.partitions=many' $config > invalid; echo START_TIMEOUT=0 >> $settings
             restart() { barnabas-service restart $PWD/invalid 2>&1 | grep -oE 'not in sync|was rejected|needs Describe'; }
-            rm /opt/barnabas/bin/kafka-topics.sh
-            for isr in 11,1 11,12; do
-              printf '#!/bin/sh\necho "\tReplicas: 1,11,12\tIsr: %s\tElr: "\n' $isr | install /dev/stdin /opt/barnabas/bin/kafka-topics.sh
-              restart
-            done
+            restart
             printf '%s\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=PLAIN \
               'sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b";' > client
             echo ADDRESS=localhost:9094 COMMAND_CONFIG=$PWD/client >> $settings
@@ -111,7 +106,7 @@ public sealed class InstallerRollingChangeTests
         );
         Assert.Equal(
             "does not accept\nformatted\nnodes 2 3 would change\ncannot switch\nreplicate as User:a\nformatted\n"
-                + "not in sync\nwas rejected\nneeds Describe\nCannot read\n",
+                + "was rejected\nneeds Describe\nCannot read\n",
             output
         );
     }

@@ -1,3 +1,4 @@
+using Barnabas.Cli.Verbs.Server;
 using Barnabas.Configuration;
 using Barnabas.Metadata.Formatting;
 using Barnabas.Protocol;
@@ -45,6 +46,8 @@ internal static class VerbRunner
             return 0;
         }
 
+        if (arguments[0] == InstallerVerb.Name)
+            return await new InstallerVerb().RunAsync(context, [.. arguments.Skip(1)]);
         if (!VerbCatalog.TryFind(arguments[0], out var entry))
             throw new VerbException(
                 $"barnabas: unknown command "

@@ -45,6 +45,34 @@ internal static class NodeSafety
         return [.. findings.OfType<Finding>()];
     }
 
+    /// <summary>
+    /// Returns the reason why a rolling restart must not stop the node yet, or null. Unlike <see cref="CheckStop"/>, it accepts the interruptions that no
+    /// waiting avoids: those of a partition with one replica, and of a quorum with fewer than three voters.
+    /// </summary>
+    public static string? FindRestartObstacle(ClusterState cluster, int nodeId)
+    {
+        if (cluster.Quorum is not { } quorum)
+            return "The cluster's state is unknown.";
+        // A full ISR does not imply a full quorum: a voter with a new disk is only an observer.
+        if (quorum.Voters.Count > 2 && quorum.CaughtUpWithout(nodeId) < QuorumState.MajorityOf(quorum.Voters.Count))
+            return "The controller quorum would lose its majority without this node.";
+        return FindLag(cluster.Partitions, nodeId);
+    }
+
+    /// <summary>Describes the under-replicated partitions, or returns null if all replicas have caught up.</summary>
+    /// <param name="partitions">The partitions.</param>
+    /// <param name="restarted">A node whose restart cannot harm the partitions in whose ISR it is missing, and may repair them.</param>
+    public static string? FindLag(IEnumerable<PartitionState> partitions, int? restarted = null) =>
+        Finding
+            .ForPartitions(
+                Severity.Warning,
+                "under-replicated",
+                "Replicas are not in sync",
+                partitions.Where(one => one.Isr.Count < one.OriginalReplicas.Count && !one.Replicas.Except(one.Isr).Any(id => id == restarted)),
+                ""
+            )
+            ?.Problem;
+
     /// <summary>Returns the reasons why unregistering the broker would endanger the partitions in the snapshot.</summary>
     public static List<Finding> CheckUnregister(ClusterState cluster, int brokerId)
     {

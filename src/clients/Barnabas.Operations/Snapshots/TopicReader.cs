@@ -12,6 +12,9 @@ internal sealed class TopicReader(AdminClient admin, TimeSpan timeout)
 {
     public const int TopicsPerRequest = 500;
 
+    /// <summary>The start of the gap for topics that ACLs hide.</summary>
+    public const string MissingAcls = "The principal lacks";
+
     public async Task<ClusterState> AddTopicsAsync(ClusterState cluster, CancellationToken stop)
     {
         var sizes = new Dictionary<TopicPartition, long>();
@@ -42,7 +45,7 @@ internal sealed class TopicReader(AdminClient admin, TimeSpan timeout)
             }
         }
         if (hidden > 0)
-            gaps.Add($"The principal lacks Describe or DescribeConfigs on {Summaries.Count(hidden, "topic")}.");
+            gaps.Add($"{MissingAcls} Describe or DescribeConfigs on {Summaries.Count(hidden, "topic")}.");
         return cluster with { Partitions = partitions, Throttles = throttles, Gaps = gaps };
 
         void Add(TopicDescription topic, IReadOnlyList<ConfigEntry> settings)

@@ -79,7 +79,7 @@ public sealed class BrokerNode : IAsyncDisposable
     /// </exception>
     /// <exception cref="KafkaException">A log directory is used by another process, or the controller rejects the broker.</exception>
     /// <exception cref="TransportException">A port cannot be bound.</exception>
-    public static async Task<BrokerNode> StartAsync(
+    public static Task<BrokerNode> StartAsync(
         BrokerConfig config,
         ITransport transport,
         IDisk disk,
@@ -88,15 +88,16 @@ public sealed class BrokerNode : IAsyncDisposable
         ILoggerFactory loggers,
         CancellationToken cancellation = default,
         IProgress<LogsLoaded>? loading = null
-    )
+    ) => StartInAsync(config, new NodeEnvironment(transport, disk, time, random, loggers, loading), cancellation);
+
+    internal static async Task<BrokerNode> StartInAsync(BrokerConfig config, NodeEnvironment environment, CancellationToken cancellation)
     {
-        var startedAt = time.GetTimestamp();
-        loggers = RedactingLoggerFactory.For(config, loggers);
-        var logger = loggers.CreateLogger("Barnabas.Broker");
+        var (time, startedAt) = (environment.Time, environment.Time.GetTimestamp());
+        environment = environment with { Loggers = RedactingLoggerFactory.For(config, environment.Loggers) };
+        var logger = environment.Loggers.CreateLogger("Barnabas.Broker");
         foreach (var note in config.Notes)
             BrokerLogMessages.ConfigurationNote(logger, note);
         IneffectiveSettingsReporter.ReportStatic(config, logger);
-        var environment = new NodeEnvironment(transport, disk, time, random, loggers, loading);
         var shutdown = new ShutdownStack();
         var health = new NodeHealth();
         try

@@ -42,6 +42,7 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
         var cachePublisher = InstallInitialPublishers(services);
 
         var controllerRegistration = StartControllerRole(listeners);
+        core.Environment.AwaitingPeers?.Invoke();
         await WaitForQuorumAsync(listeners);
         controllerRegistration?.Start();
 

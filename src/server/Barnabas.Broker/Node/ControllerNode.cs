@@ -77,7 +77,7 @@ public sealed class ControllerNode : IAsyncDisposable
     /// <exception cref="Barnabas.Configuration.ConfigException">The configuration does not match the log directories.</exception>
     /// <exception cref="KafkaException">A log directory is used by another process.</exception>
     /// <exception cref="TransportException">A port cannot be bound.</exception>
-    public static async Task<ControllerNode> StartAsync(
+    public static Task<ControllerNode> StartAsync(
         BrokerConfig config,
         ITransport transport,
         IDisk disk,
@@ -85,14 +85,15 @@ public sealed class ControllerNode : IAsyncDisposable
         Random random,
         ILoggerFactory loggers,
         CancellationToken cancellation = default
-    )
+    ) => StartInAsync(config, new NodeEnvironment(transport, disk, time, random, loggers), cancellation);
+
+    internal static async Task<ControllerNode> StartInAsync(BrokerConfig config, NodeEnvironment environment, CancellationToken cancellation)
     {
-        loggers = RedactingLoggerFactory.For(config, loggers);
-        var logger = loggers.CreateLogger("Barnabas.Controller");
+        environment = environment with { Loggers = RedactingLoggerFactory.For(config, environment.Loggers) };
+        var logger = environment.Loggers.CreateLogger("Barnabas.Controller");
         foreach (var note in config.Notes)
             BrokerLogMessages.ConfigurationNote(logger, note);
         IneffectiveSettingsReporter.ReportStatic(config, logger);
-        var environment = new NodeEnvironment(transport, disk, time, random, loggers);
         var shutdown = new ShutdownStack();
         var health = new NodeHealth();
         try

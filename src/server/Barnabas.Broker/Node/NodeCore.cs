@@ -36,6 +36,9 @@ internal sealed record NodeEnvironment(
     IProgress<LogsLoaded>? Loading = null
 )
 {
+    /// <summary>Called, possibly repeatedly, when the node has passed its local checks and its startup depends on other nodes.</summary>
+    public Action? AwaitingPeers { get; init; }
+
     /// <summary>Creates a separate random number generator for one component.</summary>
     public Random NewRandom() => new(Random.Next());
 }

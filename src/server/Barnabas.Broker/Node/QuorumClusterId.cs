@@ -66,6 +66,8 @@ internal static class QuorumClusterId
                     logged = wait.Reason;
                     break;
             }
+            if (step is FormationStep.Wait)
+                environment.AwaitingPeers?.Invoke();
             await Task.Delay(Backoff, time, cancellation);
         }
     }

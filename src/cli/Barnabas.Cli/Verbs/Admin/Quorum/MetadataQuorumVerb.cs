@@ -69,21 +69,9 @@ internal sealed class MetadataQuorumVerb : Verb
         return 0;
     }
 
-    private void CheckDescribe(ArgumentSet call)
+    /// <summary>Returns what the quorum stores about a voter.</summary>
+    public static async Task<(Uuid DirectoryId, List<QuorumEndpoint> Endpoints)> ReadVoterAsync(VerbContext context, BrokerConfig config)
     {
-        if (call.Has(_status) && call.Has(_replication))
-            throw new VerbException("Only one of --status or --replication should be specified with describe sub-command");
-        if (call.Has(_humanReadable) && !call.Has(_replication))
-            throw new VerbException("The option --human-readable is only supported along with --replication");
-        if (!call.Has(_status) && !call.Has(_replication))
-            throw new VerbException("One of --status or --replication must be specified with describe sub-command");
-    }
-
-    private async Task AddAsync(VerbContext context, AdminClient admin, ArgumentSet call)
-    {
-        var path = call.ValueOf(_commandConfig)
-            ?? throw new VerbException("You must supply the configuration file of the controller you are adding when using add-controller.");
-        var config = BrokerConfig.Create(ToolClients.LoadProperties(path));
         var directory = config.MetadataLogDir;
         var properties = Path.Combine(directory, "meta.properties");
         if (
@@ -100,6 +88,25 @@ internal sealed class MetadataQuorumVerb : Verb
                 listener.Port
             ))
             .ToList();
+        return (directoryId, endpoints);
+    }
+
+    private void CheckDescribe(ArgumentSet call)
+    {
+        if (call.Has(_status) && call.Has(_replication))
+            throw new VerbException("Only one of --status or --replication should be specified with describe sub-command");
+        if (call.Has(_humanReadable) && !call.Has(_replication))
+            throw new VerbException("The option --human-readable is only supported along with --replication");
+        if (!call.Has(_status) && !call.Has(_replication))
+            throw new VerbException("One of --status or --replication must be specified with describe sub-command");
+    }
+
+    private async Task AddAsync(VerbContext context, AdminClient admin, ArgumentSet call)
+    {
+        var path = call.ValueOf(_commandConfig)
+            ?? throw new VerbException("You must supply the configuration file of the controller you are adding when using add-controller.");
+        var config = BrokerConfig.Create(ToolClients.LoadProperties(path));
+        var (directoryId, endpoints) = await ReadVoterAsync(context, config);
         if (!call.Has(_addDryRun))
             await admin.AddRaftVoterAsync(config.NodeId, directoryId, endpoints, cancellationToken: context.Stop);
         context.Out.WriteLine(
