@@ -34,8 +34,8 @@ unpack_deb() { (cd "$work" && { apt-get download -qq "$1" || { apt-get update -q
 if ! command -v promtool >/dev/null && command -v apt-get >/dev/null && cached prometheus unpack_deb prometheus; then PATH=$PATH:$cached/usr/bin; fi
 if command -v micromamba >/dev/null; then
   # What is not Debian's: deploy/container and deploy/kubernetes are tried with their own tools.
-  if ! { command -v docker-compose && command -v kube-apiserver && command -v kubectl && command -v etcd; } >/dev/null; then
-    if cached tools conda docker-compose kubernetes-client kubernetes-server etcd; then PATH=$PATH:$cached/bin; fi
+  if ! { command -v docker-compose && command -v kube-apiserver && command -v kubectl && command -v etcd && command -v helm; } >/dev/null; then
+    if cached tools conda docker-compose kubernetes-client kubernetes-server kubernetes-helm etcd; then PATH=$PATH:$cached/bin; fi
   fi
   # Servers and independent readers for the connector tests and samples/pipeline, and the linters. HDFS runs on PySpark's jars.
   if [ -z "${BARNABAS_DATA_TOOLS:-}" ] && mkdir "$work/data-tools" \

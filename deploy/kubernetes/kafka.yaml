@@ -1,21 +1,4 @@
-# A three-node cluster. The nodes discover each other through the DNS names of a headless service.
-apiVersion: v1
-kind: Service
-metadata: { name: kafka, labels: { app: kafka } }
-spec:
-  clusterIP: None
-  # Controllers have to reach each other before any node is ready.
-  publishNotReadyAddresses: true
-  selector: { app: kafka }
-  ports: [{ name: clients, port: 9092 }, { name: controllers, port: 9093 }, { name: metrics, port: 9404 }]
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata: { name: kafka }
-spec:
-  maxUnavailable: 1
-  selector: { matchLabels: { app: kafka } }
----
+# Generated from deploy/helm/barnabas by tools/manifests.sh.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: { name: kafka }
@@ -30,6 +13,24 @@ spec:
     # Clients and Prometheus, in any namespace.
     - from: [{ namespaceSelector: {} }]
       ports: [{ port: 9092 }, { port: 9404 }]
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: kafka }
+spec:
+  maxUnavailable: 1
+  selector: { matchLabels: { app: kafka } }
+---
+# The nodes discover each other through the DNS names of a headless service.
+apiVersion: v1
+kind: Service
+metadata: { name: kafka, labels: { app: kafka } }
+spec:
+  clusterIP: None
+  # Controllers have to reach each other before any node is ready.
+  publishNotReadyAddresses: true
+  selector: { app: kafka }
+  ports: [{ name: clients, port: 9092 }, { name: controllers, port: 9093 }, { name: metrics, port: 9404 }]
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -61,26 +62,28 @@ spec:
           image: barnabas
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           command: ["/bin/sh", "-c"]
-          # kafka-0 is node 1, and so on.
+          # Pod 0 is node 1, and so on.
           args:
             - export KAFKA_NODE_ID=$((${HOSTNAME##*-} + 1));
+              [ $KAFKA_NODE_ID -le 3 ] || export KAFKA_PROCESS_ROLES=broker
+              KAFKA_LISTENERS="${KAFKA_LISTENERS%,CONTROLLER*}" KAFKA_ADVERTISED_LISTENERS="${KAFKA_ADVERTISED_LISTENERS%,CONTROLLER*}";
               exec barnabas start --in-container --data /var/lib/barnabas
           env:
-            - { name: CLUSTER_ID, value: MkU3OEVBNTcwNTJENDM2Qk }
+            - { name: CLUSTER_ID, value: "MkU3OEVBNTcwNTJENDM2Qk" }
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
-            # Replace cluster.local if your cluster has another DNS domain.
             - { name: DOMAIN, value: "kafka.$(POD_NAMESPACE).svc.cluster.local" }
+            - { name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092,CONTROLLER://:9093" }
             - { name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD_NAME).$(DOMAIN):9092,CONTROLLER://$(POD_NAME).$(DOMAIN):9093" }
             - { name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: "1@kafka-0.$(DOMAIN):9093,2@kafka-1.$(DOMAIN):9093,3@kafka-2.$(DOMAIN):9093" }
             - { name: KAFKA_BARNABAS_METRICS_LISTENER, value: "0.0.0.0:9404" }
             - { name: KAFKA_DEFAULT_REPLICATION_FACTOR, value: "3" }
             - { name: KAFKA_MIN_INSYNC_REPLICAS, value: "2" }
             - { name: KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR, value: "3" }
-            - { name: KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR, value: "3" }
-            - { name: KAFKA_TRANSACTION_STATE_LOG_MIN_ISR, value: "2" }
-            - { name: KAFKA_SHARE_COORDINATOR_STATE_TOPIC_REPLICATION_FACTOR, value: "3" }
             - { name: KAFKA_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR, value: "2" }
+            - { name: KAFKA_SHARE_COORDINATOR_STATE_TOPIC_REPLICATION_FACTOR, value: "3" }
+            - { name: KAFKA_TRANSACTION_STATE_LOG_MIN_ISR, value: "2" }
+            - { name: KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR, value: "3" }
           ports:
             - { name: clients, containerPort: 9092 }
             - { name: controllers, containerPort: 9093 }
@@ -92,8 +95,11 @@ spec:
           # Ready means serving, in contact with the quorum and in the ISR, so a rolling update waits for each node to catch up.
           # A pod starts unready. Once it is ready, only 30 seconds of failures make it unready, so a brief ISR shrink does not.
           readinessProbe: { httpGet: { path: /health/ready, port: 9404 }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 15 }
-          resources: { requests: { cpu: 250m, memory: 256Mi } }
-          volumeMounts: [{ name: data, mountPath: /var/lib/barnabas }]
+          resources: {"requests":{"cpu":"250m","memory":"256Mi"}}
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/barnabas }
   volumeClaimTemplates:
     - metadata: { name: data }
-      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 20Gi } } }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: 20Gi } }

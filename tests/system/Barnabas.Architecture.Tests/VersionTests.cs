@@ -14,6 +14,8 @@ public sealed partial class VersionTests : IDisposable
     [InlineData("CHANGELOG.md")]
     [InlineData("Dockerfile")]
     [InlineData("deploy/container/compose.yaml")]
+    [InlineData("deploy/helm/barnabas/Chart.yaml")]
+    [InlineData("deploy/helm/barnabas/values.yaml")]
     [InlineData("deploy/kubernetes/kustomization.yaml")]
     [InlineData("docs/container.md")]
     [InlineData("samples/pipeline/compose.yaml")]
@@ -60,6 +62,6 @@ public sealed partial class VersionTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     // An image tag, a package reference or the changelog's first heading.
-    [GeneratedRegex("""(?<=barnabas:|newTag: |"Barnabas[\w.]*" Version="|\A(?:(?!\n## )[\s\S])*\n## )\d+\.\d+\.\d+""")]
+    [GeneratedRegex("""(?<=barnabas:|newTag: |[vV]ersion: |"Barnabas[\w.]*" Version="|\A(?:(?!\n## )[\s\S])*\n## )\d+\.\d+\.\d+""")]
     private static partial Regex NamedRelease();
 }
