@@ -6,6 +6,9 @@ internal class HostContext
     /// <summary>The standard output.</summary>
     public required TextWriter Out { get; init; }
 
+    /// <summary>The standard error.</summary>
+    public required TextWriter Error { get; init; }
+
     /// <summary>The installation directory.</summary>
     public required string Home { get; init; }
 

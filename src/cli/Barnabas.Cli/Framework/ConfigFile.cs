@@ -1,4 +1,5 @@
 using Barnabas.Configuration;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Framework;
 
@@ -8,15 +9,15 @@ internal static class ConfigFile
     private const long MaxFileBytes = 1024 * 1024;
 
     /// <summary>The properties of a file.</summary>
-    /// <exception cref="VerbException">There is no such file.</exception>
+    /// <exception cref="HostException">There is no such file.</exception>
     /// <exception cref="ConfigException">The file is malformed; the message names it.</exception>
     public static Dictionary<string, string> Load(string path) =>
         File.Exists(path)
             ? PropertiesFile.Load(path)
-            : throw new VerbException(Directory.Exists(path) ? $"{path} (Is a directory)" : $"{path} (No such file or directory)");
+            : throw new HostException(Directory.Exists(path) ? $"{path} (Is a directory)" : $"{path} (No such file or directory)");
 
     /// <summary>Loads a properties file and passes it to a parser, adding the file path to any configuration error.</summary>
-    /// <exception cref="VerbException">The file does not exist or contains an invalid value.</exception>
+    /// <exception cref="HostException">The file does not exist or contains an invalid value.</exception>
     public static T Read<T>(string path, Func<Dictionary<string, string>, T> read)
     {
         var properties = Load(path);
@@ -26,7 +27,7 @@ internal static class ConfigFile
         }
         catch (ConfigException error)
         {
-            throw new VerbException($"{path}: {error.Message}");
+            throw new HostException($"{path}: {error.Message}");
         }
     }
 

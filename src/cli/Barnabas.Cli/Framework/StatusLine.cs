@@ -6,7 +6,7 @@ namespace Barnabas.Cli.Framework;
 /// <summary>
 /// A terminal progress line that is updated in place and erased on completion. Not shown for short operations or redirected output. Thread-safe.
 /// </summary>
-internal sealed class StatusLine(VerbContext context) : IStartupProgress
+internal sealed class StatusLine(HostContext context) : IStartupProgress
 {
     private const string EraseLine = "\e[K";
     private static readonly TimeSpan InitialDelay = TimeSpan.FromSeconds(1);

@@ -1,4 +1,5 @@
 using System.Text;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Framework;
 
@@ -7,13 +8,13 @@ internal static class TextFile
 {
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-    /// <exception cref="VerbException">The file does not exist or is not valid UTF-8.</exception>
+    /// <exception cref="HostException">The file does not exist or is not valid UTF-8.</exception>
     public static string Read(string path)
     {
         if (Directory.Exists(path))
-            throw new VerbException($"{path} (Is a directory)");
+            throw new HostException($"{path} (Is a directory)");
         if (!File.Exists(path))
-            throw new VerbException($"{path} (No such file or directory)");
+            throw new HostException($"{path} (No such file or directory)");
         try
         {
             using var reader = new StreamReader(path, Strict, detectEncodingFromByteOrderMarks: true);
@@ -21,7 +22,7 @@ internal static class TextFile
         }
         catch (DecoderFallbackException)
         {
-            throw new VerbException($"{path} is not UTF-8: save it as UTF-8 and try again");
+            throw new HostException($"{path} is not UTF-8: save it as UTF-8 and try again");
         }
     }
 }

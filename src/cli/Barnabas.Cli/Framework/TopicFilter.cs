@@ -1,11 +1,12 @@
 using System.Text.RegularExpressions;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Framework;
 
 /// <summary>Selects topics by regular expression. As in Kafka's tools, commas separate alternatives.</summary>
 internal sealed class TopicFilter
 {
-    /// <exception cref="VerbException">The text is not a valid regular expression.</exception>
+    /// <exception cref="HostException">The text is not a valid regular expression.</exception>
     public TopicFilter(string text)
     {
         Alternatives = text.Trim().Replace(',', '|').Replace(" ", "", StringComparison.Ordinal).Trim('"', '\'');
@@ -15,7 +16,7 @@ internal sealed class TopicFilter
         }
         catch (ArgumentException)
         {
-            throw new VerbException($"{Alternatives} is an invalid regex.");
+            throw new HostException($"{Alternatives} is an invalid regex.");
         }
     }
 

@@ -17,9 +17,6 @@ internal sealed class VerbContext : HostContext
     /// <summary>The stream underlying <see cref="HostContext.Out"/>. Flush <see cref="HostContext.Out"/> before writing to it.</summary>
     public required Stream OutputStream { get; init; }
 
-    /// <summary>The standard error.</summary>
-    public required TextWriter Error { get; init; }
-
     /// <summary>The command that runs this program from the current directory.</summary>
     public string Program
     {

@@ -1,7 +1,9 @@
+using Barnabas.Server;
+
 namespace Barnabas.Cli.Framework;
 
 /// <summary>Fails a command with an exit code and a one-line message on standard error.</summary>
-internal class VerbException : Exception
+internal class VerbException : HostException
 {
     public VerbException(string message, int exitCode = 1)
         : base(message) => ExitCode = exitCode;

@@ -1,6 +1,7 @@
 using Barnabas.Cli.Verbs.Server;
 using Barnabas.Configuration;
 using Barnabas.Metadata.Formatting;
+using Barnabas.Operations;
 using Barnabas.Protocol;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
@@ -81,7 +82,7 @@ internal static class VerbRunner
             VerbException verb => (verb.Message, verb.ExitCode),
             OperationCanceledException when context.Stop.IsCancellationRequested => ("", 130),
             ConfigException invalid when ConfigFile.FindSourceOf(invalid, arguments) is { } file => ($"{file}: {invalid.Message}", 1),
-            HostException or KafkaException or ConfigException or FormatterException or TimeoutException => (error.Message, 1),
+            HostException or OperationException or KafkaException or ConfigException or FormatterException or TimeoutException => (error.Message, 1),
             UnauthorizedAccessException or IOException => (error.Message, 1),
             _ => ($"{error.GetType().Name}: {error.Message} (set BARNABAS_TRACE=1 for a stack trace)", 1),
         };

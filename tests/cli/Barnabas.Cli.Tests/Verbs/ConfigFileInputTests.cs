@@ -3,6 +3,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Connect.Tasks;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Tests.Verbs;
 
@@ -98,12 +99,12 @@ public sealed class ConfigFileInputTests : IDisposable
         Assert.Equal(TargetState.Stopped, ConnectFiles.Connector(Write("b.json", """{"name":"a","config":{"name":"a"},"initial_state":"stopped"}""")).Target);
         Assert.Contains(
             "not one of RUNNING, PAUSED, STOPPED",
-            Assert.Throws<VerbException>(() => ConnectFiles.Connector(Write("c.json", """{"name":"a","config":{},"initial_state":"off"}"""))).Message,
+            Assert.Throws<HostException>(() => ConnectFiles.Connector(Write("c.json", """{"name":"a","config":{},"initial_state":"off"}"""))).Message,
             StringComparison.Ordinal
         );
         Assert.Contains(
             "the name a does not match the name b in config",
-            Assert.Throws<VerbException>(() => ConnectFiles.Connector(Write("d.json", """{"name":"a","config":{"name":"b"}}"""))).Message,
+            Assert.Throws<HostException>(() => ConnectFiles.Connector(Write("d.json", """{"name":"a","config":{"name":"b"}}"""))).Message,
             StringComparison.Ordinal
         );
     }

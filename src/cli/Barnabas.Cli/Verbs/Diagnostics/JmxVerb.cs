@@ -3,6 +3,7 @@ using System.Net.Http;
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
+using Barnabas.Server;
 using Barnabas.Transport.Tls;
 
 namespace Barnabas.Cli.Verbs.Diagnostics;
@@ -76,7 +77,7 @@ internal sealed class JmxVerb : Verb
                     return;
                 throw new VerbException($"Could not find all requested object names after {WaitTimeoutMs} ms. Missing {string.Join(',', missing)}");
             }
-            catch (VerbException) when (context.Time.GetElapsedTime(startedAt).TotalMilliseconds < WaitTimeoutMs)
+            catch (HostException) when (context.Time.GetElapsedTime(startedAt).TotalMilliseconds < WaitTimeoutMs)
             {
                 await Task.Delay(RetryBackoff, context.Time, context.Stop);
             }

@@ -56,6 +56,7 @@ internal sealed class ContainerServices(VerbContext context, ClientEnvironment e
         // The node's logger owns the standard output writer and server.log.
         var own = new HostContext
         {
+            Error = context.Error,
             Out = context.Error,
             Home = context.Home,
             LogDirectory = Path.Combine(context.LogDirectory, "zookeeper"),

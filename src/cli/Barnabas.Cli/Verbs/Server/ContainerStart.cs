@@ -71,7 +71,7 @@ internal static class ContainerStart
         {
             return (await source.ListBrokersAsync(cancellation)).Select(broker => broker.Id).Order();
         }
-        catch (Exception error) when (error is KafkaException or TimeoutException or VerbException)
+        catch (Exception error) when (error is KafkaException or TimeoutException or HostException)
         {
             return [];
         }

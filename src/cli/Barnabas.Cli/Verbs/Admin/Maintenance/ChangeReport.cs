@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Barnabas.Cli.Framework;
 using Barnabas.Operations;
+using Barnabas.Operations.Executing;
 using Barnabas.Operations.Health;
 using Barnabas.Operations.Planning;
 using Barnabas.Protocol;
@@ -9,7 +10,7 @@ using Barnabas.Server;
 namespace Barnabas.Cli.Verbs.Admin.Maintenance;
 
 /// <summary>The output of a command that changes the cluster. With <c>--json</c>, text goes to standard error and the result to standard output.</summary>
-internal sealed class ChangeReport(VerbContext context, bool isJson, bool isDryRun)
+internal sealed class ChangeReport(VerbContext context, bool isJson, bool isDryRun) : IChangeReport
 {
     private static readonly TimeSpan ProgressLogInterval = TimeSpan.FromSeconds(5);
 

@@ -1,6 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
+using Barnabas.Operations;
 using Barnabas.Operations.Planning;
 using Barnabas.Operations.Snapshots;
 using Barnabas.Protocol;
@@ -34,7 +35,15 @@ internal abstract class ChangeVerb : MaintenanceVerb
     protected sealed override async Task<int> RunAsync(VerbContext context, ArgumentSet call, AdminClient admin, SnapshotReader snapshots)
     {
         var report = new ChangeReport(context, call.Has(Json), call.Has(_dryRun));
-        var session = new ChangeSession(context, admin, snapshots, report, call.Has(_dryRun), call.Has(_throttle) ? PositiveValueOf(call, _throttle) : null);
+        var session = new ChangeSession(
+            admin,
+            snapshots,
+            report,
+            call.Has(_dryRun),
+            call.Has(_throttle) ? PositiveValueOf(call, _throttle) : null,
+            context.Time,
+            context.Stop
+        );
         try
         {
             await ChangeAsync(session, call, new PlanOptions(call.Has(_ignoreRacks), MayGoBelowMinIsr: call.Has(_belowMinIsr), Throttle: session.Throttle));
@@ -47,7 +56,7 @@ internal abstract class ChangeVerb : MaintenanceVerb
             report.Complete(message);
             throw new VerbException(message, InterruptedExitCode);
         }
-        catch (Exception error) when (error is KafkaException or (VerbException and not UsageException))
+        catch (Exception error) when (error is KafkaException or OperationException or (VerbException and not UsageException))
         {
             if (error is KafkaException && !session.IsDryRun && report.Partitions.Count > 0)
                 report.Print("Started reassignments continue and keep their throttle. Run the command again to finish and remove it.");

@@ -13,7 +13,6 @@ namespace Barnabas.Cli.Verbs.Admin.Maintenance;
 /// <summary>Applies a <see cref="ThrottlePlan"/>. Not thread-safe.</summary>
 internal sealed class MoveThrottle(ChangeSession session)
 {
-    private readonly ReplicationThrottles _throttles = new(session.Context, session.Admin);
     private IReadOnlyList<int> _brokers = [];
 
     /// <summary>Returns the finding for rates that other tools have set. A rate above <c>--throttle</c> is a blocker.</summary>
@@ -41,7 +40,7 @@ internal sealed class MoveThrottle(ChangeSession session)
         foreach (var (topic, outcome) in await session.Admin.IncrementalAlterConfigsAsync(topics, cancellationToken: session.Stop))
         {
             if (outcome.Error is { ErrorCode: not ErrorCode.UnknownTopicOrPartition } error)
-                throw new VerbException(
+                throw new OperationException(
                     $"Failed to change the throttle of topic {topic.Name}: {error.Message}"
                         + (error.ErrorCode == ErrorCode.TopicAuthorizationFailed ? " The principal needs AlterConfigs on the topic." : "")
                 );
@@ -56,7 +55,11 @@ internal sealed class MoveThrottle(ChangeSession session)
     private async Task SetRatesAsync(IReadOnlyList<int> brokers, string leader, string follower)
     {
         if (brokers.Count > 0)
-            await _throttles.AlterBrokersAsync(brokers, [SetOrDelete(ThrottleKeys.LeaderRate, leader), SetOrDelete(ThrottleKeys.FollowerRate, follower)]);
+            await session.Admin.AlterLiveBrokersAsync(
+                brokers,
+                [SetOrDelete(ThrottleKeys.LeaderRate, leader), SetOrDelete(ThrottleKeys.FollowerRate, follower)],
+                session.Stop
+            );
     }
 
     private static AlterConfig SetOrDelete(string key, string value) =>

@@ -30,7 +30,7 @@ internal sealed class NodeRemoval(ChangeSession session, int id)
             return;
         }
         if (outcomes[broker].Error is { ErrorCode: ErrorCode.ClusterAuthorizationFailed })
-            throw new VerbException($"Failed to cordon broker {id}. The principal needs AlterConfigs on the cluster.");
+            throw new OperationException($"Failed to cordon broker {id}. The principal needs AlterConfigs on the cluster.");
         outcomes.ThrowIfAnyFailed();
         session.Report.AddStep($"Cordoned broker {id}.");
     }
@@ -45,7 +45,7 @@ internal sealed class NodeRemoval(ChangeSession session, int id)
         foreach (var (partition, outcome) in await session.Admin.AlterPartitionReassignmentsAsync(incoming, cancellationToken: session.Stop))
         {
             if (outcome.Error is { ErrorCode: not (ErrorCode.NoReassignmentInProgress or ErrorCode.UnknownTopicOrPartition) } error)
-                throw new VerbException($"Failed to cancel the reassignment of {partition}: {error.Message}");
+                throw new OperationException($"Failed to cancel the reassignment of {partition}: {error.Message}");
         }
         session.Report.AddStep($"Cancelled {subject}.");
     }
@@ -67,7 +67,7 @@ internal sealed class NodeRemoval(ChangeSession session, int id)
         }
     }
 
-    /// <exception cref="VerbException">The node rejoined the quorum.</exception>
+    /// <exception cref="OperationException">The node rejoined the quorum.</exception>
     public async Task RemoveVoterAsync(VoterState voter, bool mayRejoin)
     {
         if (SkipInDryRun($"remove voter {id}"))
@@ -85,9 +85,9 @@ internal sealed class NodeRemoval(ChangeSession session, int id)
         session.Report.AddStep($"Removed voter {id}.");
         for (var waited = TimeSpan.Zero; mayRejoin && waited < RejoinWindow; waited += PollInterval)
         {
-            await Task.Delay(PollInterval, session.Context.Time, session.Stop);
+            await Task.Delay(PollInterval, session.Time, session.Stop);
             if (await IsVoterAsync())
-                throw new VerbException(
+                throw new OperationException(
                     $"Node {id} rejoined the quorum. Stop it if \"barnabas cluster health --can-stop {id}\" succeeds; otherwise restart it with "
                         + "controller.quorum.auto.join.enable=false. Then run this command again."
                 );

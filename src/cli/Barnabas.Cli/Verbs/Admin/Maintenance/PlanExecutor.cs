@@ -39,7 +39,7 @@ internal sealed class PlanExecutor(ChangeSession session, Func<PartitionState, b
         _throttle.CheckForeignRates(cluster, plan.Moves) is { } finding ? plan with { Findings = [.. plan.Findings, finding] } : plan;
 
     /// <summary>Returns the final state, for which the plan is empty and has no blockers. A dry run only reports the first plan.</summary>
-    /// <exception cref="VerbException">The plan has blockers, or a reassignment failed, stalled or was cancelled.</exception>
+    /// <exception cref="OperationException">The plan has blockers, or a reassignment failed, stalled or was cancelled.</exception>
     public async Task<ClusterState> RunAsync(ClusterState cluster, Func<ClusterState, ReassignmentPlan> planner)
     {
         string? failure = null;
@@ -63,7 +63,7 @@ internal sealed class PlanExecutor(ChangeSession session, Func<PartitionState, b
             if (inProgress.Count > 0)
                 cluster = await ResumeAsync(cluster, inProgress);
             else if (isLast)
-                return failure is null ? cluster : throw new VerbException(failure);
+                return failure is null ? cluster : throw new OperationException(failure);
             else
                 (cluster, failure) = await RunBatchAsync(cluster, plan);
         }
@@ -165,8 +165,8 @@ internal sealed class PlanExecutor(ChangeSession session, Func<PartitionState, b
 
     private async Task<ClusterState> WaitAsync(List<PartitionMove> moves)
     {
-        var time = session.Context.Time;
-        var requested = moves.ConvertAll(move => new Reassignment(move.Partition.Id, move.Replicas, []));
+        var time = session.Time;
+        var requested = moves.ToDictionary(move => move.Partition.Id, move => move.Replicas);
         var (interval, started, lastCheck) = (MinPollInterval, time.GetTimestamp(), time.GetTimestamp());
         var progress = new CopyProgress();
         while (await MoveProgress.ReadAsync(session.Admin, requested, session.Stop) is { Moving: > 0 } sample)
@@ -191,7 +191,7 @@ internal sealed class PlanExecutor(ChangeSession session, Func<PartitionState, b
     {
         var waiting = FindInProgress(cluster).ConvertAll(move => move.Partition);
         if (waiting.Count > 0 && waiting.TrueForAll(cluster.IsStalled))
-            throw new VerbException(
+            throw new OperationException(
                 $"The reassignments of {Summaries.Of(waiting.Select(partition => partition.Id))} are waiting for brokers that are down: "
                     + $"{Summaries.Of(waiting.SelectMany(cluster.AwaitedBrokers).Distinct().Order())}. "
                     + "Start or decommission those brokers, and run the command again."

@@ -1,5 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Client.Admin;
+using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Verbs.Admin.Replication;
 
@@ -11,11 +12,15 @@ internal sealed record MoveProgress(int Moving, long CopiedBytes, long AllBytes)
 {
     private const double BytesPerMegabyte = 1024 * 1024;
 
-    public static async Task<MoveProgress> ReadAsync(AdminClient admin, List<Reassignment> requested, CancellationToken stop)
+    public static async Task<MoveProgress> ReadAsync(
+        AdminClient admin,
+        IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> requested,
+        CancellationToken stop
+    )
     {
-        var moving = await admin.ListPartitionReassignmentsAsync([.. requested.Select(w => w.Partition)], cancellationToken: stop);
+        var moving = await admin.ListPartitionReassignmentsAsync([.. requested.Keys], cancellationToken: stop);
         var live = await admin.LiveBrokersAsync(stop);
-        var brokers = requested.SelectMany(w => w.Replicas).Concat(moving.Values.SelectMany(m => m.Replicas)).Intersect(live).ToList();
+        var brokers = requested.Values.SelectMany(replicas => replicas).Concat(moving.Values.SelectMany(m => m.Replicas)).Intersect(live).ToList();
         var replicas = (
             from broker in await admin.DescribeLogDirsAsync(brokers, cancellationToken: stop)
             where broker.Value.Error is null
@@ -24,7 +29,7 @@ internal sealed record MoveProgress(int Moving, long CopiedBytes, long AllBytes)
             select (Broker: broker.Key, Partition: replica.Key, replica.Value.IsFuture, Size: replica.Value.SizeInBytes)
         ).ToLookup(r => r.Partition);
         var (count, copied, all) = (0, 0L, 0L);
-        foreach (var partition in requested.Select(w => w.Partition))
+        foreach (var partition in requested.Keys)
         {
             var whole = replicas[partition].Where(r => !r.IsFuture).Select(r => r.Size).DefaultIfEmpty().Max();
             var adding = moving.TryGetValue(partition, out var reassignment) ? reassignment.AddingReplicas : [];

@@ -71,7 +71,9 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
         }
         isDone &= await VerifyDirectoriesAsync(requested);
         if (!isDone && context.IsTerminal)
-            context.Out.WriteLine($"\n{await MoveProgress.ReadAsync(admin, requested, context.Stop)}");
+            context.Out.WriteLine(
+                $"\n{await MoveProgress.ReadAsync(admin, requested.ToDictionary(move => move.Partition, move => move.Replicas), context.Stop)}"
+            );
         if (isDone && !keepsThrottles)
             await _throttles.ClearAsync(requested);
         return 0;
@@ -81,7 +83,9 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
     public async Task WaitAsync(List<Reassignment> requested)
     {
         var status = new StatusLine(context);
-        while (await MoveProgress.ReadAsync(admin, requested, context.Stop) is { Moving: > 0 } progress)
+        while (
+            await MoveProgress.ReadAsync(admin, requested.ToDictionary(move => move.Partition, move => move.Replicas), context.Stop) is { Moving: > 0 } progress
+        )
         {
             status.Show(progress.ToString);
             await Task.Delay(PollInterval, context.Time, context.Stop);

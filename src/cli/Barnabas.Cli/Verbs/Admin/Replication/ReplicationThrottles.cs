@@ -95,21 +95,7 @@ internal sealed class ReplicationThrottles(VerbContext context, AdminClient admi
     private static string Names(IEnumerable<(int Partition, int Broker)> replicas) =>
         string.Join(",", replicas.Order().Select(r => string.Create(CultureInfo.InvariantCulture, $"{r.Partition}:{r.Broker}")));
 
-    /// <summary>
-    /// Alters broker configs, skipping offline brokers so that replicas can still be moved off them. An offline broker cannot accept the change and has no
-    /// traffic to throttle.
-    /// </summary>
-    public async Task AlterBrokersAsync(IEnumerable<int> ids, IReadOnlyList<AlterConfig> changes)
-    {
-        var brokers = ids.Intersect(await admin.LiveBrokersAsync(context.Stop))
-            .Select(broker => new ConfigResource(ConfigResourceType.Broker, broker.ToString(CultureInfo.InvariantCulture)));
-        foreach (var (broker, outcome) in await admin.IncrementalAlterConfigsAsync(brokers.ToDictionary(r => r, _ => changes), cancellationToken: context.Stop))
-        {
-            if (!outcome.IsSuccess && !(await admin.LiveBrokersAsync(context.Stop)).Contains(int.Parse(broker.Name, CultureInfo.InvariantCulture)))
-                continue;
-            _ = outcome.Value;
-        }
-    }
+    private Task AlterBrokersAsync(IEnumerable<int> ids, IReadOnlyList<AlterConfig> changes) => admin.AlterLiveBrokersAsync(ids, changes, context.Stop);
 
     private async Task AlterAsync(IEnumerable<ConfigResource> resources, IReadOnlyList<AlterConfig> changes)
     {

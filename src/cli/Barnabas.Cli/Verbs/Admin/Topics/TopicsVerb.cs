@@ -33,7 +33,7 @@ internal sealed class TopicsVerb : Verb
                 await DeleteAsync(context, admin, options);
             return 0;
         }
-        catch (Exception error) when (error is KafkaException or ConfigException or TimeoutException or VerbException or HostException)
+        catch (Exception error) when (error is KafkaException or ConfigException or TimeoutException or HostException)
         {
             context.Out.WriteLine($"Error while executing topic command : {error.Message}");
             context.WriteHintFor(error);

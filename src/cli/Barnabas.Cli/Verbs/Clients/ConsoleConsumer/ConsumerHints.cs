@@ -5,6 +5,7 @@ using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Configuration;
 using Barnabas.Protocol;
+using Barnabas.Server;
 using Barnabas.Server.Jvm;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -39,7 +40,7 @@ internal sealed class ConsumerHints(VerbContext context, ConsoleConsumerOptions 
             if (isIdle() && await ExplainAsync(admin, topic, group, resumes, stop) is { } hint && isIdle())
                 context.WriteHint(hint);
         }
-        catch (Exception error) when (error is KafkaException or VerbException or OperationCanceledException)
+        catch (Exception error) when (error is KafkaException or HostException or OperationCanceledException)
         {
             // A hint is optional, and the consumer reports the failures that affect it.
         }

@@ -1,6 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Specs;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor;
 
@@ -9,12 +10,12 @@ internal sealed record Topology(IReadOnlyList<TrogdorNode> Nodes)
 {
     private const string BasicPlatform = "org.apache.kafka.trogdor.basic.BasicPlatform";
 
-    /// <exception cref="VerbException">The file is missing or invalid.</exception>
+    /// <exception cref="HostException">The file is missing or invalid.</exception>
     public static Topology Load(string path)
     {
         var root = new FieldReader(TrogdorJson.ReadFile(path), path);
         if (root.Text("platform") is var platform and not BasicPlatform)
-            throw new VerbException($"{path}: platform must be {BasicPlatform}, but is '{platform}'");
+            throw new HostException($"{path}: platform must be {BasicPlatform}, but is '{platform}'");
         return new([.. root.Objects("nodes").Select(node => TrogdorNode.Read(node.Key, node.Value))]);
     }
 }

@@ -2,6 +2,7 @@ using System.Text;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Diagnostics.MetadataShell;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.ZooKeeperShell;
 
@@ -89,7 +90,7 @@ internal sealed class ZooKeeperShellVerb : Verb
                 await commands.RunAsync(words);
                 exitCode = 0;
             }
-            catch (Exception error) when (error is VerbException or KafkaException or TimeoutException)
+            catch (Exception error) when (error is HostException or KafkaException or TimeoutException)
             {
                 context.Error.WriteLine(error.Message);
                 exitCode = 1;

@@ -4,6 +4,7 @@ using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
+using Barnabas.Server;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Verbs.Mirror.Legacy;
@@ -30,7 +31,7 @@ internal sealed class MirrorStream(ConsumerOptions options, LegacyMirrorSettings
 
     /// <summary>Copies records until it is stopped.</summary>
     /// <exception cref="KafkaException">The consumer failed.</exception>
-    /// <exception cref="VerbException">The last offsets could not be committed.</exception>
+    /// <exception cref="HostException">The last offsets could not be committed.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
         _stop = stop;
@@ -139,7 +140,7 @@ internal sealed class MirrorStream(ConsumerOptions options, LegacyMirrorSettings
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            throw new VerbException(
+            throw new HostException(
                 $"Failed to send the last records and commit their offsets within {StopTimeout.TotalSeconds} s. The next start copies them again."
             );
         }

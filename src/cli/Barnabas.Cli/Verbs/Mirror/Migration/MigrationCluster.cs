@@ -6,6 +6,7 @@ using Barnabas.Client.Serialization;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration;
 
@@ -36,7 +37,7 @@ internal sealed class MigrationCluster : IAsyncDisposable
     /// <param name="properties">The client properties.</param>
     /// <param name="environment">The environment of the clients.</param>
     /// <param name="stop">Cancels the operation.</param>
-    /// <exception cref="VerbException">The cluster is unreachable or rejects the credentials.</exception>
+    /// <exception cref="HostException">The cluster is unreachable or rejects the credentials.</exception>
     public static async Task<MigrationCluster> ConnectAsync(
         string role,
         IReadOnlyDictionary<string, string> properties,
@@ -53,7 +54,7 @@ internal sealed class MigrationCluster : IAsyncDisposable
         catch (KafkaException error)
         {
             await admin.DisposeAsync();
-            throw new VerbException($"Cannot connect to the {role} cluster at {properties["bootstrap.servers"]}: {error.Message}", error);
+            throw new HostException($"Cannot connect to the {role} cluster at {properties["bootstrap.servers"]}: {error.Message}", error);
         }
     }
 

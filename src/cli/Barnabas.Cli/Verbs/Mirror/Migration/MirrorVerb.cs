@@ -116,7 +116,7 @@ internal sealed class MirrorVerb : Verb
                     context.Stop
                 );
             }
-            catch (Exception error) when (error is KafkaException or VerbException)
+            catch (Exception error) when (error is KafkaException or HostException)
             {
                 report = new([new(Severity.Critical, "unverified", error.Message, "Correct the problem and verify again.")]);
             }

@@ -3,6 +3,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Configuration;
 using Barnabas.Connect.Herding;
 using Barnabas.Connect.Tasks;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Server.Connect;
 
@@ -37,17 +38,17 @@ internal static class ConnectFiles
                 && !configs.TryAdd("name", given)
                 && configs["name"] != given
             )
-                throw new VerbException($"{file}: the name {given} does not match the name {configs["name"]} in config");
+                throw new HostException($"{file}: the name {given} does not match the name {configs["name"]} in config");
             var state = root.TryGetProperty("initial_state", out var initial) ? TextOf(file, "initial_state", initial) : null;
             return new ConnectorFile(
                 file,
                 configs,
-                InitialState.Parse(state) ?? throw new VerbException($"{file}: the initial_state {state} is not one of RUNNING, PAUSED, STOPPED")
+                InitialState.Parse(state) ?? throw new HostException($"{file}: the initial_state {state} is not one of RUNNING, PAUSED, STOPPED")
             );
         }
         catch (JsonException error)
         {
-            throw new VerbException($"{file} is not valid JSON: {error.Message}");
+            throw new HostException($"{file} is not valid JSON: {error.Message}");
         }
     }
 
@@ -75,6 +76,6 @@ internal static class ConnectFiles
             JsonValueKind.String => value.GetString(),
             JsonValueKind.Null => null,
             JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),
-            _ => throw new VerbException($"{file}: the value of {name} must be a string, number or boolean"),
+            _ => throw new HostException($"{file}: the value of {name} must be a string, number or boolean"),
         };
 }

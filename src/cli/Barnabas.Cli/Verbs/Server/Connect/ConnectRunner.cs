@@ -39,7 +39,7 @@ internal static class ConnectRunner
 
     /// <summary>Starts a worker embedded in a node's process and connected to that node, with the topics, group and port used in the tutorials.</summary>
     public static async Task<ConnectNode> StartEmbeddedAsync(
-        VerbContext context,
+        HostContext context,
         IReadOnlyList<NodeEndpoint> endpoints,
         string listener,
         string? pluginPath,
@@ -97,7 +97,7 @@ internal static class ConnectRunner
         });
 
     public static async Task<int> RunAsync(
-        VerbContext context,
+        HostContext context,
         WorkerConfig config,
         string file,
         IReadOnlyList<ConnectorFile> connectors,
@@ -138,7 +138,7 @@ internal static class ConnectRunner
         }
         catch (Exception error) when (error is ConnectException or ConfigException or IOException or Transport.TransportException)
         {
-            throw new VerbException($"Stopping due to error: {(error is ConfigException or RestException ? source + ": " : "")}{error.Message}");
+            throw new HostException($"Stopping due to error: {(error is ConfigException or RestException ? source + ": " : "")}{error.Message}");
         }
 
         return 0;

@@ -17,19 +17,19 @@ internal static class ManagedRuntime
 
     /// <summary>Re-executes on the .NET runtime if needed. Returns only if there are no plugins or this process can already load them.</summary>
     /// <param name="pluginPath">The folders of <c>plugin.path</c>.</param>
-    /// <exception cref="VerbException">The runtime is missing.</exception>
+    /// <exception cref="HostException">The runtime is missing.</exception>
     public static void ExecIfNeeded(IEnumerable<string> pluginPath)
     {
         if (RuntimeFeature.IsDynamicCodeSupported || pluginPath.FirstOrDefault(PluginCatalog.HasPlugins) is not { } folder)
             return;
         var runtime = Folders().FirstOrDefault(HasFramework)
-            ?? throw new VerbException(
+            ?? throw new HostException(
                 $"The connectors in {folder} require the .NET runtime: "
                     + $"install aspnetcore-runtime-{Environment.Version.Major}.0, or set DOTNET_ROOT to its directory"
             );
         var program = Path.Combine(AppContext.BaseDirectory, "barnabas.dll");
         var dotnet = Path.Combine(runtime, "dotnet");
-        throw new VerbException($"Failed to start {dotnet}: {NativeProcess.Exec(dotnet, [dotnet, program, .. Environment.GetCommandLineArgs().Skip(1)])}");
+        throw new HostException($"Failed to start {dotnet}: {NativeProcess.Exec(dotnet, [dotnet, program, .. Environment.GetCommandLineArgs().Skip(1)])}");
     }
 
     private static IEnumerable<string> Folders()

@@ -14,7 +14,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     private readonly IdleMemory _idleMemory;
     private readonly LogSink _sink;
 
-    private WorkerProcess(VerbContext context, LogLevels levels)
+    private WorkerProcess(HostContext context, LogLevels levels)
     {
         _sink = new LogSink(LogConsole.OfServer(context), Path.Combine(context.LogDirectory, "connect.log"), context.Time);
         _idleMemory = new IdleMemory(new ProcessMemory(), context.Time, TrimThresholdBytes);
@@ -24,7 +24,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     public NodeLoggerFactory Loggers { get; }
 
     /// <summary>Opens the log. If the plugins need the .NET runtime, the process re-executes itself instead.</summary>
-    public static async Task<WorkerProcess> StartAsync(VerbContext context, IReadOnlyList<string> pluginPath)
+    public static async Task<WorkerProcess> StartAsync(HostContext context, IReadOnlyList<string> pluginPath)
     {
         ProcessThreading.DisableInlineCompletions();
         ManagedRuntime.ExecIfNeeded(pluginPath);

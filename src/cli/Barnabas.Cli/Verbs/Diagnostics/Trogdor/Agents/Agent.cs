@@ -88,7 +88,7 @@ internal sealed class Agent : IAsyncDisposable
 
             TrogdorLogMessages.WorkerStarted(_context.Logger, id, taskId, spec.ClassName);
             var cancellation = new CancellationTokenSource();
-            var completion = Task.Run(() => RunAsync(id, worker, workload!, cancellation.Token));
+            var completion = RunAsync(id, worker, workload!, cancellation.Token);
             _executions[id] = new Execution(workload!, cancellation, completion);
             if (_executions.Count == 1)
                 _expiry.Change(ExpiryInterval, ExpiryInterval);
@@ -124,6 +124,8 @@ internal sealed class Agent : IAsyncDisposable
 
     private async Task<Worker> RunAsync(long id, Worker worker, Workload workload, CancellationToken stop)
     {
+        // The caller holds the lock.
+        await Task.Yield();
         var error = "";
         try
         {

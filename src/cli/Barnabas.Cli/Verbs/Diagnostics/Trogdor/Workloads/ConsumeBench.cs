@@ -38,7 +38,7 @@ internal sealed class ConsumeBench : ConsumeBenchBase
         var properties = Settings.For(
             ClientSettings.Consumer,
             ("client.id", meter.ClientId),
-            ("group.id", _group.Length > 0 ? _group : $"consume-bench-{Guid.NewGuid()}"),
+            ("group.id", _group.Length > 0 ? _group : $"consume-bench-{context.NewId()}"),
             ("auto.offset.reset", "earliest"),
             ("max.poll.interval.ms", "100000")
         );

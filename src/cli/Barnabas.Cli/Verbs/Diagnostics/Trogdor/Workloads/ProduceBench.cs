@@ -56,7 +56,10 @@ internal sealed class ProduceBench : Workload, IDeliveryHandler
     {
         _context = context;
         var options = ProducerOptions.Parse(
-            _settings.For(ClientSettings.Producer, _transactionDuration is null ? [] : [("transactional.id", $"produce-bench-transaction-id-{Guid.NewGuid()}")])
+            _settings.For(
+                ClientSettings.Producer,
+                _transactionDuration is null ? [] : [("transactional.id", $"produce-bench-transaction-id-{context.NewId()}")]
+            )
         );
         await using (var admin = new AdminClient(_settings.AdminOptions(), context.Environment))
             await CreateTopicsAsync(_topics, admin, context.Time, stop);

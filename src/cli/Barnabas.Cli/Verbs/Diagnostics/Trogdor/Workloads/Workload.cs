@@ -70,4 +70,6 @@ internal abstract class Workload
 internal sealed record WorkerContext(string TaskId, ClientEnvironment Environment, ILogger Logger, ProcessSuspender Processes, bool AllowsExternalCommands)
 {
     public TimeProvider Time => Environment.Time;
+
+    public string NewId() => $"{Protocol.Uuid.Random(Environment.Random)}";
 }

@@ -7,6 +7,7 @@ using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 
@@ -127,7 +128,7 @@ internal sealed class MigrationLedger(MigrationCluster origin, MigrationCluster 
         }
         catch (Exception error) when (error is FormatException or OverflowException or ArgumentException)
         {
-            throw new VerbException($"The record at offset {record.Offset} of {Topic} on {destination.Address} is invalid: {error.Message}");
+            throw new HostException($"The record at offset {record.Offset} of {Topic} on {destination.Address} is invalid: {error.Message}");
         }
     }
 }

@@ -1,11 +1,12 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Operations;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 
 /// <summary>Shows the progress of copying: in place on a terminal, and otherwise as a line whenever it has changed, at a limited rate.</summary>
-internal sealed class MigrationProgress(VerbContext context, StatusLine status)
+internal sealed class MigrationProgress(HostContext context, StatusLine status)
 {
     private static readonly TimeSpan LineInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StaleAfter = TimeSpan.FromSeconds(10);

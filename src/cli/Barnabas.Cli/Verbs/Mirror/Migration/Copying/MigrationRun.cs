@@ -7,11 +7,12 @@ using Barnabas.Connect.Tasks;
 using Barnabas.Operations;
 using Barnabas.Operations.Health;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 
 /// <summary>One run of the mirror, from the safety checks to the final topic settings. A later run for the same two clusters takes over from it.</summary>
-internal sealed class MigrationRun(MigrationCluster source, MigrationCluster target, CopyOptions options, VerbContext context, StatusLine status)
+internal sealed class MigrationRun(MigrationCluster source, MigrationCluster target, CopyOptions options, HostContext context, StatusLine status)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan FinishTimeout = TimeSpan.FromSeconds(30);
@@ -22,7 +23,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
     private readonly long _begin = context.Time.GetTimestamp();
 
     /// <summary>Copies until the command is stopped.</summary>
-    /// <exception cref="VerbException">Copying is unsafe or has failed permanently.</exception>
+    /// <exception cref="HostException">Copying is unsafe or has failed permanently.</exception>
     public async Task<int> RunAsync()
     {
         var stop = context.Stop;
@@ -34,7 +35,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         var plan = await topics.PlanAsync(stop);
         _progress.ReportDeferred(plan.Deferred);
         if (plan.Sources.Count == 0 && plan.Deferred.Count == 0 && options.Scope.Topics is not null)
-            throw new VerbException($"No topic on {source.Address} matches --topics.");
+            throw new HostException($"No topic on {source.Address} matches --topics.");
         var settings = new FlowSettings(ledger.Alias, source.Properties, target.Properties, await target.CountBrokersAsync(stop), options.Tasks);
         await using var moved = new MovedTopics(target, settings, ledger);
         await moved.CheckBeforeFencingAsync(plan, stop);
@@ -77,7 +78,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         }
         catch (ConnectException error)
         {
-            throw new VerbException(error.Message, error);
+            throw new HostException(error.Message, error);
         }
         finally
         {
@@ -116,7 +117,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         await reverse.RefreshAsync(stop);
         if (reverse.Run is { IsRunning: true })
         {
-            throw new VerbException(
+            throw new HostException(
                 $"A mirror from {target.Address} to {source.Address} is running, and records would loop. Stop it with Ctrl+C. If it was killed, run it "
                     + $"again and stop it, or delete topic {reverse.Topic} on {source.Address}."
             );
@@ -179,7 +180,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
     {
         await ledger.RefreshAsync(stop);
         if (ledger.Run?.Id != _run.Id)
-            throw new VerbException("Another barnabas mirror between the same clusters has taken over.");
+            throw new HostException("Another barnabas mirror between the same clusters has taken over.");
     }
 
     private async Task SuperviseAsync(MigrationLedger ledger, MigrationFlow flow, CancellationToken stop)
@@ -191,7 +192,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
         foreach (var (connector, subject, failure) in failed)
         {
             if (!_failures.ShouldRestart(subject, context.Time.GetElapsedTime(_begin)))
-                throw new VerbException($"The mirror failed: {ReasonOf(failure)} Correct the problem, and run the same command to resume.");
+                throw new HostException($"The mirror failed: {ReasonOf(failure)} Correct the problem, and run the same command to resume.");
             await flow.RestartFailedAsync(connector, stop);
         }
     }
@@ -232,7 +233,7 @@ internal sealed class MigrationRun(MigrationCluster source, MigrationCluster tar
 
             return true;
         }
-        catch (Exception error) when (error is KafkaException or VerbException or OperationCanceledException)
+        catch (Exception error) when (error is KafkaException or HostException or OperationCanceledException)
         {
             status.Clear();
             var reason = error is OperationCanceledException ? $"{target.Address} did not respond." : error.Message;

@@ -3,6 +3,7 @@ using Barnabas.Connect.Mirror.Settings;
 using Barnabas.Connect.Mirror.Source;
 using Barnabas.Connect.Mirror.Support;
 using Barnabas.Operations;
+using Barnabas.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
@@ -27,13 +28,13 @@ internal sealed class MovedTopics : IAsyncDisposable
     }
 
     /// <summary>Protects a topic that was cut over but shows no records of other producers. The target may have the only copy of its records.</summary>
-    /// <exception cref="VerbException">Resuming would shorten a topic's retention.</exception>
+    /// <exception cref="HostException">Resuming would shorten a topic's retention.</exception>
     public static void RequireRetentionKept(TopicPlan plan, MigrationScope scope)
     {
         var shortened = plan.Pairs.Where(pair => TopicConfigPlan.ShortensRetention(pair.Source, pair.Target, scope)).Select(pair => pair.Source.Name);
         if (shortened.Except(plan.New.Select(topic => topic.Name)).ToList() is { Count: > 0 } names)
         {
-            throw new VerbException(
+            throw new HostException(
                 $"Resuming would shorten the retention of {Summaries.Count(names.Count, "topic")} on the target: {Summaries.Of(names)}. "
                     + "If such a topic has been cut over, leave it out with --exclude-topics. Otherwise, set the same retention.ms, retention.bytes and "
                     + "cleanup.policy on both clusters, or keep the target's values with --exclude-configs."
@@ -57,7 +58,7 @@ internal sealed class MovedTopics : IAsyncDisposable
     }
 
     /// <summary>Checks the online partitions that a plan resumes. <see cref="TopicReconciler"/> requires the other topics to be empty.</summary>
-    /// <exception cref="VerbException">Another producer has written to one of them.</exception>
+    /// <exception cref="HostException">Another producer has written to one of them.</exception>
     public async Task RequireNoneAsync(TopicPlan plan, CancellationToken stop)
     {
         var resumed = plan.Targets.Values.ExceptBy(plan.New.Select(topic => topic.Name), topic => topic.Name);
@@ -65,7 +66,7 @@ internal sealed class MovedTopics : IAsyncDisposable
         var tails = await _target.CheckAsync(partitions, stop);
         if (TopicsWhere((_, tail) => tail == TargetTail.Shared) is { Count: > 0 } moved)
         {
-            throw new VerbException(
+            throw new HostException(
                 $"Other producers have written to {Summaries.Count(moved.Count, "topic")} on the target: {Summaries.Of(moved)}. "
                     + "Copying more records would move groups past theirs. If such a topic has been cut over, leave it out with --exclude-topics. "
                     + "If those records are not needed, delete the topic on the target to copy it from the beginning."
@@ -77,7 +78,7 @@ internal sealed class MovedTopics : IAsyncDisposable
         );
         if (emptied.Count > 0)
         {
-            throw new VerbException(
+            throw new HostException(
                 $"Other producers may have written to {Summaries.Count(emptied.Count, "topic")} on the target: {Summaries.Of(emptied)}. "
                     + "Offsets that the mirror did not commit have been deleted there. If such a topic has been cut over, leave it out with "
                     + "--exclude-topics. Otherwise, delete the topic on the target to copy it from the beginning."

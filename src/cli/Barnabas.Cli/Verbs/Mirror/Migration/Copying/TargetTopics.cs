@@ -2,6 +2,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 
@@ -70,7 +71,7 @@ internal sealed class TargetTopics(MigrationCluster target, CopyOptions options)
     }
 
     /// <summary>Applies <see cref="TopicConfigPlan"/>.</summary>
-    /// <exception cref="VerbException">The target rejects a value.</exception>
+    /// <exception cref="HostException">The target rejects a value.</exception>
     public async Task ConfigureAsync(IEnumerable<(TopicSnapshot Source, TopicSnapshot Target)> topics, bool isCopying, CancellationToken stop)
     {
         var changes = topics
@@ -85,7 +86,7 @@ internal sealed class TargetTopics(MigrationCluster target, CopyOptions options)
             foreach (var (topic, outcome) in await target.Admin.IncrementalAlterConfigsAsync(request, cancellationToken: stop))
             {
                 if (outcome.Error is { ErrorCode: ErrorCode.InvalidConfig or ErrorCode.PolicyViolation or ErrorCode.InvalidRequest } error)
-                    throw new VerbException(
+                    throw new HostException(
                         $"The target rejected the configuration of topic {topic.Name}: {error.Message.TrimEnd('.')}. See --exclude-configs."
                     );
                 target.Require(outcome, $"configure topic {topic.Name}");

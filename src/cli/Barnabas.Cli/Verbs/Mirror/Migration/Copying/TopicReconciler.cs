@@ -1,5 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Operations;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Mirror.Migration.Copying;
 
@@ -12,7 +13,7 @@ internal sealed class TopicReconciler(MigrationCluster source, MigrationCluster 
     private readonly Dictionary<string, TopicSnapshot> _configured = [];
 
     /// <summary>Reads both clusters, and changes neither.</summary>
-    /// <exception cref="VerbException">A target topic must not be written to.</exception>
+    /// <exception cref="HostException">A target topic must not be written to.</exception>
     public async Task<TopicPlan> PlanAsync(CancellationToken stop)
     {
         var (sources, deniedOnSource) = await source.ReadAuthorizedTopicsAsync(options.Scope.HasTopic, maySkip: true, stop);
@@ -75,7 +76,7 @@ internal sealed class TopicReconciler(MigrationCluster source, MigrationCluster 
     }
 
     /// <summary>Applies the settings that would have interfered with copying. Uses the last known source topics, because the source may be gone.</summary>
-    /// <exception cref="VerbException">The target denies access to a topic. The other topics have been configured.</exception>
+    /// <exception cref="HostException">The target denies access to a topic. The other topics have been configured.</exception>
     public async Task FinishAsync(TopicPlan plan, CancellationToken stop)
     {
         var sources = plan.Sources.UnionBy(_configured.Values, topic => topic.Name).ToDictionary(topic => topic.Name);
@@ -83,7 +84,7 @@ internal sealed class TopicReconciler(MigrationCluster source, MigrationCluster 
         var claimed = targets.Values.Where(topic => ClaimOf(ledger, topic)?.TargetId == topic.Id).Select(topic => (sources[topic.Name], topic));
         await _targetTopics.ConfigureAsync(claimed, isCopying: false, stop);
         if (denied.Count > 0)
-            throw new VerbException($"Not authorized to describe the configuration of {Summaries.Of(denied)} on the target.");
+            throw new HostException($"Not authorized to describe the configuration of {Summaries.Of(denied)} on the target.");
     }
 
     private static TopicClaim? ClaimOf(MigrationLedger direction, TopicSnapshot topic) => direction.Claims.GetValueOrDefault(topic.Name);
@@ -108,7 +109,7 @@ internal sealed class TopicReconciler(MigrationCluster source, MigrationCluster 
         ).ToList();
         if (conflicts.Count > 0)
         {
-            throw new VerbException(
+            throw new HostException(
                 $"Cannot copy {Summaries.Count(conflicts.Count, "topic")}: {Summaries.Of(conflicts)}. "
                     + $"Leave such a topic out with --exclude-topics, or delete it on the target ({target.Address}) to copy it from the beginning."
             );

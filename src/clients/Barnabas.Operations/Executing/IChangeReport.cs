@@ -1,0 +1,24 @@
+using Barnabas.Operations.Health;
+using Barnabas.Operations.Planning;
+using Barnabas.Protocol;
+
+namespace Barnabas.Operations.Executing;
+
+/// <summary>Receives the progress of a change of the cluster.</summary>
+internal interface IChangeReport
+{
+    /// <summary>The partitions of the moves that have been added.</summary>
+    IReadOnlyCollection<TopicPartition> Partitions { get; }
+
+    void Print(string line);
+
+    void AddStep(string step);
+
+    void Add(Finding? finding);
+
+    void AddInProgress(IEnumerable<PartitionMove> moves);
+
+    void AddMoves(IReadOnlyList<PartitionMove> moves);
+
+    void ShowProgress(Func<string> text);
+}
