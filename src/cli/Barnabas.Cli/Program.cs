@@ -4,6 +4,7 @@ using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
 using Barnabas.Server.Memory;
+using Barnabas.WorkerHost;
 
 HeapLimit.Apply(Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit"));
 JvmOptions.Parse(args.Length > 0 ? args[0] : "", Environment.GetEnvironmentVariable, File.ReadAllText).ApplyToProcess();

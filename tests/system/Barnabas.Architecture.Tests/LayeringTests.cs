@@ -44,10 +44,9 @@ public sealed class LayeringTests
         ["Server"] = ["Broker"],
         ["Testing"] = ["Broker", "Registry", "Streams", "Client", "Configuration", "Storage", "Transport", "Protocol"],
         ["Connect.Testing"] = ["Connect", "Testing"],
-        ["Cli"] =
+        ["WorkerHost"] =
         [
-            "Broker",
-            "Client",
+            "Server",
             "Connect",
             "Connect.File",
             "Connect.Http",
@@ -57,18 +56,10 @@ public sealed class LayeringTests
             "Connect.Mqtt",
             "Connect.Schemas",
             "Connect.Storage",
-            "Fms",
-            "Operations",
-            "Registry",
-            "Server",
-            "Streams",
-            "WebConsole",
-            "Metadata",
-            "Storage",
-            "Configuration",
-            "Transport",
-            "Protocol",
         ],
+        ["Mirror"] = ["WorkerHost", "Operations"],
+        ["Trogdor"] = ["Server"],
+        ["Cli"] = ["Broker", "Client", "Connect", "Fms", "Mirror", "Operations", "Registry", "Server", "Streams", "Trogdor", "WebConsole", "WorkerHost"],
     };
 
     public static TheoryData<string> Projects()

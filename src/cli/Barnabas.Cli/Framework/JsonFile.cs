@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Framework;
 

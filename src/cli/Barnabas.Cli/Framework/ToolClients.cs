@@ -4,6 +4,7 @@ using Barnabas.Client.Admin;
 using Barnabas.Client.Networking;
 using Barnabas.Configuration;
 using Barnabas.Protocol;
+using Barnabas.Server;
 using Barnabas.Server.Jvm;
 using Barnabas.Transport;
 using Barnabas.Transport.Sockets;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Barnabas.Configuration;
 using Barnabas.Server;
+using Barnabas.Server.Processes;
 using Barnabas.Transport;
 
 namespace Barnabas.Cli.Framework;

@@ -1,4 +1,5 @@
 using Barnabas.Cli.Framework;
+using Barnabas.Server;
 using Barnabas.Storage;
 
 namespace Barnabas.Cli.Tests.Framework;

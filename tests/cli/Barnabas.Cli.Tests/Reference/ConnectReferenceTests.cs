@@ -10,7 +10,7 @@ namespace Barnabas.Cli.Tests.Reference;
 
 public sealed class ConnectReferenceTests
 {
-    private readonly PluginCatalog _plugins = Cli.Verbs.Server.Connect.ConnectRunner.Plugins;
+    private readonly PluginCatalog _plugins = WorkerHost.ConnectRunner.Plugins;
 
     [Fact]
     public void Worker_page_matches_the_key_definitions()

@@ -5,6 +5,7 @@ using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Security;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
+using Barnabas.WorkerHost;
 
 namespace Barnabas.Cli.Tests.Server;
 

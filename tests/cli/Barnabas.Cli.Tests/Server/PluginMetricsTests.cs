@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
 using Barnabas.Broker.Telemetry;
-using Barnabas.Cli.Verbs.Server.Connect.Metrics;
 using Barnabas.Server.Otlp;
 using Barnabas.Tests.Support;
+using Barnabas.WorkerHost.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Cli.Tests.Server;

@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor;
-using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Specs;
-using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Workloads;
+using Barnabas.Trogdor;
+using Barnabas.Trogdor.Specs;
+using Barnabas.Trogdor.Workloads;
 
 namespace Barnabas.Cli.Tests.Trogdor;
 

@@ -2,7 +2,9 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Coordination;
-using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Specs;
+using Barnabas.Trogdor;
+using Barnabas.Trogdor.Coordination;
+using Barnabas.Trogdor.Specs;
 
 namespace Barnabas.Cli.Tests.Trogdor;
 

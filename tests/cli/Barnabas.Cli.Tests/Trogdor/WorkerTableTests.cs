@@ -1,6 +1,8 @@
 using System.Net;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Agents;
+using Barnabas.Trogdor;
+using Barnabas.Trogdor.Agents;
 
 namespace Barnabas.Cli.Tests.Trogdor;
 

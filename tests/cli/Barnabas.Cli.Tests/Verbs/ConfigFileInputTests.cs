@@ -4,6 +4,7 @@ using Barnabas.Cli.Tests.Support;
 using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Connect.Tasks;
 using Barnabas.Server;
+using Barnabas.WorkerHost;
 
 namespace Barnabas.Cli.Tests.Verbs;
 

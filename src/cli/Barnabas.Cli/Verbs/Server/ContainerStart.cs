@@ -15,6 +15,7 @@ using Barnabas.Server.ZooKeeper;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
 using Barnabas.Transport.Sockets;
+using Barnabas.WorkerHost;
 
 namespace Barnabas.Cli.Verbs.Server;
 

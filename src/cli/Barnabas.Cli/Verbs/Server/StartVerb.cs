@@ -4,7 +4,6 @@ using Barnabas.Broker.Node;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Cli.Verbs.Server.Connect;
-using Barnabas.Cli.Verbs.Server.Connect.Metrics;
 using Barnabas.Cli.Verbs.Server.Registry;
 using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Client;
@@ -18,6 +17,8 @@ using Barnabas.Server.Logging;
 using Barnabas.Server.ZooKeeper;
 using Barnabas.Transport;
 using Barnabas.WebConsole;
+using Barnabas.WorkerHost;
+using Barnabas.WorkerHost.Metrics;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Verbs.Server;

@@ -2,6 +2,8 @@ using Barnabas.Cli.Tests.Support;
 using Barnabas.Cli.Verbs.Mirror.Dedicated;
 using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Configuration;
+using Barnabas.Mirror.Dedicated;
+using Barnabas.WorkerHost;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Cli.Tests.Mirror.Dedicated;

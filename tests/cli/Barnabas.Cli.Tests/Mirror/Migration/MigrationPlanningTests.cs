@@ -1,10 +1,12 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Mirror.Migration;
-using Barnabas.Cli.Verbs.Mirror.Migration.Comparison;
-using Barnabas.Cli.Verbs.Mirror.Migration.Copying;
-using Barnabas.Cli.Verbs.Mirror.Migration.Verification;
 using Barnabas.Client.Admin;
+using Barnabas.Mirror.Migration;
+using Barnabas.Mirror.Migration.Comparison;
+using Barnabas.Mirror.Migration.Copying;
+using Barnabas.Mirror.Migration.Verification;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Tests.Mirror.Migration;
 

@@ -1,7 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
-using Barnabas.Cli.Verbs.Mirror.Migration.Comparison;
 using Barnabas.Client.Consumer;
+using Barnabas.Mirror.Migration.Comparison;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
 

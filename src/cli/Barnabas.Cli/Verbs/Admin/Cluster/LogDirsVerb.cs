@@ -3,6 +3,7 @@ using System.Text.Json;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Client.Admin;
+using Barnabas.Operations;
 using Barnabas.Protocol;
 using Barnabas.Server;
 

@@ -3,6 +3,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Client.Admin;
 using Barnabas.Configuration;
+using Barnabas.Operations;
 using Barnabas.Protocol;
 
 namespace Barnabas.Cli.Verbs.Admin.Configs;

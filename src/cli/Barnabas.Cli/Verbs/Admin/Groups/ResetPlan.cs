@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Barnabas.Cli.Framework;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Admin.Groups;
 

@@ -2,6 +2,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Client.Admin;
 using Barnabas.Operations;
+using Barnabas.Operations.Executing;
 using Barnabas.Operations.Planning;
 using Barnabas.Operations.Snapshots;
 using Barnabas.Protocol;

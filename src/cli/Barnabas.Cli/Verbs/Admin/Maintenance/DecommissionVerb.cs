@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Operations.Executing;
 using Barnabas.Operations.Planning;
 
 namespace Barnabas.Cli.Verbs.Admin.Maintenance;

@@ -1,4 +1,5 @@
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Operations.Executing;
 using Barnabas.Operations.Planning;
 
 namespace Barnabas.Cli.Verbs.Admin.Maintenance;

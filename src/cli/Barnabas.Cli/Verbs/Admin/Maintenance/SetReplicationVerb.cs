@@ -1,6 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Operations;
+using Barnabas.Operations.Executing;
 using Barnabas.Operations.Planning;
 using Barnabas.Operations.Snapshots;
 

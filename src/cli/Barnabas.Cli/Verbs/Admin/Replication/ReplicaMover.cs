@@ -1,6 +1,9 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Client.Admin;
+using Barnabas.Operations;
+using Barnabas.Operations.Executing;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Admin.Replication;
 

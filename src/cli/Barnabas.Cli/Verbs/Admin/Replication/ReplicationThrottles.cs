@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Cli.Framework;
 using Barnabas.Client.Admin;
+using Barnabas.Operations;
 using Barnabas.Protocol;
 using static Barnabas.Operations.ThrottleKeys;
 

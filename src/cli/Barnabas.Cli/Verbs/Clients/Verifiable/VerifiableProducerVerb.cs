@@ -5,6 +5,7 @@ using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 using Barnabas.Server.Jvm;
+using Barnabas.Trogdor.Workloads;
 using TextProducer = Barnabas.Client.Producer.Producer<string?, string?>;
 using TextRecord = Barnabas.Client.Producer.ProducerRecord<string?, string?>;
 

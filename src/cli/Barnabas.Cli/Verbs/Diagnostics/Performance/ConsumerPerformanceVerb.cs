@@ -2,6 +2,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
+using Barnabas.Server;
 using Barnabas.Server.Jvm;
 using BatchConsumer = Barnabas.Client.Consumer.Consumer<object?, object?>;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Performance;
 

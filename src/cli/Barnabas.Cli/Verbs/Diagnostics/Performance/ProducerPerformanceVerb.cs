@@ -3,6 +3,7 @@ using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 using Barnabas.Server.Jvm;
+using Barnabas.Trogdor.Workloads;
 using Microsoft.Extensions.Logging;
 using PerfProducer = Barnabas.Client.Producer.Producer<object?, System.ReadOnlyMemory<byte>?>;
 using PerfRecord = Barnabas.Client.Producer.ProducerRecord<object?, System.ReadOnlyMemory<byte>?>;

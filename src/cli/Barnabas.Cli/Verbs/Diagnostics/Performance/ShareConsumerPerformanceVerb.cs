@@ -3,6 +3,7 @@ using Barnabas.Cli.Framework.Options;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
+using Barnabas.Server;
 using Barnabas.Server.Jvm;
 using SizeConsumer = Barnabas.Client.Consumer.Sharing.ShareConsumer<object?, object?>;
 

@@ -6,6 +6,7 @@ using Barnabas.Client.Admin;
 using Barnabas.Client.Metadata;
 using Barnabas.Client.Networking;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.ReplicaVerification;
 

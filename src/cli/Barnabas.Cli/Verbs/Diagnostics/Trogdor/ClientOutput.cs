@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Barnabas.Cli.Framework;
+using Barnabas.Trogdor;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor;
 

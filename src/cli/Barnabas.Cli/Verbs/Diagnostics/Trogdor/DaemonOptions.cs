@@ -5,6 +5,8 @@ using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Rest;
 using Barnabas.Server;
 using Barnabas.Transport;
 using Barnabas.Transport.Sockets;
+using Barnabas.Trogdor;
+using Barnabas.Trogdor.Rest;
 using Barnabas.Web;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Agents;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Coordination;
+using Barnabas.Trogdor;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor;
 

@@ -2,6 +2,9 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Server.Connect;
 using Barnabas.Configuration;
+using Barnabas.Mirror.Dedicated;
+using Barnabas.Server;
+using Barnabas.WorkerHost;
 
 namespace Barnabas.Cli.Verbs.Mirror.Dedicated;
 

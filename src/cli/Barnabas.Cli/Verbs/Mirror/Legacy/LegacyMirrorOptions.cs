@@ -1,5 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
+using Barnabas.Mirror.Legacy;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Mirror.Legacy;
 
@@ -69,6 +71,3 @@ internal sealed class LegacyMirrorOptions
         return new LegacyMirrorSettings(new TopicFilter(topics), options.IntOf(Streams), options.MillisecondsOf(CommitInterval), aborts);
     }
 }
-
-/// <summary>The validated options of kafka-mirror-maker.</summary>
-internal sealed record LegacyMirrorSettings(TopicFilter Topics, int Streams, TimeSpan CommitInterval, bool AbortsOnFailure);

@@ -3,7 +3,9 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
+using Barnabas.Mirror.Legacy;
 using Barnabas.Protocol;
+using Barnabas.Server;
 using Barnabas.Server.Jvm;
 using Microsoft.Extensions.Logging;
 

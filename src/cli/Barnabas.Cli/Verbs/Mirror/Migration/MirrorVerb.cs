@@ -1,9 +1,10 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
-using Barnabas.Cli.Verbs.Mirror.Migration.Copying;
-using Barnabas.Cli.Verbs.Mirror.Migration.Verification;
 using Barnabas.Client;
 using Barnabas.Configuration.Providers;
+using Barnabas.Mirror.Migration;
+using Barnabas.Mirror.Migration.Copying;
+using Barnabas.Mirror.Migration.Verification;
 using Barnabas.Operations.Health;
 using Barnabas.Protocol;
 using Barnabas.Server;

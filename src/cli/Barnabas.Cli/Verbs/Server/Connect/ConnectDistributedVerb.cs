@@ -1,6 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Configuration;
 using Barnabas.Connect.Worker;
+using Barnabas.WorkerHost;
 
 namespace Barnabas.Cli.Verbs.Server.Connect;
 

@@ -1,5 +1,7 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Server;
+using Barnabas.WorkerHost;
 
 namespace Barnabas.Cli.Verbs.Server.Connect;
 

@@ -1,5 +1,6 @@
 using Barnabas.Cli.Framework;
 using Barnabas.Connect.Worker;
+using Barnabas.WorkerHost;
 
 namespace Barnabas.Cli.Verbs.Server.Connect;
 

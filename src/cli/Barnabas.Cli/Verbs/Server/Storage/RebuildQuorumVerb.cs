@@ -2,6 +2,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Raft;
+using Barnabas.Server;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
 

@@ -2,6 +2,7 @@ using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Protocol;
+using Barnabas.Server;
 
 namespace Barnabas.Cli.Verbs.Server.Storage;
 

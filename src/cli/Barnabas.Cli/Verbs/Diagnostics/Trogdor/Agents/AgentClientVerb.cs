@@ -2,6 +2,8 @@ using System.Text.Json.Nodes;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Rest;
+using Barnabas.Trogdor;
+using Barnabas.Trogdor.Rest;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor.Agents;
 

@@ -1,7 +1,9 @@
 using Barnabas.Cli.Framework;
-using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Specs;
-using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Workloads;
 using Barnabas.Server;
+using Barnabas.Trogdor;
+using Barnabas.Trogdor.Agents;
+using Barnabas.Trogdor.Specs;
+using Barnabas.Trogdor.Workloads;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor.Agents;
 

@@ -4,6 +4,8 @@ using System.Text.RegularExpressions;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Arguments;
 using Barnabas.Cli.Verbs.Diagnostics.Trogdor.Rest;
+using Barnabas.Trogdor;
+using Barnabas.Trogdor.Rest;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor.Coordination;
 

@@ -1,4 +1,5 @@
 using Barnabas.Cli.Framework;
+using Barnabas.Trogdor.Coordination;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor.Coordination;
 

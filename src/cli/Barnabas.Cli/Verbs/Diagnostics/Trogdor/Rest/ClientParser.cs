@@ -1,4 +1,5 @@
 using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Trogdor;
 
 namespace Barnabas.Cli.Verbs.Diagnostics.Trogdor.Rest;
 
