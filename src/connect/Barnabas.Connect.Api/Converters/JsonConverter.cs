@@ -22,70 +22,7 @@ public sealed class JsonConverter : IConverter, IHeaderConverter
     private JsonValues _values = new(false, true);
 
     /// <summary>The configuration definition.</summary>
-    public static ConfigDef Definition { get; } =
-        new ConfigDef()
-            .Define(
-                new("schemas.enable", ConfigType.Boolean)
-                {
-                    Default = "true",
-                    Importance = ConfigImportance.High,
-                    Group = "Schemas",
-                    Order = 0,
-                    Width = "MEDIUM",
-                    DisplayName = "Enable Schemas",
-                    Documentation = "Whether to include the schema with each serialized value, and to expect it when deserializing.",
-                }
-            )
-            .Define(
-                new("schemas.cache.size", ConfigType.Int)
-                {
-                    Default = "1000",
-                    Importance = ConfigImportance.High,
-                    Group = "Schemas",
-                    Order = 1,
-                    Width = "MEDIUM",
-                    DisplayName = "Schema Cache Size",
-                    Documentation = "The maximum number of converted schemas to cache.",
-                }
-            )
-            .Define(
-                new("schema.content", ConfigType.String)
-                {
-                    Default = null,
-                    Importance = ConfigImportance.High,
-                    Group = "Schemas",
-                    Order = 2,
-                    Width = "MEDIUM",
-                    DisplayName = "Schema Content",
-                    Documentation = "A fixed schema for deserializing records that are plain JSON without an envelope. Requires schemas.enable=true.",
-                }
-            )
-            .Define(
-                new("replace.null.with.default", ConfigType.Boolean)
-                {
-                    Default = "true",
-                    Importance = ConfigImportance.Low,
-                    Group = "Serialization",
-                    Order = 1,
-                    Width = "MEDIUM",
-                    DisplayName = "Replace null with default",
-                    Documentation = "Whether to replace a null field value with the field's default value.",
-                }
-            )
-            .Define(
-                new("decimal.format", ConfigType.String)
-                {
-                    Default = "BASE64",
-                    Validator = ConfigValidators.OneOfIgnoringCase("BASE64", "NUMERIC"),
-                    Importance = ConfigImportance.Low,
-                    Group = "Serialization",
-                    Order = 0,
-                    Width = "MEDIUM",
-                    DisplayName = "Decimal Format",
-                    Documentation =
-                        "The serialization format of decimals: BASE64 for base64-encoded bytes, or NUMERIC for JSON numbers. Deserialization accepts both.",
-                }
-            );
+    public static ConfigDef Definition { get; } = new ConfigDef().DefineTable(typeof(JsonConverter).Assembly, "json-converter.txt");
 
     /// <summary>A converter for plain JSON.</summary>
     public static JsonConverter WithoutSchemas()

@@ -19,8 +19,6 @@ internal sealed record MqttOptions
     /// <summary>The maximum number of unacknowledged messages in each direction.</summary>
     public const ushort MaxInFlight = 1_000;
 
-    private const string Connection = "Connection";
-
     public required IReadOnlyList<MqttAddress> Servers { get; init; }
 
     public required string? User { get; init; }
@@ -49,152 +47,7 @@ internal sealed record MqttOptions
     public required TlsSettings? Stores { get; init; }
 
     public static ConfigDef Define() =>
-        new ConfigDef()
-            .Define(
-                new("mqtt.server.uri", ConfigType.List)
-                {
-                    Validator = MqttAddress.Validator,
-                    Importance = ConfigImportance.High,
-                    Group = Connection,
-                    Order = 1,
-                    Width = "LONG",
-                    DisplayName = "Servers",
-                    Documentation =
-                        "The MQTT servers: tcp://host:1883, ssl://host:8883 with TLS, ws://host/mqtt and wss://host/mqtt over WebSockets. "
-                        + "The first server that responds is used.",
-                }
-            )
-            .Define(
-                new("mqtt.username", ConfigType.String)
-                {
-                    Default = null,
-                    Importance = ConfigImportance.High,
-                    Group = Connection,
-                    Order = 2,
-                    DisplayName = "User",
-                    Documentation = "The user.",
-                }
-            )
-            .Define(
-                new("mqtt.password", ConfigType.Password)
-                {
-                    Default = null,
-                    Importance = ConfigImportance.High,
-                    Group = Connection,
-                    Order = 3,
-                    DisplayName = "Password",
-                    Documentation = "The user's password.",
-                }
-            )
-            .Define(
-                new("mqtt.client.id", ConfigType.String)
-                {
-                    Default = null,
-                    Group = Connection,
-                    Order = 4,
-                    DisplayName = "Client id",
-                    Documentation = "The client id, to which -TASK (the task number) is appended. Defaults to the connector's name.",
-                }
-            )
-            .Define(
-                new("mqtt.version", ConfigType.String)
-                {
-                    Default = "5",
-                    Validator = ConfigValidators.OneOf("5", "3.1.1"),
-                    Importance = ConfigImportance.Low,
-                    Group = Connection,
-                    Order = 5,
-                    DisplayName = "Version",
-                    Documentation = "The version of MQTT: 5 or 3.1.1, which has no properties.",
-                }
-            )
-            .Define(
-                new("mqtt.qos", ConfigType.Int)
-                {
-                    Default = "1",
-                    Validator = ConfigValidators.Between("0", "2"),
-                    Importance = ConfigImportance.High,
-                    Group = Connection,
-                    Order = 6,
-                    DisplayName = "Quality of service",
-                    Documentation = "0 for at most once, 1 for at least once, 2 for exactly once within one connection.",
-                }
-            )
-            .Define(
-                new("mqtt.connect.timeout.seconds", ConfigType.Int)
-                {
-                    Default = "30",
-                    Validator = ConfigValidators.AtLeast("1"),
-                    Importance = ConfigImportance.Low,
-                    Group = Connection,
-                    Order = 7,
-                    DisplayName = "Connect timeout",
-                    Documentation = "The connection timeout, in seconds.",
-                }
-            )
-            .Define(
-                new("mqtt.keepalive.interval.seconds", ConfigType.Int)
-                {
-                    Default = "60",
-                    Validator = ConfigValidators.Between("5", "65535"),
-                    Importance = ConfigImportance.Low,
-                    Group = Connection,
-                    Order = 8,
-                    DisplayName = "Keep-alive",
-                    Documentation = "The keep-alive interval of an idle connection, in seconds.",
-                }
-            )
-            .Define(
-                new("mqtt.max.message.bytes", ConfigType.Int)
-                {
-                    Default = "268435455",
-                    Validator = ConfigValidators.Between("1024", "268435455"),
-                    Importance = ConfigImportance.Low,
-                    Group = Connection,
-                    Order = 9,
-                    DisplayName = "Maximum message size",
-                    Documentation =
-                        "The maximum message size in bytes, up to MQTT's limit of 256 MiB. "
-                        + "A larger message fails a source task, or is skipped with errors.tolerance=all.",
-                }
-            )
-            .Define(
-                new("mqtt.ssl.ca.location", ConfigType.String)
-                {
-                    Default = null,
-                    Group = Connection,
-                    Order = 10,
-                    DisplayName = "CA certificates",
-                    Documentation = "A PEM file with the trusted CA certificates. Defaults to the system's CA certificates.",
-                }
-            )
-            .Define(
-                new("mqtt.ssl.certificate.location", ConfigType.String)
-                {
-                    Default = null,
-                    Importance = ConfigImportance.Low,
-                    Group = Connection,
-                    Order = 11,
-                    DisplayName = "Client certificate",
-                    Documentation = "A PEM file with the client's certificate.",
-                }
-            )
-            .Define(
-                new("mqtt.ssl.key.location", ConfigType.String)
-                {
-                    Default = null,
-                    Importance = ConfigImportance.Low,
-                    Group = Connection,
-                    Order = 12,
-                    DisplayName = "Client key",
-                    Documentation = "A PEM file with the client certificate's unencrypted private key.",
-                }
-            )
-            .Define(StoreKey("trust.store.path", ConfigType.String, 13, "A JKS or PKCS12 file with the trusted CA certificates, instead of a PEM file."))
-            .Define(StoreKey("trust.store.password", ConfigType.Password, 14, "The trust store's password."))
-            .Define(StoreKey("key.store.path", ConfigType.String, 15, "A JKS or PKCS12 file with the client's certificate and key, instead of PEM files."))
-            .Define(StoreKey("key.store.password", ConfigType.Password, 16, "The key store's password."))
-            .Define(StoreKey("key.password", ConfigType.Password, 17, "The password of the key in the key store."));
+        new ConfigDef().DefineTable(typeof(MqttOptions).Assembly, "connection.txt").WithValidator("mqtt.server.uri", MqttAddress.Validator);
 
     public static string ClientIdOf(ConfigValues values, string connector, int task) => $"{values.FindString("mqtt.client.id") ?? connector}-{task}";
 
@@ -245,16 +98,6 @@ internal sealed record MqttOptions
             Timeout = ConnectTimeout,
         };
     }
-
-    private static ConnectKey StoreKey(string name, ConfigType type, int order, string documentation) =>
-        new("mqtt.ssl." + name, type)
-        {
-            Default = null,
-            Importance = ConfigImportance.Low,
-            Group = Connection,
-            Order = order,
-            Documentation = documentation,
-        };
 
     // The PEM settings take precedence.
     private static TlsSettings? StoresOf(ConfigValues values)

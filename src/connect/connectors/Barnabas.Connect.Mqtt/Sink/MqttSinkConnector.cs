@@ -14,52 +14,7 @@ public sealed class MqttSinkConnector : SinkConnector
     internal const string CleanKey = "mqtt.clean.session.enabled";
     internal const string TimeoutKey = "mqtt.publish.timeout.ms";
 
-    internal static readonly ConfigDef Definition = new ConfigDef()
-        .Define(
-            new(TopicKey, ConfigType.String)
-            {
-                Default = "${topic}",
-                Validator = ConfigValidators.NonEmptyText,
-                Importance = ConfigImportance.High,
-                Group = "Topics",
-                Order = 1,
-                DisplayName = "MQTT topic",
-                Documentation = "The MQTT topic. ${topic} and ${key} are replaced with the record's topic and key.",
-            }
-        )
-        .Define(
-            new(RetainedKey, ConfigType.Boolean)
-            {
-                Default = "false",
-                Group = "Topics",
-                Order = 2,
-                DisplayName = "Retained",
-                Documentation = "Whether the server keeps the last message of each topic for new subscribers.",
-            }
-        )
-        .Define(
-            new(CleanKey, ConfigType.Boolean)
-            {
-                Default = "true",
-                Group = "Topics",
-                Order = 3,
-                DisplayName = "Clean session",
-                Documentation = "Whether each connection starts a clean session. If false, the server keeps the session while the connector is offline.",
-            }
-        )
-        .Define(
-            new(TimeoutKey, ConfigType.Int)
-            {
-                Default = "30000",
-                Validator = ConfigValidators.AtLeast("1"),
-                Importance = ConfigImportance.Low,
-                Group = "Topics",
-                Order = 4,
-                DisplayName = "Publish timeout",
-                Documentation = "The time to wait for an acknowledgement, in milliseconds, before the message is resent on a new connection.",
-            }
-        )
-        .Embed(MqttOptions.Define());
+    internal static readonly ConfigDef Definition = new ConfigDef().DefineTable(typeof(MqttSinkConnector).Assembly, "sink.txt").Embed(MqttOptions.Define());
 
     private IReadOnlyDictionary<string, string> _configs = new Dictionary<string, string>();
 

@@ -18,41 +18,8 @@ public sealed class MqttSourceConnector : SourceConnector
     internal const string TaskCountKey = "mqtt.task.count";
 
     internal static readonly ConfigDef Definition = new ConfigDef()
-        .Define(
-            new(FiltersKey, ConfigType.List)
-            {
-                Validator = new FilterValidator(),
-                Importance = ConfigImportance.High,
-                Group = "Topics",
-                Order = 1,
-                DisplayName = "MQTT topics",
-                Documentation = "The topic filters to subscribe to. + matches one level, and # matches all remaining levels.",
-            }
-        )
-        .Define(
-            new(TopicKey, ConfigType.String)
-            {
-                Validator = ConfigValidators.NonEmptyText,
-                Importance = ConfigImportance.High,
-                Group = "Topics",
-                Order = 2,
-                DisplayName = "Kafka topic",
-                Documentation = "The topic for the records; the key of each is its MQTT topic.",
-            }
-        )
-        .Define(
-            new(CleanKey, ConfigType.Boolean)
-            {
-                Default = "true",
-                Importance = ConfigImportance.High,
-                Group = "Topics",
-                Order = 3,
-                DisplayName = "Clean session",
-                Documentation =
-                    "Whether each connection starts a clean session. "
-                    + "If false, the server queues messages while the connector is offline, and delivery is at least once.",
-            }
-        )
+        .DefineTable(typeof(MqttSourceConnector).Assembly, "source.txt")
+        .WithValidator(FiltersKey, new FilterValidator())
         .Embed(MqttOptions.Define());
 
     private IReadOnlyDictionary<string, string> _configs = new Dictionary<string, string>();
