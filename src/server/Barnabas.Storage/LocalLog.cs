@@ -1,5 +1,7 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 using Barnabas.Storage.Compaction;
+using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Loading;
 using Barnabas.Storage.Segments;
 
@@ -9,7 +11,14 @@ namespace Barnabas.Storage;
 /// The directory and segments of one <see cref="UnifiedLog"/>. They change only under the append lock. A reader takes no lock: it calls <see cref="BeginRead"/>
 /// first, and must retry if the files changed during the read, even if the read succeeded.
 /// </summary>
-internal sealed class LocalLog(LogServices services, LogDirectoryState logDirectory, string directory, LoadedLog loaded, Lock appendLock)
+internal sealed class LocalLog(
+    LogServices services,
+    LogDirectoryState logDirectory,
+    string directory,
+    LoadedLog loaded,
+    Lock appendLock,
+    Action<LogSegment> repair
+)
 {
     private LogSegment[] _segments = loaded.Segments;
     private long _logEndOffset = loaded.LogEndOffset;
@@ -94,6 +103,82 @@ internal sealed class LocalLog(LogServices services, LogDirectoryState logDirect
                 Interlocked.Increment(ref _filesVersion);
             }
         }
+    }
+
+    /// <summary>Reads from the first segment that has a batch at or after the offset. The caller validates the result with <see cref="BeginRead"/>.</summary>
+    public (LogSegment Segment, SegmentRead Read)? Read(long offset, long upperOffset, int maxBytes, bool minOneMessage, bool mayBeInFile)
+    {
+        var segments = Segments;
+        foreach (var segment in segments.AsSpan(Math.Max(0, IndexOfFloor(segments, offset))))
+        {
+            try
+            {
+                var read = segment.Read(offset, upperOffset, EndOffsetOf(segment), maxBytes, minOneMessage, mayBeInFile);
+                if (segment.HasInvalidIndexEntry)
+                    repair(segment);
+                if (read is { } found)
+                    return (segment, found);
+            }
+            catch (InvalidDataException)
+            {
+                repair(segment);
+                throw;
+            }
+        }
+        return null;
+    }
+
+    /// <summary>Returns the aborted transactions that overlap [from, to).</summary>
+    public IReadOnlyList<AbortedTransaction> AbortedTransactionsIn(long from, long to)
+    {
+        var found = new List<AbortedTransaction>();
+        var segments = Segments;
+        for (var i = Math.Max(0, IndexOfFloor(segments, from)); i < segments.Length; i++)
+        {
+            if (segments[i].Transactions.Collect(from, to, found))
+                break;
+        }
+
+        return found;
+    }
+
+    /// <summary>Returns the file position of an offset's batch, or null if the offset is below the first segment.</summary>
+    public LogOffsetMetadata? FindPosition(long offset)
+    {
+        var segments = Segments;
+        var index = IndexOfFloor(segments, offset);
+        if (index < 0)
+            return null;
+        for (var i = index; i < segments.Length; i++)
+        {
+            if (segments[i].FindBatch(offset, segments[i].Size) is { } found)
+                return new LogOffsetMetadata(offset, segments[i].BaseOffset, found.Position);
+        }
+
+        return new LogOffsetMetadata(offset, segments[^1].BaseOffset, segments[^1].Size);
+    }
+
+    public long EndOffsetOf(LogSegment segment)
+    {
+        var segments = Segments;
+        var next = IndexOfFloor(segments, segment.BaseOffset) + 1;
+        return next > 0 && next < segments.Length && segments[next - 1] == segment ? segments[next].BaseOffset : long.MaxValue;
+    }
+
+    public static int IndexOfFloor(LogSegment[] segments, long offset)
+    {
+        var low = 0;
+        var high = segments.Length - 1;
+        while (low <= high)
+        {
+            var middle = low + (high - low) / 2;
+            if (segments[middle].BaseOffset <= offset)
+                low = middle + 1;
+            else
+                high = middle - 1;
+        }
+
+        return high;
     }
 
     /// <summary>Creates the files of a segment. The caller adds it to <see cref="Segments"/>.</summary>

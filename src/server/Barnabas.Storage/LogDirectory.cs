@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Barnabas.Protocol;
 using Barnabas.Storage.Checkpoints;
 
@@ -7,6 +8,7 @@ namespace Barnabas.Storage;
 public sealed class LogDirectory : IDisposable
 {
     private readonly LogServices _services;
+    private readonly Func<LogDirectory, IEnumerable<UnifiedLog>> _logsIn;
     private IDisposable? _lock;
 
     internal LogDirectory(
@@ -16,7 +18,7 @@ public sealed class LogDirectory : IDisposable
         Func<LogDirectory, TopicPartition, bool> hasFailedLog
     )
     {
-        _services = services;
+        (_services, _logsIn) = (services, logsIn);
         Path = path;
         State = new LogDirectoryState(path, services.Logger);
         RecoveryPoints = Checkpoint(LogFileNames.RecoveryPointCheckpoint, static log => log.RecoveryPoint, static _ => true);
@@ -60,11 +62,7 @@ public sealed class LogDirectory : IDisposable
     /// <summary>The broker epoch at the last clean shutdown (KIP-966), or null after a crash.</summary>
     public long? LastBrokerEpoch { get; private set; }
 
-    /// <summary>The total bytes appended to the directory's logs as of the last disk space check.</summary>
-    internal long BytesAppended { get; set; }
-
-    /// <summary>The free space that a full directory needs before it accepts writes again, in bytes.</summary>
-    internal long RequiredFreeBytes { get; set; }
+    internal IEnumerable<UnifiedLog> Logs => _logsIn(this);
 
     internal LogOffsetCheckpoint RecoveryPoints { get; }
 
@@ -124,5 +122,82 @@ public sealed class LogDirectory : IDisposable
         LogStartOffsets.Correct(partition, log);
         HighWatermarks.Correct(partition, log);
         CleanerOffsets.Correct(partition, log);
+    }
+
+    internal void WriteCheckpoints()
+    {
+        RecoveryPoints.Write();
+        LogStartOffsets.Write();
+        HighWatermarks.Write();
+        CleanerOffsets.Write();
+    }
+
+    /// <summary>Writes the directory's checkpoints. If the disk is full, they are written once space is available, before any append.</summary>
+    internal bool TryCheckpoint() => TryWrite(WriteCheckpoints);
+
+    /// <summary>Calls <see cref="CorrectCheckpoints"/>, unless the disk is full.</summary>
+    internal void TryCorrectCheckpoints(TopicPartition partition, UnifiedLog? log) => TryWrite(() => CorrectCheckpoints(partition, log));
+
+    internal void RestoreOffsets(
+        IReadOnlyList<DiskEntry> entries,
+        IReadOnlyDictionary<TopicPartition, long> highWatermarks,
+        IReadOnlyDictionary<TopicPartition, long> cleanerOffsets
+    )
+    {
+        HashSet<TopicPartition> strays = [];
+        foreach (var entry in entries)
+        {
+            if (LogFileNames.HasSuffix(entry.Name, LogFileNames.StrayDirSuffix) && LogFileNames.TryParsePartitionDirectory(entry.Name, out var stray))
+                strays.Add(stray.Value);
+        }
+
+        // A future log gets its high watermark from the log that it copies, and has never been compacted.
+        foreach (var log in Logs.Where(static log => !log.IsFuture))
+        {
+            log.CheckpointedHighWatermark = highWatermarks.GetValueOrDefault(log.TopicPartition);
+            log.MaybeIncrementHighWatermark(log.CheckpointedHighWatermark);
+            var offset = cleanerOffsets.GetValueOrDefault(log.TopicPartition);
+            if (MayBeStale(offset, log, strays.Contains(log.TopicPartition), out var reason))
+                MaintenanceLogMessages.CleanerOffsetIgnored(_services.Logger, offset, log.TopicPartition, reason);
+            else
+                log.CleanerOffset = offset;
+        }
+    }
+
+    // On a full disk, the checkpoints are rewritten before the directory accepts records again.
+    internal void RemoveStaleOffsets(HashSet<TopicPartition> listed) =>
+        TryWrite(() =>
+        {
+            var logs = Logs.ToLookup(static log => log.TopicPartition);
+            foreach (var partition in listed)
+                CorrectCheckpoints(partition, logs[partition].FirstOrDefault());
+        });
+
+    /// <summary>
+    /// Whether a checkpointed cleaner offset may belong to a deleted log. Earlier Barnabas versions and Apache Kafka can leave such an offset behind.
+    /// Trusting a stale offset would remove tombstones but not the records that they delete, whereas ignoring a valid offset only repeats a compaction.
+    /// </summary>
+    private static bool MayBeStale(long cleanerOffset, UnifiedLog log, bool hasStray, [NotNullWhen(true)] out string? reason)
+    {
+        reason =
+            cleanerOffset <= log.FirstSegmentBaseOffset ? null
+            : cleanerOffset > log.LogEndOffset ? "it is above the log end offset"
+            : hasStray ? "it may belong to the stray log of the same name"
+            : log.Config.Compact && !log.Segments.Any(segment => segment.BaseOffset == cleanerOffset) ? "no segment starts there"
+            : null;
+        return reason is not null;
+    }
+
+    private static bool TryWrite(Action write)
+    {
+        try
+        {
+            write();
+            return true;
+        }
+        catch (KafkaStorageException e) when (e.IsDiskFull())
+        {
+            return false;
+        }
     }
 }

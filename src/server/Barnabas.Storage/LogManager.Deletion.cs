@@ -63,7 +63,7 @@ public sealed partial class LogManager
         ILookup<LogDirectoryState, LogDescription> logs;
         // The lock prevents a log from switching directories during the listing.
         lock (_lock)
-            logs = AllLogs().ToLookup(static l => l.LogDirectory, static l => new LogDescription(l.TopicPartition, l.SizeInBytes, l.LogEndOffset, IsFuture(l)));
+            logs = AllLogs().ToLookup(static l => l.LogDirectory, static l => new LogDescription(l.TopicPartition, l.SizeInBytes, l.LogEndOffset, l.IsFuture));
         foreach (var directory in Directories)
         {
             if (directory.State.IsOffline)

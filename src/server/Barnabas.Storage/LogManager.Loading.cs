@@ -65,11 +65,11 @@ public sealed partial class LogManager
         // One fsync for all stray logs that were renamed.
         if (LogsIn(directory).Length < partitionDirs.Count)
             _services.Disk.FlushDirectory(directory.Path);
-        RestoreOffsets(directory, entries, highWatermarks, cleanerOffsets);
+        directory.RestoreOffsets(entries, highWatermarks, cleanerOffsets);
         // Persist changed recovery points, so that the next recovery also checks any rebuilt data that is not durable yet.
         if (LogsIn(directory).Any(log => log.RecoveryPoint != recoveryPoints.GetValueOrDefault(log.TopicPartition)))
             directory.RecoveryPoints.Write();
-        RemoveStaleOffsets(directory, [.. recoveryPoints.Keys, .. startOffsets.Keys, .. highWatermarks.Keys, .. cleanerOffsets.Keys]);
+        directory.RemoveStaleOffsets([.. recoveryPoints.Keys, .. startOffsets.Keys, .. highWatermarks.Keys, .. cleanerOffsets.Keys]);
         StorageLogMessages.DirectoryLoaded(
             _services.Logger,
             directory.Path,
@@ -100,13 +100,13 @@ public sealed partial class LogManager
             return;
         }
 
-        if (IsFuture(log) && _futureLogs.TryGetValue(partition, out var otherFuture))
+        if (log.IsFuture && _futureLogs.TryGetValue(partition, out var otherFuture))
         {
             DiscardDuplicate(log, otherFuture);
             return;
         }
 
-        if (!IsFuture(log) && GetLog(partition) is { } other && ChooseDuplicateToDiscard(other, log) is { } discarded)
+        if (!log.IsFuture && GetLog(partition) is { } other && ChooseDuplicateToDiscard(other, log) is { } discarded)
         {
             if (discarded == log)
             {
@@ -116,10 +116,10 @@ public sealed partial class LogManager
 
             _logs.TryRemove(partition, out _);
             DiscardDuplicate(other, log);
-            TryWrite(() => DirectoryOf(other).CorrectCheckpoints(partition, null));
+            DirectoryOf(other).TryCorrectCheckpoints(partition, null);
         }
 
-        if (!IsFuture(log) && _logs.ContainsKey(partition))
+        if (!log.IsFuture && _logs.ContainsKey(partition))
         {
             log.Dispose();
             var failure = new InvalidDataException(

@@ -107,8 +107,8 @@ public sealed partial class LogManager
                 replaced(future);
             });
             ScheduleDirectoryDeletion(source, deleted, log.Config.FileDeleteDelay);
-            TryCheckpoint(destination);
-            TryWrite(() => source.CorrectCheckpoints(partition, null));
+            destination.TryCheckpoint();
+            source.TryCorrectCheckpoints(partition, null);
             StorageLogMessages.MoveDone(_services.Logger, partition, source.Path, destination.Path);
             return true;
         }

@@ -48,7 +48,7 @@ public sealed partial class LogManager : IDisposable
 
             if (options.MetadataLogDir is { } path && Path.GetFullPath(path) is var metadata && !Directories.Any(d => d.Path == metadata))
                 _metadataLock = LogDirectory.Lock(services.Disk, metadata);
-            OpenReserves();
+            CreateJobs();
         }
         catch
         {
@@ -216,8 +216,8 @@ public sealed partial class LogManager : IDisposable
 
     private void Register(UnifiedLog log)
     {
-        log.Truncated = truncated => TryWrite(() => DirectoryOf(truncated).CorrectCheckpoints(truncated.TopicPartition, truncated));
-        (IsFuture(log) ? _futureLogs : _logs)[log.TopicPartition] = log;
+        log.Truncated = truncated => DirectoryOf(truncated).TryCorrectCheckpoints(truncated.TopicPartition, truncated);
+        (log.IsFuture ? _futureLogs : _logs)[log.TopicPartition] = log;
     }
 
     private void ShutDown(LogDirectory directory, long brokerEpoch)
@@ -227,7 +227,7 @@ public sealed partial class LogManager : IDisposable
             var logs = LogsIn(directory);
             foreach (var log in logs)
                 log.Close();
-            WriteCheckpoints(directory);
+            directory.WriteCheckpoints();
             directory.CleanShutdown.Write(brokerEpoch);
         }
         catch (IOException e)
@@ -242,7 +242,7 @@ public sealed partial class LogManager : IDisposable
         {
             // Do not close the files here, because the failing call may hold the log's lock.
             if (ReferenceEquals(log.LogDirectory, state))
-                (IsFuture(log) ? _futureLogs : _logs).TryRemove(log.TopicPartition, out _);
+                (log.IsFuture ? _futureLogs : _logs).TryRemove(log.TopicPartition, out _);
         }
 
         if (Directories is not null && Directories.FirstOrDefault(d => ReferenceEquals(d.State, state)) is { } directory)
@@ -252,8 +252,6 @@ public sealed partial class LogManager : IDisposable
     private UnifiedLog[] LogsIn(LogDirectory directory) => AllLogs().Where(l => ReferenceEquals(l.LogDirectory, directory.State)).ToArray();
 
     private IEnumerable<UnifiedLog> AllLogs() => _logs.Values.Concat(_futureLogs.Values);
-
-    private static bool IsFuture(UnifiedLog log) => LogFileNames.HasSuffix(log.Directory, LogFileNames.FutureDirSuffix);
 
     private void ReleaseDirectories()
     {

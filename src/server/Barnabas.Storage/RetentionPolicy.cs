@@ -13,7 +13,7 @@ internal sealed class RetentionPolicy(LogServices services, LocalLog log)
     /// <summary>Returns the number of leading segments to delete, and the reason to log.</summary>
     public (int Count, string Reason) CountExpired(LogConfig config, long logStartOffset, long highWatermark, bool applyLimits)
     {
-        var belowStart = Math.Max(0, UnifiedLog.IndexOfFloor(log.Segments, logStartOffset));
+        var belowStart = Math.Max(0, LocalLog.IndexOfFloor(log.Segments, logStartOffset));
         // On a full disk, the active segment is deleted too once all of its records are.
         if (log.LogDirectory.IsFull && logStartOffset >= log.LogEndOffset && log.Active.Size > 0)
             belowStart = log.Segments.Length;

@@ -2,6 +2,9 @@ namespace Barnabas.Storage;
 
 public sealed partial class UnifiedLog
 {
+    /// <summary>Whether this log is the destination of a move between log directories.</summary>
+    internal bool IsFuture => LogFileNames.HasSuffix(Directory, LogFileNames.FutureDirSuffix);
+
     /// <summary>
     /// Runs the action that replaces this log with its future log, while nothing is appended, flushed or maintained. Afterwards this log is
     /// closed: a waiting append fails and must look up the new log.

@@ -115,71 +115,25 @@ public sealed partial class UnifiedLog
     }
 
     /// <summary>Returns the aborted transactions that overlap [from, to).</summary>
-    public IReadOnlyList<AbortedTransaction> AbortedTransactionsIn(long from, long to)
-    {
-        var found = new List<AbortedTransaction>();
-        var segments = Segments;
-        for (var i = Math.Max(0, IndexOfFloor(segments, from)); i < segments.Length; i++)
-        {
-            if (segments[i].Transactions.Collect(from, to, found))
-                break;
-        }
-
-        return found;
-    }
+    public IReadOnlyList<AbortedTransaction> AbortedTransactionsIn(long from, long to) => _local.AbortedTransactionsIn(from, to);
 
     /// <summary>Returns the file position of an offset's batch, for computing lag in bytes. The log end offset maps to the end of the active segment.</summary>
-    public LogOffsetMetadata OffsetMetadata(long offset)
-    {
-        var segments = Segments;
-        var index = IndexOfFloor(segments, offset);
-        if (index < 0)
-            throw OutOfRange(offset, "segments starting from offset", LogStartOffset);
-        for (var i = index; i < segments.Length; i++)
-        {
-            if (segments[i].FindBatch(offset, segments[i].Size) is { } found)
-                return new LogOffsetMetadata(offset, segments[i].BaseOffset, found.Position);
-        }
-
-        return new LogOffsetMetadata(offset, segments[^1].BaseOffset, segments[^1].Size);
-    }
-
-    internal static int IndexOfFloor(LogSegment[] segments, long offset)
-    {
-        var low = 0;
-        var high = segments.Length - 1;
-        while (low <= high)
-        {
-            var middle = low + (high - low) / 2;
-            if (segments[middle].BaseOffset <= offset)
-                low = middle + 1;
-            else
-                high = middle - 1;
-        }
-
-        return high;
-    }
+    public LogOffsetMetadata OffsetMetadata(long offset) =>
+        _local.FindPosition(offset) ?? throw OutOfRange(offset, "segments starting from offset", LogStartOffset);
 
     private FetchDataInfo? ReadSegments(long offset, long upper, int maxBytes, bool minOneMessage, bool mayBeInFile, bool avoidsCopy)
     {
-        var segments = Segments;
-        for (var i = Math.Max(0, IndexOfFloor(segments, offset)); i < segments.Length; i++)
-        {
-            if (ReadSegment(segments[i], offset, upper, maxBytes, minOneMessage, mayBeInFile) is { } read)
-            {
-                if (avoidsCopy)
-                    read = segments[i].ToFileRange(read);
-                if (i == segments.Length - 1)
-                    _tail.NoteReader(segments[i].Size - read.Position);
-                read.File?.Gate = _readGate;
-                var metadata = new LogOffsetMetadata(read.FirstOffset, segments[i].BaseOffset, read.Position);
-                return read.File is { } file
-                    ? new FetchDataInfo(metadata, read.NextOffset, file)
-                    : new FetchDataInfo(metadata, read.Length == 0 ? offset : read.NextOffset, read.Buffer, read.Length, read.FirstEntryIncomplete);
-            }
-        }
-
-        return null;
+        if (_local.Read(offset, upper, maxBytes, minOneMessage, mayBeInFile) is not var (segment, read))
+            return null;
+        if (avoidsCopy)
+            read = segment.ToFileRange(read);
+        if (segment == _local.Active)
+            _tail.NoteReader(segment.Size - read.Position);
+        read.File?.Gate = _readGate;
+        var metadata = new LogOffsetMetadata(read.FirstOffset, segment.BaseOffset, read.Position);
+        return read.File is { } file
+            ? new FetchDataInfo(metadata, read.NextOffset, file)
+            : new FetchDataInfo(metadata, read.Length == 0 ? offset : read.NextOffset, read.Buffer, read.Length, read.FirstEntryIncomplete);
     }
 
     private KafkaException OutOfRange(long offset, string boundDescription, long bound) =>

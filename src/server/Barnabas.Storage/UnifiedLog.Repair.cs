@@ -23,7 +23,7 @@ public sealed partial class UnifiedLog
             if (batch.IsValidCrc())
                 continue;
             var segments = Segments;
-            BeginRepair(segments[Math.Max(0, IndexOfFloor(segments, batch.BaseOffset))]);
+            BeginRepair(segments[Math.Max(0, LocalLog.IndexOfFloor(segments, batch.BaseOffset))]);
             throw new CorruptRecordException($"The batch at offset {batch.BaseOffset} of {TopicPartition} has an invalid checksum");
         }
     }
@@ -35,29 +35,6 @@ public sealed partial class UnifiedLog
             _local.Workers.Run(() => _local.OnDisk("repairing", () => Repair(segment)));
     }
 
-    private SegmentRead? ReadSegment(LogSegment segment, long offset, long upperOffset, int maxBytes, bool minOneMessage, bool mayBeInFile)
-    {
-        try
-        {
-            var read = segment.Read(offset, upperOffset, EndOffsetOf(segment), maxBytes, minOneMessage, mayBeInFile);
-            if (segment.HasInvalidIndexEntry)
-                BeginRepair(segment);
-            return read;
-        }
-        catch (InvalidDataException)
-        {
-            BeginRepair(segment);
-            throw;
-        }
-    }
-
-    private long EndOffsetOf(LogSegment segment)
-    {
-        var segments = Segments;
-        var next = IndexOfFloor(segments, segment.BaseOffset) + 1;
-        return next > 0 && next < segments.Length && segments[next - 1] == segment ? segments[next].BaseOffset : long.MaxValue;
-    }
-
     private void Repair(LogSegment segment)
     {
         var version = _local.BeginRead();
@@ -66,7 +43,7 @@ public sealed partial class UnifiedLog
         try
         {
             // Batches that are appended meanwhile get no index entries, which only lengthens the search for them.
-            var verified = segment.Verify(0, segment.BaseOffset, Config.IndexIntervalBytes, EndOffsetOf(segment));
+            var verified = segment.Verify(0, segment.BaseOffset, Config.IndexIntervalBytes, _local.EndOffsetOf(segment));
             using var maintenance = Maintenance.Enter();
             lock (_appendLock)
             {

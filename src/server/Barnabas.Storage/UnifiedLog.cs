@@ -40,7 +40,7 @@ public sealed partial class UnifiedLog : IDisposable
     internal UnifiedLog(LogServices services, LogDirectoryState logDirectory, string directory, LoadedLog loaded, LogConfig config)
     {
         _services = services;
-        _local = new LocalLog(services, logDirectory, directory, loaded, _appendLock);
+        _local = new LocalLog(services, logDirectory, directory, loaded, _appendLock, BeginRepair);
         _flusher = new LogFlusher(services, _local, loaded, _appendLock);
         _groupCommit = new GroupCommit(services, _local, _flusher);
         _retention = new RetentionPolicy(services, _local);

@@ -18,14 +18,8 @@ internal sealed partial class ByteConsumer
     // As in librdkafka, a partition stays paused across assignments until the application resumes it.
     private readonly HashSet<BarnabasPartition> _paused = [];
     private readonly bool _isCooperative;
-    private int _rebalances;
+    private readonly RebalanceState _rebalance = new();
     private volatile IReadOnlyList<string> _subscription = [];
-    private List<TopicPartitionOffset>? _chosenByHandler;
-
-    // The argument of an Assign call between Subscribe and the group's first assignment; null outside that period.
-    private List<TopicPartitionOffset>? _earlyAssign;
-    private bool _isInAssignedHandler;
-    private bool _isInRevokedHandler;
     private volatile bool _isAbandoned;
 
     public List<string> Subscription => Open(_subscription.ToList());
@@ -72,16 +66,8 @@ internal sealed partial class ByteConsumer
         {
             ThrowIfClosed();
             var wanted = partitions.ToList();
-            if (_isInAssignedHandler)
-            {
-                _chosenByHandler = wanted;
+            if (_rebalance.TryDefer(wanted, isIncremental: false))
                 return;
-            }
-            if (_earlyAssign is not null)
-            {
-                _earlyAssign = wanted;
-                return;
-            }
             if (_subscription.Count > 0)
             {
                 SelectFromGroupAssignment(_progress.Partitions(), wanted, isNew: false);
@@ -96,11 +82,8 @@ internal sealed partial class ByteConsumer
         {
             ThrowIfClosed();
             var more = partitions.ToList();
-            if (_isInAssignedHandler)
-            {
-                (_chosenByHandler ??= []).AddRange(more);
+            if (_rebalance.TryDefer(more, isIncremental: true))
                 return;
-            }
             var before = _progress.Assignment();
             if (more.Find(partition => before.Contains(partition.TopicPartition)) is { } twice)
                 throw new KafkaException(new Error(ErrorCode.Local_Conflict, $"{twice.TopicPartition} is already assigned."));
@@ -189,7 +172,7 @@ internal sealed partial class ByteConsumer
         var isMember = _subscription.Count > 0;
         _subscription = topics;
         if (!isMember)
-            _earlyAssign = [];
+            _rebalance.Join();
         if (isMember || Events.FatalError is not null)
             return;
         // The join starts now and continues in the background. max.poll.interval.ms applies from the first Consume call.
@@ -206,7 +189,7 @@ internal sealed partial class ByteConsumer
         finally
         {
             _subscription = [];
-            _earlyAssign = null;
+            _rebalance.Leave();
             _hasExceededPollInterval = Events.IsJoining = false;
         }
     }
@@ -234,7 +217,7 @@ internal sealed partial class ByteConsumer
     private void SelectFromGroupAssignment(List<BarnabasPartition> among, List<TopicPartitionOffset> wanted, bool isNew)
     {
         // OnRevokedOrLost commits after its handler, unless the partitions are lost.
-        if (!isNew && !_isInRevokedHandler)
+        if (!isNew && _rebalance.Phase != RebalancePhase.InRevokedHandler)
             CommitQuietly(among);
         foreach (var partition in among)
         {
@@ -335,9 +318,7 @@ internal sealed partial class ByteConsumer
     private void OnAssigned(IReadOnlyCollection<BarnabasPartition> partitions)
     {
         Events.IsJoining = false;
-        _rebalances++;
-        var early = _earlyAssign ?? [];
-        _earlyAssign = null;
+        var early = _rebalance.OnAssigned();
         // Skip the handler for an empty cooperative assignment, or if all subscribed topics are missing.
         if (_isAbandoned || (partitions.Count == 0 && (_isCooperative || _subscription.All(IsReportedMissing))))
         {
@@ -346,16 +327,15 @@ internal sealed partial class ByteConsumer
             return;
         }
         IEnumerable<TopicPartitionOffset>? chosen = null;
-        _isInAssignedHandler = true;
+        _rebalance.EnterHandler(RebalancePhase.InAssignedHandler);
         try
         {
             chosen = _handlers.Assigned?.Invoke([.. partitions.Select(partition => partition.ToConfluent())]);
-            chosen = _chosenByHandler ?? chosen;
+            chosen = _rebalance.ExitHandler() ?? chosen;
         }
         finally
         {
-            _isInAssignedHandler = false;
-            _chosenByHandler = null;
+            _rebalance.ExitHandler();
             _progress.Add(partitions);
             _client.Pause([.. partitions.Where(_paused.Contains)]);
             if (chosen is null)
@@ -376,7 +356,7 @@ internal sealed partial class ByteConsumer
             return;
         isLost |= _hasExceededPollInterval || Events.FatalError is not null;
         var handler = isLost ? _handlers.Lost ?? _handlers.Revoked : _handlers.Revoked;
-        _isInRevokedHandler = true;
+        _rebalance.EnterHandler(RebalancePhase.InRevokedHandler);
         try
         {
             var positions = partitions.Select(partition => new TopicPartitionOffset(
@@ -391,7 +371,7 @@ internal sealed partial class ByteConsumer
         }
         finally
         {
-            _isInRevokedHandler = false;
+            _rebalance.ExitHandler();
             _progress.Remove(partitions);
             foreach (var partition in partitions)
                 _fetched.Drop(partition);

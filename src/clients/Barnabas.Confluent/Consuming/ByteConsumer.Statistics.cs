@@ -17,7 +17,7 @@ internal sealed partial class ByteConsumer
             json.WriteNumber("rxmsg_bytes", bytes);
             json.WriteStartObject("cgrp");
             json.WriteNumber("assignment_size", partitions.Count);
-            json.WriteNumber("rebalance_cnt", _rebalances);
+            json.WriteNumber("rebalance_cnt", _rebalance.Count);
             json.WriteEndObject();
             json.WriteStartObject("topics");
             foreach (var topic in partitions.GroupBy(partition => partition.Topic))

@@ -31,10 +31,9 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     private FileBatch? _batch;
     private BatchStart _start;
     private long _idleSince;
-    private bool _isClaimed;
+    private Claim _claim;
     private bool _hasCompletedLogs;
     private int _lostClaims;
-    private bool _isCommitting;
     private CommitEntry? _entry;
     private DatasetUseCheck? _isDatasetInUse;
 
@@ -58,7 +57,6 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
 
     // After a seek, the remaining records of the put are delivered again.
     private bool _hasSought;
-    private bool _isSkipVerified;
 
     public TopicPartition Partition => partition;
 
@@ -68,7 +66,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     public int Commits { get; private set; }
 
     /// <summary>Whether the open files are being committed, so that their rows must stay in place.</summary>
-    public bool IsCommitting => _isCommitting;
+    public bool IsCommitting { get; private set; }
 
     /// <summary>Whether the last commit before the close has been attempted.</summary>
     public bool IsClosing { get; set; }
@@ -91,14 +89,14 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     public async ValueTask BeginPutAsync(long now, CancellationToken cancellationToken)
     {
         (_offered, _hasSought) = (0, false);
-        if (_batch is not null && (_isCommitting || _config.Rotation.IsDue(_start, _idleSince, now)))
+        if (_batch is not null && (IsCommitting || _config.Rotation.IsDue(_start, _idleSince, now)))
             await CommitAsync(cancellationToken);
         await AdvanceResumeOffsetAsync(cancellationToken);
         if (services.Context.TopicIdOf(partition) is var fetched && fetched != Uuid.Zero && fetched.ToString() != _topicId)
             await SwitchTopicAsync(fetched.ToString(), cancellationToken);
 
         // Before the first fetch, the topic ID is unknown, and so is the log to claim.
-        if (_topicId is not null && !_isClaimed)
+        if (_topicId is not null && _claim == Claim.None)
             await ClaimAsync(now, cancellationToken);
         if (!_hasCompletedLogs)
             await CompleteLogsAsync(cancellationToken);
@@ -111,13 +109,13 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     {
         if (_hasSought || _offered++ < _handled)
             return;
-        if (!_isClaimed)
+        if (_claim == Claim.None)
             await ClaimAsync(now, cancellationToken);
         if (!_hasSought && (record.Offset < _position || _log.Progress.IsSupersededBy(record.Offset, record.Timestamp)))
             await StartGenerationAsync(record.Offset, cancellationToken);
         if (_hasSought)
             return;
-        if (!_isSkipVerified && record.Offset < _log.Progress.NextOffset)
+        if (_claim != Claim.Verified && record.Offset < _log.Progress.NextOffset)
             await VerifySkipAsync(record.Offset, cancellationToken);
         if (_hasSought)
             return;
@@ -153,7 +151,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
                 _batch ??= new FileBatch(record.Offset, _config.SpillDirectory, services.Usage);
                 _batch.Add(directory, schema, record.Offset, services.Format.Row);
             }
-            catch (DataException error) when (!_isCommitting)
+            catch (DataException error) when (!IsCommitting)
             {
                 Reject(record, error);
             }
@@ -174,7 +172,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     {
         if (_batch is not { } batch)
             return;
-        _isCommitting = true;
+        IsCommitting = true;
 
         // The commit makes a replay skip the bad records too, so their dead letters must be stored first.
         await Task.WhenAll(_reports).WaitAsync(cancellationToken);
@@ -185,7 +183,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
                 continue;
 
             // The next claim deletes the files that are already staged.
-            _isClaimed = false;
+            _claim = Claim.None;
             Seek(batch.FirstOffset);
             DiscardBatch();
             return;
@@ -243,7 +241,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     private void DiscardBatch()
     {
         _batch?.Dispose();
-        (_batch, _entry, _isCommitting) = (null, null, false);
+        (_batch, _entry, IsCommitting) = (null, null, false);
         Commits++;
     }
 
@@ -262,14 +260,14 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     private async ValueTask AdvanceResumeOffsetAsync(CancellationToken cancellationToken)
     {
         (var preCommitted, _preCommitted) = (_preCommitted, null);
-        if (preCommitted is not { } offset || !_isClaimed || _batch is not null || !_log.Progress.IsAdopted || offset <= _log.Progress.ResumeOffset)
+        if (preCommitted is not { } offset || _claim == Claim.None || _batch is not null || !_log.Progress.IsAdopted || offset <= _log.Progress.ResumeOffset)
             return;
         var entry = new CommitEntry(StorePaths.UniqueName(), _log.Progress with { ResumeOffset = offset }, Files: []);
 
         // After a failure, only a new claim shows whether the entry was written.
-        _isClaimed = false;
-        _isClaimed = await _log.TryCommitAsync(entry, cancellationToken);
-        if (!_isClaimed)
+        (var held, _claim) = (_claim, Claim.None);
+        _claim = await _log.TryCommitAsync(entry, cancellationToken) ? held : Claim.None;
+        if (_claim == Claim.None)
             LoseClaim(offset);
     }
 
@@ -290,7 +288,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
     {
         await _log.ClaimAsync(stored => stored is { Generation: not Generations.Unassigned } ? ResumeAsync(stored) : StartAsync(), cancellationToken);
         var isResumed = _log.Progress.IsAdopted && await HasLastFileAsync(cancellationToken);
-        (_isClaimed, _isSkipVerified) = (true, false);
+        _claim = Claim.Held;
         if (!isResumed || _log.Progress.Stored.Count == 0)
             return;
         StorageLogMessages.TakenOver(services.Context.Logger, partition, _log.Progress.ResumeOffset);
@@ -338,7 +336,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         {
             if (known.Covers(offset))
                 StorageLogMessages.SkippingStored(services.Context.Logger, partition, offset, known.NextOffset);
-            _isSkipVerified = true;
+            _claim = Claim.Verified;
             return;
         }
 
@@ -349,12 +347,12 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
 
         // Another owner may have committed meanwhile.
         known = _log.Progress;
-        _isClaimed = false;
+        _claim = Claim.None;
         await _log.ClaimAsync(
             stored => Task.FromResult(stored is not null && stored.LastFile != known.LastFile ? stored : known.RewoundTo(0)),
             cancellationToken
         );
-        _isClaimed = true;
+        _claim = Claim.Held;
     }
 
     // The partition was truncated. The generation in the file names separates the new records from those that had their offsets.
@@ -371,14 +369,14 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
 
         var known = _log.Progress.Generation;
         var next = await FindGenerationAsync(after: known, cancellationToken);
-        _isClaimed = false;
+        _claim = Claim.None;
 
         // Another owner may already have started the generation.
         await _log.ClaimAsync(
             stored => Task.FromResult(stored?.Generation > known ? stored : stored?.TruncatedAt(offset, next) ?? new Progress(next, Stored: [])),
             cancellationToken
         );
-        (_isClaimed, _isSkipVerified, _firstOffset, _position, _maxTimestamp) = (true, false, null, offset, 0);
+        (_claim, _firstOffset, _position, _maxTimestamp) = (Claim.Held, null, offset, 0);
         StorageLogMessages.OffsetsRestarted(services.Context.Logger, partition, offset, _log.Progress.Generation);
     }
 
@@ -388,13 +386,13 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         await CommitAsync(cancellationToken);
         if (_topicId is not null)
             Seek(0);
-        (_topicId, _log, _isClaimed, _maxTimestamp) = (topicId, OpenLog(partition, services, topicId), false, 0);
+        (_topicId, _log, _claim, _maxTimestamp) = (topicId, OpenLog(partition, services, topicId), Claim.None, 0);
     }
 
     private void LoseClaim(long firstUncommittedOffset)
     {
         StorageLogMessages.Fenced(services.Context.Logger, partition, firstUncommittedOffset);
-        _isClaimed = false;
+        _claim = Claim.None;
         Seek(firstUncommittedOffset);
         if (++_lostClaims < ReportedLostClaims)
             return;
@@ -482,5 +480,16 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         if (_reports.Count == _reports.Capacity)
             _reports.RemoveAll(report => report.IsCompletedSuccessfully);
         _reports.Add(errants.ReportAsync(record, failure));
+    }
+
+    /// <summary>This task's ownership of the commit log.</summary>
+    private enum Claim
+    {
+        /// <summary>The log must be claimed before the next record, also if the outcome of a write is unknown.</summary>
+        None,
+        Held,
+
+        /// <summary>The log's last file exists, so the records that the log covers can be skipped.</summary>
+        Verified,
     }
 }

@@ -21,30 +21,30 @@ internal enum Election
 /// Builds the record for a partition change. Elects a leader, maintains the eligible leader replicas (KIP-966) and completes a reassignment whose new replicas
 /// have caught up.
 /// </summary>
-/// <param name="partition">The current partition state.</param>
-/// <param name="topicId">The topic id.</param>
-/// <param name="index">The partition index.</param>
-/// <param name="acceptableLeader">Whether a broker may lead.</param>
-/// <param name="metadataVersion">The metadata.version to write in.</param>
-/// <param name="minIsr">min.insync.replicas of the topic, at most the number of replicas.</param>
-/// <param name="elrEnabled">Whether eligible leader replicas are enabled.</param>
-/// <param name="defaultDirectory">The directory for a new replica on a broker.</param>
-internal sealed class PartitionChangeBuilder(
-    PartitionRegistration partition,
-    Uuid topicId,
-    int index,
-    Func<int, bool> acceptableLeader,
-    short metadataVersion,
-    int minIsr,
-    bool elrEnabled,
-    Func<int, Uuid> defaultDirectory
+/// <param name="Partition">The current partition state.</param>
+/// <param name="TopicId">The topic id.</param>
+/// <param name="Index">The partition index.</param>
+/// <param name="AcceptableLeader">Whether a broker may lead.</param>
+/// <param name="MetadataVersion">The metadata.version to write in.</param>
+/// <param name="MinIsr">min.insync.replicas of the topic, at most the number of replicas.</param>
+/// <param name="ElrEnabled">Whether eligible leader replicas are enabled.</param>
+/// <param name="DefaultDirectory">The directory for a new replica on a broker.</param>
+internal sealed record PartitionChangeBuilder(
+    PartitionRegistration Partition,
+    Uuid TopicId,
+    int Index,
+    Func<int, bool> AcceptableLeader,
+    short MetadataVersion,
+    int MinIsr,
+    bool ElrEnabled,
+    Func<int, Uuid> DefaultDirectory
 )
 {
-    private List<int> _isr = [.. partition.Isr];
-    private List<int> _replicas = [.. partition.Replicas];
-    private List<int> _removing = [.. partition.RemovingReplicas];
-    private List<int> _adding = [.. partition.AddingReplicas];
-    private List<int> _elr = [.. partition.Elr];
+    private List<int> _isr = [.. Partition.Isr];
+    private List<int> _replicas = [.. Partition.Replicas];
+    private List<int> _removing = [.. Partition.RemovingReplicas];
+    private List<int> _adding = [.. Partition.AddingReplicas];
+    private List<int> _elr = [.. Partition.Elr];
     private int _lostLeader = PartitionRegistration.NoLeader;
 
     internal Election Election { get; init; } = Election.Online;
@@ -72,7 +72,7 @@ internal sealed class PartitionChangeBuilder(
     /// <summary>A broker whose earlier incarnation did not stop cleanly: it may have lost data.</summary>
     internal int UncleanShutdownReplica { get; init; } = -1;
 
-    internal LeaderRecoveryState RecoveryState { get; init; } = partition.LeaderRecoveryState;
+    internal LeaderRecoveryState RecoveryState { get; init; } = Partition.LeaderRecoveryState;
 
     /// <summary>New directories of replicas, by broker.</summary>
     internal IReadOnlyDictionary<int, Uuid> Directories { get; init; } = new Dictionary<int, Uuid>();
@@ -95,33 +95,33 @@ internal sealed class PartitionChangeBuilder(
     /// <summary>The record, or null when nothing changes.</summary>
     internal PartitionChangeRecord? Build()
     {
-        var record = new PartitionChangeRecord { TopicId = topicId, PartitionId = index };
+        var record = new PartitionChangeRecord { TopicId = TopicId, PartitionId = Index };
         CompleteReassignment();
         PopulateElr();
         Elect(record);
-        if (record.Leader == PartitionRegistration.NoLeaderChange && partition.Replicas.Except(_replicas).Any())
+        if (record.Leader == PartitionRegistration.NoLeaderChange && Partition.Replicas.Except(_replicas).Any())
         {
             // Replicas were removed. Bump the leader epoch to fence them.
-            record.Leader = partition.Leader;
+            record.Leader = Partition.Leader;
         }
-        if (record.Isr is not null || !elrEnabled)
+        if (record.Isr is not null || !ElrEnabled)
             _elr = [];
-        if (!_elr.SequenceEqual(partition.Elr))
+        if (!_elr.SequenceEqual(Partition.Elr))
             record.EligibleLeaderReplicas = _elr;
-        if (record.Isr is null && (_isr.Count > 0 || elrEnabled) && !_isr.SequenceEqual(partition.Isr))
+        if (record.Isr is null && (_isr.Count > 0 || ElrEnabled) && !_isr.SequenceEqual(Partition.Isr))
             record.Isr = _isr;
         if (
-            MetadataRules.EpochBumpOnIsrShrink(metadataVersion)
+            MetadataRules.EpochBumpOnIsrShrink(MetadataVersion)
             && record.Leader == PartitionRegistration.NoLeaderChange
             && record.Isr is { } newIsr
-            && partition.Isr.Except(newIsr).Any()
+            && Partition.Isr.Except(newIsr).Any()
         )
         {
-            record.Leader = partition.Leader;
+            record.Leader = Partition.Leader;
         }
         KeepLastKnownLeader(record);
         SetAssignment(record);
-        if (RecoveryState != partition.LeaderRecoveryState && record.LeaderRecoveryState == -1)
+        if (RecoveryState != Partition.LeaderRecoveryState && record.LeaderRecoveryState == -1)
         {
             record.LeaderRecoveryState = (sbyte)RecoveryState;
         }
@@ -163,9 +163,9 @@ internal sealed class PartitionChangeBuilder(
 
     private void PopulateElr()
     {
-        if (!elrEnabled)
+        if (!ElrEnabled)
             return;
-        if (_isr.Count >= minIsr)
+        if (_isr.Count >= MinIsr)
         {
             _elr = [];
             return;
@@ -174,7 +174,7 @@ internal sealed class PartitionChangeBuilder(
         // wait for indefinitely, and replicas that were already lost while in the ISR, which may be empty.
         _elr =
         [
-            .. _elr.Concat(partition.Isr.Where(replica => partition.Directory(replica) != DirectoryId.Lost))
+            .. _elr.Concat(Partition.Isr.Where(replica => Partition.Directory(replica) != DirectoryId.Lost))
                 .Distinct()
                 .Where(replica => _replicas.Contains(replica) && !_isr.Contains(replica) && replica != UncleanShutdownReplica)
                 .Order(),
@@ -184,20 +184,20 @@ internal sealed class PartitionChangeBuilder(
     private void Elect(PartitionChangeRecord record)
     {
         var (node, unclean) = Election == Election.Preferred ? ElectPreferred() : ElectAny();
-        if (node == partition.Leader)
+        if (node == Partition.Leader)
             return;
         if (_elr.Contains(node))
         {
             _isr = [node];
             // With min.insync.replicas=1 the new leader commits records alone, so the other members fall behind.
-            _elr = minIsr > 1 ? [.. _elr.Where(replica => replica != node)] : [];
+            _elr = MinIsr > 1 ? [.. _elr.Where(replica => replica != node)] : [];
         }
         record.Leader = node;
         if (!unclean)
             return;
         // An unclean leader is the only ISR member. Records that only other replicas had are lost.
         record.Isr = [node];
-        if (partition.LeaderRecoveryState != LeaderRecoveryState.Recovering)
+        if (Partition.LeaderRecoveryState != LeaderRecoveryState.Recovering)
         {
             record.LeaderRecoveryState = (sbyte)LeaderRecoveryState.Recovering;
         }
@@ -207,8 +207,8 @@ internal sealed class PartitionChangeBuilder(
     {
         if (_replicas.Count > 0 && IsValidLeader(_replicas[0]))
             return (_replicas[0], false);
-        if (IsValidLeader(partition.Leader))
-            return (partition.Leader, false);
+        if (IsValidLeader(Partition.Leader))
+            return (Partition.Leader, false);
         foreach (var replica in _replicas)
         {
             if (IsValidLeader(replica))
@@ -219,8 +219,8 @@ internal sealed class PartitionChangeBuilder(
 
     private (int Node, bool Unclean) ElectAny()
     {
-        if (IsValidLeader(partition.Leader))
-            return (partition.Leader, false);
+        if (IsValidLeader(Partition.Leader))
+            return (Partition.Leader, false);
         foreach (var replica in _replicas)
         {
             if (IsValidLeader(replica))
@@ -232,7 +232,7 @@ internal sealed class PartitionChangeBuilder(
         {
             foreach (var replica in _replicas)
             {
-                if (acceptableLeader(replica))
+                if (AcceptableLeader(replica))
                     return (replica, true);
             }
             foreach (var replica in _replicas)
@@ -254,39 +254,39 @@ internal sealed class PartitionChangeBuilder(
     private int? LeaderWithoutIsr()
     {
         if (Nominee is { } nominee)
-            return acceptableLeader(nominee) ? nominee : null;
+            return AcceptableLeader(nominee) ? nominee : null;
         if (_isr.Count > 0 || _elr.Count > 0)
             return null;
-        var awaitsNomination = partition.LastKnownElr is [var last] && _replicas.Count > 1 && _replicas.Contains(last) && Nominates(last);
+        var awaitsNomination = Partition.LastKnownElr is [var last] && _replicas.Count > 1 && _replicas.Contains(last) && Nominates(last);
         if (awaitsNomination && Election != Election.Unclean)
             return null;
-        List<int> candidates = partition.HasNoLeaderCandidate
+        List<int> candidates = Partition.HasNoLeaderCandidate
             ? _replicas.FindAll(replica => !IsLost(replica))
-            : [.. partition.LastKnownElr.Where(_replicas.Contains)];
-        return candidates is [var only] && acceptableLeader(only) ? only : null;
+            : [.. Partition.LastKnownElr.Where(_replicas.Contains)];
+        return candidates is [var only] && AcceptableLeader(only) ? only : null;
     }
 
     private bool IsLost(int replica) => DirectoryOf(replica) == DirectoryId.Lost;
 
-    private bool IsValidLeader(int replica) => (_isr.Contains(replica) || (_isr.Count == 0 && _elr.Contains(replica))) && acceptableLeader(replica);
+    private bool IsValidLeader(int replica) => (_isr.Contains(replica) || (_isr.Count == 0 && _elr.Contains(replica))) && AcceptableLeader(replica);
 
     private void KeepLastKnownLeader(PartitionChangeRecord record)
     {
-        if (!elrEnabled)
+        if (!ElrEnabled)
         {
-            if (partition.LastKnownElr.Length > 0)
+            if (Partition.LastKnownElr.Length > 0)
                 record.LastKnownElr = [];
             return;
         }
-        if (record.Isr is { Count: 0 } && (partition.LastKnownElr.Length != 1 || partition.LastKnownElr[0] != partition.Leader))
+        if (record.Isr is { Count: 0 } && (Partition.LastKnownElr.Length != 1 || Partition.LastKnownElr[0] != Partition.Leader))
         {
             // Without a leader, the last member of the ISR has the most recent records.
-            if (partition.HasLeader)
-                record.LastKnownElr = [partition.Leader];
-            else if (partition.LastKnownElr.Length == 0 && partition.Isr is [.., var last])
+            if (Partition.HasLeader)
+                record.LastKnownElr = [Partition.Leader];
+            else if (Partition.LastKnownElr.Length == 0 && Partition.Isr is [.., var last])
                 record.LastKnownElr = [last];
         }
-        else if (partition.LastKnownElr.Length > 0 && (record.Leader >= 0 || (partition.HasLeader && record.Leader != PartitionRegistration.NoLeader)))
+        else if (Partition.LastKnownElr.Length > 0 && (record.Leader >= 0 || (Partition.HasLeader && record.Leader != PartitionRegistration.NoLeader)))
         {
             record.LastKnownElr = [];
         }
@@ -296,18 +296,18 @@ internal sealed class PartitionChangeBuilder(
     {
         if (_replicas.Count > 0)
         {
-            if (MetadataRules.DirectoryAssignment(metadataVersion))
+            if (MetadataRules.DirectoryAssignment(MetadataVersion))
             {
                 List<Uuid> directories = [.. _replicas.Select(DirectoryOf)];
-                if (!directories.SequenceEqual(partition.Directories))
+                if (!directories.SequenceEqual(Partition.Directories))
                     record.Directories = directories;
             }
-            if (!_replicas.SequenceEqual(partition.Replicas))
+            if (!_replicas.SequenceEqual(Partition.Replicas))
                 record.Replicas = _replicas;
         }
-        if (!_removing.SequenceEqual(partition.RemovingReplicas))
+        if (!_removing.SequenceEqual(Partition.RemovingReplicas))
             record.RemovingReplicas = _removing;
-        if (!_adding.SequenceEqual(partition.AddingReplicas))
+        if (!_adding.SequenceEqual(Partition.AddingReplicas))
             record.AddingReplicas = _adding;
     }
 
@@ -317,6 +317,6 @@ internal sealed class PartitionChangeBuilder(
             return DirectoryId.Unassigned;
         if (Directories.TryGetValue(replica, out var directory))
             return directory;
-        return partition.Replicas.Contains(replica) ? partition.Directory(replica) : defaultDirectory(replica);
+        return Partition.Replicas.Contains(replica) ? Partition.Directory(replica) : DefaultDirectory(replica);
     }
 }

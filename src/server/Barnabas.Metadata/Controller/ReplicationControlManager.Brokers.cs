@@ -137,14 +137,10 @@ internal sealed partial class ReplicationControlManager
         var isOffline = !state.Image.Cluster.Broker(brokerId)!.HasOnlineDirectory(directory);
         AddChange(
             records,
-            Change(
-                topic,
-                index,
-                partition,
-                state.IsActive,
-                isr: isOffline ? [.. partition.Isr.Where(id => id != brokerId)] : partition.Isr,
-                directories: new Dictionary<int, Uuid> { [brokerId] = directory }
-            )
+            Change(topic, index, partition, state.IsActive, directories: new Dictionary<int, Uuid> { [brokerId] = directory }) with
+            {
+                Isr = isOffline ? [.. partition.Isr.Where(id => id != brokerId)] : partition.Isr,
+            }
         );
         return ErrorCode.None;
     }
@@ -211,14 +207,11 @@ internal sealed partial class ReplicationControlManager
                 continue;
             AddChange(
                 records,
-                Change(
-                    topic,
-                    index,
-                    partition,
-                    id => id != brokerId && state.IsActive(id),
-                    isr: [.. partition.Isr.Where(id => id != brokerId)],
-                    uncleanShutdownReplica: unclean
-                )
+                Change(topic, index, partition, id => id != brokerId && state.IsActive(id)) with
+                {
+                    Isr = [.. partition.Isr.Where(id => id != brokerId)],
+                    UncleanShutdownReplica = unclean,
+                }
             );
         }
     }
@@ -231,7 +224,10 @@ internal sealed partial class ReplicationControlManager
                 continue;
             AddChange(
                 records,
-                Change(topic, index, partition, id => id != broker.Id && state.IsActive(id), isr: [.. partition.Isr.Where(id => id != broker.Id)])
+                Change(topic, index, partition, id => id != broker.Id && state.IsActive(id)) with
+                {
+                    Isr = [.. partition.Isr.Where(id => id != broker.Id)],
+                }
             );
         }
         records.Add(

@@ -98,7 +98,7 @@ internal sealed partial class ReplicationControlManager
                 break;
             if (partition.HasLeader || !partition.Replicas.Any(state.IsActive))
                 continue;
-            AddChange(records, Change(topic, index, partition, state.IsActive, allowUnclean ? null : Election.Online, mayElectLostReplica: true));
+            AddChange(records, Change(topic, index, partition, state.IsActive, allowUnclean ? null : Election.Online) with { LastResort = state.IsActive });
         }
         return ControllerResult.Of(records.Records, records.Count >= MaxElectionsPerRun);
     }
@@ -156,7 +156,7 @@ internal sealed partial class ReplicationControlManager
         {
             return new ApiError(ErrorCode.ElectionNotNeeded);
         }
-        if (Change(topic, index, partition, state.IsActive, election, mayElectLostReplica: true, isRequested: true).Build() is not { } record)
+        if ((Change(topic, index, partition, state.IsActive, election) with { LastResort = state.IsActive, IsRequested = true }).Build() is not { } record)
         {
             return new ApiError(election == Election.Preferred ? ErrorCode.PreferredLeaderNotAvailable : ErrorCode.EligibleLeadersNotAvailable);
         }
@@ -184,15 +184,15 @@ internal sealed partial class ReplicationControlManager
             return result;
 
         var builder = partition!.HasLeader
-            ? Change(
-                topic,
-                data.PartitionIndex,
-                partition,
-                state.IsActive,
-                isr: newIsr.ConvertAll(b => b.BrokerId),
-                recovery: (LeaderRecoveryState)data.LeaderRecoveryState
-            )
-            : Change(topic, data.PartitionIndex, partition, state.IsActive, Election.Online, nominee: newIsr[0].BrokerId);
+            ? Change(topic, data.PartitionIndex, partition, state.IsActive) with
+            {
+                Isr = newIsr.ConvertAll(b => b.BrokerId),
+                RecoveryState = (LeaderRecoveryState)data.LeaderRecoveryState,
+            }
+            : Change(topic, data.PartitionIndex, partition, state.IsActive, Election.Online) with
+            {
+                Nominee = newIsr[0].BrokerId,
+            };
         if (builder.Build() is { } change)
         {
             records.Add(change, MetadataRules.PartitionVersion(state.MetadataVersion));

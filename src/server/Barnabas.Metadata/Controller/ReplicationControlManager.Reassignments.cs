@@ -102,7 +102,7 @@ internal sealed partial class ReplicationControlManager
         // List the target replicas first, so that the first is the preferred leader. Removing replicas stay until the reassignment completes.
         List<int> adding = [.. target.Except(partition.Replicas.Except(partition.AddingReplicas)).Order()];
         List<int> removing = [.. partition.Replicas.Except(target).Order()];
-        AddChange(records, Change(topic, index, partition, state.IsActive, replicas: [.. target, .. removing], removing: removing, adding: adding));
+        AddChange(records, Change(topic, index, partition, state.IsActive, replicas: [.. target, .. removing]) with { Removing = removing, Adding = adding });
     }
 
     private void CancelReassignment(TopicImage topic, int index, PartitionRegistration partition, RecordList records)
@@ -122,6 +122,6 @@ internal sealed partial class ReplicationControlManager
             }
             isr = [replicas[0]];
         }
-        AddChange(records, Change(topic, index, partition, state.IsActive, isr: isr, replicas: replicas, removing: [], adding: []));
+        AddChange(records, Change(topic, index, partition, state.IsActive, replicas: replicas) with { Isr = isr, Removing = [], Adding = [] });
     }
 }

@@ -29,16 +29,8 @@ internal sealed partial class ReplicationControlManager(
         PartitionRegistration partition,
         Func<int, bool> acceptable,
         Election? election = null,
-        IReadOnlyList<int>? isr = null,
         IReadOnlyList<int>? replicas = null,
-        IReadOnlyList<int>? removing = null,
-        IReadOnlyList<int>? adding = null,
-        int uncleanShutdownReplica = -1,
-        LeaderRecoveryState? recovery = null,
-        IReadOnlyDictionary<int, Uuid>? directories = null,
-        bool mayElectLostReplica = false,
-        bool isRequested = false,
-        int? nominee = null
+        Dictionary<int, Uuid>? directories = null
     )
     {
         var config = state.TopicConfigOf(topic.Name);
@@ -54,17 +46,9 @@ internal sealed partial class ReplicationControlManager(
         )
         {
             Election = election ?? (config.GetBoolean("unclean.leader.election.enable") ? Election.Unclean : Election.Online),
-            Isr = isr ?? partition.Isr,
             Replicas = replicas ?? partition.Replicas,
-            Removing = removing ?? partition.RemovingReplicas,
-            Adding = adding ?? partition.AddingReplicas,
-            UncleanShutdownReplica = uncleanShutdownReplica,
-            RecoveryState = recovery ?? partition.LeaderRecoveryState,
-            Directories = directories ?? new Dictionary<int, Uuid>(),
-            LastResort = broker => mayElectLostReplica && acceptable(broker),
-            IsRequested = isRequested,
+            Directories = directories ?? [],
             Nominates = broker => LeaderNomination.IsSupportedBy(state.Image.Cluster.Broker(broker)),
-            Nominee = nominee,
         };
     }
 

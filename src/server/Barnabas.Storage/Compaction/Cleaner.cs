@@ -104,7 +104,7 @@ internal sealed class Cleaner(
     {
         var transactions = new CleanedTransactions();
         transactions.Add(_log.AbortedTransactionsIn(target.FirstDirtyOffset, target.FirstUncleanableOffset));
-        for (var i = Math.Max(0, UnifiedLog.IndexOfFloor(sources, target.FirstDirtyOffset)); i < sources.Length; i++)
+        for (var i = Math.Max(0, LocalLog.IndexOfFloor(sources, target.FirstDirtyOffset)); i < sources.Length; i++)
         {
             using var scanner = sources[i].Scan(sources[i].PositionOf(target.FirstDirtyOffset), _windowBytes);
             while (NextBatch(scanner, sources[i]) is { IsEmpty: false } batch)

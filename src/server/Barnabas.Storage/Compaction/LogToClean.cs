@@ -56,5 +56,5 @@ internal sealed record LogToClean(UnifiedLog Log, long FirstDirtyOffset, long Fi
         return segments[IndexOf(segments, log.CleanerOffset)..^1].Sum(static segment => (long)segment.Size);
     }
 
-    private static int IndexOf(LogSegment[] segments, long offset) => Math.Max(0, UnifiedLog.IndexOfFloor(segments, offset));
+    private static int IndexOf(LogSegment[] segments, long offset) => Math.Max(0, LocalLog.IndexOfFloor(segments, offset));
 }

@@ -221,7 +221,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     /// <summary>Sanity-checks the flushed segments and recovers the log from the first unflushed or suspect segment. Returns the log end offset.</summary>
     private long Recover(LogRecovery recovery)
     {
-        var firstUnflushed = _options.HadCleanShutdown ? _segments.Count : Math.Max(0, UnifiedLog.IndexOfFloor([.. _segments], _options.RecoveryPoint));
+        var firstUnflushed = _options.HadCleanShutdown ? _segments.Count : Math.Max(0, LocalLog.IndexOfFloor([.. _segments], _options.RecoveryPoint));
         var (first, end) = (0, _options.LogStartOffset);
         for (; !_verifiesAll && first < firstUnflushed && CheckFlushed(first, recovery) is { } segmentEnd; first++)
         {
@@ -353,7 +353,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     private void RebuildEpochs(long start)
     {
         _epochs.Clear();
-        for (var i = Math.Max(0, UnifiedLog.IndexOfFloor([.. _segments], start)); i < _segments.Count; i++)
+        for (var i = Math.Max(0, LocalLog.IndexOfFloor([.. _segments], start)); i < _segments.Count; i++)
         {
             using var scanner = _segments[i].Scan();
             while (scanner.MoveNext())
