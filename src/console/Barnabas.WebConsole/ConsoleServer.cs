@@ -29,13 +29,13 @@ public sealed class ConsoleServer : IAsyncDisposable
     private readonly SessionStore _sessions;
     private readonly ConnectWorker? _worker;
 
-    private ConsoleServer(HttpServer server, SessionStore sessions, ConnectWorker? worker, RouteTable routes) =>
+    private ConsoleServer(HttpServer server, SessionStore sessions, ConnectWorker? worker, IReadOnlyList<Route> routes) =>
         (_server, _sessions, _worker, Routes) = (server, sessions, worker, routes);
 
     /// <summary>Whether each user signs in. If false, all users act with the identity in <see cref="ConsoleOptions.Properties"/>.</summary>
     public bool RequiresSignIn => _sessions.RequiresSignIn;
 
-    internal RouteTable Routes { get; }
+    internal IReadOnlyList<Route> Routes { get; }
 
     /// <summary>The endpoint that the console listens on.</summary>
     public IPEndPoint EndPoint => _server.EndPoints[0];

@@ -13,7 +13,7 @@ internal static class SchemaLimits
     public const int MaxReferences = 1000;
     public const int MaxReferenceDepth = 100;
     public const int MaxJsonDepth = 256;
-    public const int MaxDataDepth = 200;
+    public const int MaxDataDepth = SchemaRegistry.Formats.AvroReader.MaxDepth;
     public const int MaxDecodedBytes = 64 << 20;
     public const int MaxIncompatibilities = 50;
 }

@@ -1,3 +1,4 @@
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker;
@@ -41,7 +42,7 @@ internal static partial class BackgroundLoop
             await Task.Delay(backoff, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             if (stop.IsCancellationRequested)
                 return;
-            backoff = backoff * 2 < MaxBackoff ? backoff * 2 : MaxBackoff;
+            backoff = ExponentialBackoff.Next(backoff, MaxBackoff);
         }
     }
 

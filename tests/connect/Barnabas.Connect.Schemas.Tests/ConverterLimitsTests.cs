@@ -48,7 +48,7 @@ public sealed class AvroLimitsTests() : ConverterLimitsTests("AvroConverter", Sc
 {
     protected override Task<byte[]> EmptyRowsAsync(int count)
     {
-        var writer = new Barnabas.Schemas.Avro.AvroWriter();
+        var writer = new SchemaRegistry.Formats.AvroWriter();
         writer.WriteLong(count);
         writer.WriteLong(0);
         var row = $"{{'type':'record','name':'row','fields':[{Fields(",", index => $"{{'name':'f{index}','type':'null'}}")}]}}";

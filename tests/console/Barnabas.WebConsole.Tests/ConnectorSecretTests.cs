@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Barnabas.Configuration.Security;
 using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Routes;
 

@@ -50,7 +50,7 @@ public sealed class RoutePermissionTests
             ],
             console.Routes.Where(route => route.Method != "GET" && route.Effect == RouteEffect.Read).Select(route => $"{route.Method} {route.Pattern}")
         );
-        Assert.All(console.Routes, route => Assert.Same(route, new RouteTable(console.Routes).Find(route.Method, SecuredConsole.PathOf(route))?.Route));
+        Assert.All(console.Routes, route => Assert.Same(route, Route.Find(console.Routes, route.Method, SecuredConsole.PathOf(route))?.Route));
     }
 
     [Fact]

@@ -36,7 +36,7 @@ internal sealed class SecuredConsole : IAsyncDisposable
 
     public AdminClient Admin { get; private set; } = null!;
 
-    public IReadOnlyList<Route> Routes => _server.Routes.Routes;
+    public IReadOnlyList<Route> Routes => _server.Routes;
 
     private Dictionary<string, string> AdminProperties =>
         new()

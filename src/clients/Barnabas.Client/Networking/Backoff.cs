@@ -1,3 +1,5 @@
+using Barnabas.Protocol.Threading;
+
 namespace Barnabas.Client.Networking;
 
 /// <summary>Exponential backoff that doubles from the initial delay up to the maximum, with ±20% jitter (KIP-580). Thread-safe.</summary>
@@ -8,8 +10,7 @@ public sealed class Backoff(TimeSpan initial, TimeSpan max, Random random)
     /// <summary>Returns the delay after the given number of failures, starting at 1.</summary>
     public TimeSpan After(int failures)
     {
-        var exponent = Math.Min(Math.Max(failures, 1) - 1, 30);
-        var milliseconds = Math.Min(initial.TotalMilliseconds * Math.Pow(2, exponent), Math.Max(initial.TotalMilliseconds, max.TotalMilliseconds));
+        var milliseconds = ExponentialBackoff.After(failures, initial, initial > max ? initial : max).TotalMilliseconds;
         double sample;
         lock (random)
             sample = random.NextDouble();

@@ -1,6 +1,7 @@
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Hosting.Dispatching;
 
@@ -189,8 +190,7 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         call.HoldsSlot = false;
     }
 
-    public TimeSpan Backoff(int failures) =>
-        TimeSpan.FromTicks((long)Math.Min(options.RetryBackoff.Ticks * Math.Pow(2, Math.Min(failures - 1, 62)), options.RetryBackoffMax.Ticks));
+    public TimeSpan Backoff(int failures) => ExponentialBackoff.After(failures, options.RetryBackoff, options.RetryBackoffMax);
 
     /// <summary>The offset and topic ID of the first incomplete record; null if all polled records are complete.</summary>
     public (OffsetAndMetadata Position, Uuid TopicId)? FirstIncomplete(TopicPartition partition) =>

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Text;
 using Avro;
 using Decoder = Avro.IO.Decoder;
@@ -7,7 +6,7 @@ using Decoder = Avro.IO.Decoder;
 namespace Barnabas.SchemaRegistry.Formats;
 
 /// <summary>
-/// Decodes one record from Avro's binary encoding. Validates lengths and counts against the remaining bytes before allocating. Each thread reuses one instance.
+/// Adapts <see cref="AvroReader"/> to Apache.Avro's readers. Validates lengths and counts before allocating. Each thread reuses one instance.
 /// </summary>
 internal sealed class AvroDecoder : Decoder
 {
@@ -35,6 +34,10 @@ internal sealed class AvroDecoder : Decoder
             (decoder._data, decoder._at, decoder._end, decoder._itemsLeft) = (copy, 0, data.Length, data.Length + MaxItemsWithoutBytes);
             return reader.Read(default!, decoder);
         }
+        catch (InvalidDataException error)
+        {
+            throw new AvroException(error.Message, error);
+        }
         finally
         {
             decoder._data = [];
@@ -54,20 +57,15 @@ internal sealed class AvroDecoder : Decoder
 
     public long ReadLong()
     {
-        ulong value = 0;
-        for (var shift = 0; shift < 70; shift += 7)
-        {
-            var next = Take(1)[0];
-            value |= (ulong)(next & 0x7F) << shift;
-            if (next < 0x80)
-                return (long)(value >> 1) ^ -(long)(value & 1);
-        }
-        throw new AvroException($"the varint at byte {_at} is unterminated");
+        var reader = new AvroReader(_data.AsSpan(_at, Left));
+        var value = reader.ReadLong();
+        _at = _end - reader.Remaining;
+        return value;
     }
 
-    public float ReadFloat() => BinaryPrimitives.ReadSingleLittleEndian(Take(sizeof(float)));
+    public float ReadFloat() => new AvroReader(Take(sizeof(float))).ReadFloat();
 
-    public double ReadDouble() => BinaryPrimitives.ReadDoubleLittleEndian(Take(sizeof(double)));
+    public double ReadDouble() => new AvroReader(Take(sizeof(double))).ReadDouble();
 
     public byte[] ReadBytes() => TakeCounted().ToArray();
 

@@ -1,71 +1,35 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Avro;
 using Encoder = Avro.IO.Encoder;
 
 namespace Barnabas.SchemaRegistry.Formats;
 
-/// <summary>Writes Avro's binary encoding directly into the producer's buffer. Each thread reuses one instance.</summary>
-internal sealed class AvroEncoder : Encoder
+/// <summary>Adapts <see cref="AvroWriter"/> to Apache.Avro's writers. Each thread reuses one instance.</summary>
+internal sealed class AvroEncoder : AvroWriter, Encoder
 {
-    private const int MaxVarintBytes = 10;
+    private const int MaxRetainedBytes = 64 * 1024;
 
     [ThreadStatic]
     private static AvroEncoder? s_threadInstance;
 
-    private IBufferWriter<byte> _output = null!;
-
-    public static AvroEncoder For(IBufferWriter<byte> output)
+    public static void Write<T>(Avro.Generic.DatumWriter<T> writer, T data, IBufferWriter<byte> output)
     {
-        var encoder = s_threadInstance ??= new();
-        encoder._output = output;
-        return encoder;
+        var encoder = s_threadInstance ?? new();
+        s_threadInstance = null;
+        encoder.Truncate(0);
+        writer.Write(data, encoder);
+        output.Write(encoder.WrittenSpan);
+        s_threadInstance = encoder.Length <= MaxRetainedBytes ? encoder : null;
     }
 
     public void WriteNull() { }
 
-    public void WriteBoolean(bool value) => WriteByte(value ? (byte)1 : (byte)0);
-
     public void WriteInt(int value) => WriteLong(value);
 
-    public void WriteLong(long value)
-    {
-        var bytes = _output.GetSpan(MaxVarintBytes);
-        var rest = (ulong)((value << 1) ^ (value >> 63));
-        var count = 0;
-        for (; rest >= 0x80; rest >>= 7)
-            bytes[count++] = (byte)(rest | 0x80);
-        bytes[count++] = (byte)rest;
-        _output.Advance(count);
-    }
+    public void WriteBytes(byte[] value) => WriteBytes(value.AsSpan());
 
-    public void WriteFloat(float value)
-    {
-        BinaryPrimitives.WriteSingleLittleEndian(_output.GetSpan(sizeof(float)), value);
-        _output.Advance(sizeof(float));
-    }
-
-    public void WriteDouble(double value)
-    {
-        BinaryPrimitives.WriteDoubleLittleEndian(_output.GetSpan(sizeof(double)), value);
-        _output.Advance(sizeof(double));
-    }
-
-    public void WriteBytes(byte[] value) => WriteBytes(value, 0, value.Length);
-
-    public void WriteBytes(byte[] value, int offset, int length)
-    {
-        WriteLong(length);
-        WriteFixed(value, offset, length);
-    }
-
-    public void WriteString(string value)
-    {
-        WriteLong(Encoding.UTF8.GetByteCount(value));
-        Encoding.UTF8.GetBytes(value, _output);
-    }
+    public void WriteBytes(byte[] value, int offset, int length) => WriteBytes(value.AsSpan(offset, length));
 
     public void WriteEnum(int value) => WriteLong(value);
 
@@ -79,11 +43,11 @@ internal sealed class AvroEncoder : Encoder
 
     public void WriteArrayStart() => EnsureStackSpace();
 
-    public void WriteArrayEnd() => WriteByte(0);
+    public void WriteArrayEnd() => WriteLong(0);
 
     public void WriteMapStart() => EnsureStackSpace();
 
-    public void WriteMapEnd() => WriteByte(0);
+    public void WriteMapEnd() => WriteLong(0);
 
     public void WriteUnionIndex(int value)
     {
@@ -93,7 +57,7 @@ internal sealed class AvroEncoder : Encoder
 
     public void WriteFixed(byte[] data) => WriteFixed(data, 0, data.Length);
 
-    public void WriteFixed(byte[] data, int start, int len) => _output.Write(data.AsSpan(start, len));
+    public void WriteFixed(byte[] data, int start, int len) => WriteFixed(data.AsSpan(start, len));
 
     public void Flush() { }
 
@@ -102,11 +66,5 @@ internal sealed class AvroEncoder : Encoder
     {
         if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
             throw new AvroException("the data is nested too deeply");
-    }
-
-    private void WriteByte(byte value)
-    {
-        _output.GetSpan(1)[0] = value;
-        _output.Advance(1);
     }
 }

@@ -83,7 +83,7 @@ internal sealed class AvroWriter<T>(Schema schema) : ISerializer<T>
 
     public bool Serialize(T data, IBufferWriter<byte> output, SerializationContext context)
     {
-        _writer.Write(data, AvroEncoder.For(output));
+        AvroEncoder.Write(_writer, data, output);
         return true;
     }
 }

@@ -3,11 +3,13 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Unicode;
 
-namespace Barnabas.Schemas.Avro;
+namespace Barnabas.SchemaRegistry.Formats;
 
 /// <summary>Reads untrusted data in Avro's binary encoding. Every method throws <see cref="InvalidDataException"/> if the data is malformed.</summary>
 internal ref struct AvroReader(ReadOnlySpan<byte> data, int? maxValues = null)
 {
+    public const int MaxDepth = 200;
+
     private ReadOnlySpan<byte> _data = data;
 
     // Nulls and records occupy no bytes, so the payload's length alone does not bound the work.
@@ -18,8 +20,8 @@ internal ref struct AvroReader(ReadOnlySpan<byte> data, int? maxValues = null)
     /// <summary>Enforces the limits on nesting and on the number of values. Call it once per value.</summary>
     public void CountValue(int depth)
     {
-        if (depth > SchemaLimits.MaxDataDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
-            throw new InvalidDataException($"The Avro data is nested more than {SchemaLimits.MaxDataDepth} levels deep.");
+        if (depth > MaxDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
+            throw new InvalidDataException($"The Avro data is nested more than {MaxDepth} levels deep.");
         if (--_remainingValues < 0)
             throw TooManyValues();
     }

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Barnabas.Schemas.Avro;
+namespace Barnabas.SchemaRegistry.Formats;
 
 /// <summary>Writes Avro's binary encoding to a growing buffer. Not thread-safe.</summary>
-internal sealed class AvroWriter
+internal class AvroWriter
 {
     private byte[] _buffer = new byte[256];
 

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Barnabas.Transport.Sasl;
 using Barnabas.Transport.Sasl.OAuth;
 using Barnabas.Transport.Sockets;
@@ -106,7 +107,7 @@ internal sealed class RegistryConnection : IDisposable
             }
             if (round >= _options.MaxRetries)
                 throw new SchemaRegistryException($"Cannot {purpose}: {string.Join("; ", failures)}.", cause);
-            await Task.Delay(s_firstPause * (1 << Math.Min(round, 6)), _options.Time, cancellationToken);
+            await Task.Delay(ExponentialBackoff.After(round + 1, s_firstPause, s_firstPause * 64), _options.Time, cancellationToken);
         }
     }
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace Barnabas.WebConsole.Connecting;
+namespace Barnabas.Configuration.Security;
 
 /// <summary>Recognizes secrets by the name of their key, and credentials inside URLs, connection strings, JAAS entries, headers and JSON.</summary>
 internal static partial class SecretText
@@ -14,7 +14,12 @@ internal static partial class SecretText
 
     public static bool IsMasked(string value) => value.Contains(Mask, StringComparison.Ordinal);
 
-    public static bool IsSecretKey(string key) => AlwaysSecretKey().IsMatch(key) || (SecretKey().IsMatch(key) && !DescriptiveSuffix().IsMatch(key));
+    /// <summary>Whether a key's value is certain to be a secret, so that it can be masked wherever it appears.</summary>
+    public static bool IsPasswordKey(string key) => PasswordName().IsMatch(key);
+
+    /// <summary>Whether a key's value could be a secret, and must not be displayed.</summary>
+    public static bool IsSecretKey(string key) =>
+        IsPasswordKey(key) || AlwaysSecretKey().IsMatch(key) || (SecretKey().IsMatch(key) && !DescriptiveSuffix().IsMatch(key));
 
     /// <summary>Whether a value contains a config provider variable, such as <c>${file:/path:key}</c>.</summary>
     public static bool HasVariable(string value) => Variable().IsMatch(value);
@@ -92,6 +97,12 @@ internal static partial class SecretText
 
     [GeneratedRegex(@"\$\{[\w.-]+:[^{}]*\}", Options, TimeoutMs)]
     private static partial Regex Variable();
+
+    [GeneratedRegex(
+        @"(password|passwd|pwd|passphrase|secret|token|credentials?|jaas\.config|user\.info|(api|access|secret|private|keystore)[._-]?key)$",
+        Options
+    )]
+    private static partial Regex PasswordName();
 
     [GeneratedRegex(@"webhook|jaas\.config|http.*headers?[._](?!separator$)", Options, TimeoutMs)]
     private static partial Regex AlwaysSecretKey();

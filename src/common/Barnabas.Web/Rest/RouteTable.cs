@@ -35,56 +35,28 @@ internal sealed class RouteTable
     /// <exception cref="HttpException">The path is unknown (404), or does not support the method (405).</exception>
     public Task DispatchAsync(RestContext context)
     {
-        var method = context.Request.Method == "HEAD" ? "GET" : context.Request.Method;
-        List<string> methods = [];
-        foreach (var route in _routes)
+        if (RoutePattern.Find(_routes, context.Request.Method, context.Path) is { } found)
         {
-            if (!route.Matches(context.Path))
-                continue;
-            if (route.Method == method)
-            {
-                route.BindParameters(context);
-                return route.Handler(context);
-            }
-
-            methods.Add(route.Method);
+            foreach (var (segment, value) in found.Segments.Zip(context.Path).Where(pair => pair.First[0] == '{'))
+                context.Set(segment[1..^1], value);
+            return found.Handler(context);
         }
 
+        List<string> methods = [.. _routes.Where(route => route.Matches(context.Path)).Select(route => route.Method)];
         if (methods.Count == 0)
             throw new HttpException(404, "HTTP 404 Not Found");
         if (methods.Contains("GET"))
             methods.Add("HEAD");
         context.Response.Allow = string.Join(",", methods.Append("OPTIONS"));
-        if (method != "OPTIONS")
+        if (context.Request.Method != "OPTIONS")
             throw new HttpException(405, "HTTP 405 Method Not Allowed");
         context.Response.ContentType = "text/plain";
         context.Response.Body = Encoding.ASCII.GetBytes(string.Join(", ", methods.Append("OPTIONS")));
         return Task.CompletedTask;
     }
 
-    // A segment in braces is a parameter.
     private void Add(string method, string path, Func<RestContext, Task> handler, bool isBetweenWorkers = false) =>
-        _routes.Add(new Route(method, path.Split('/', StringSplitOptions.RemoveEmptyEntries), handler, isBetweenWorkers));
+        _routes.Add(new(method, path, handler, isBetweenWorkers));
 
-    private sealed record Route(string Method, string[] Segments, Func<RestContext, Task> Handler, bool IsBetweenWorkers)
-    {
-        public bool Matches(IReadOnlyList<string> path)
-        {
-            if (path.Count != Segments.Length)
-                return false;
-            for (var i = 0; i < Segments.Length; i++)
-                if (!IsParameter(Segments[i]) && Segments[i] != path[i])
-                    return false;
-            return true;
-        }
-
-        public void BindParameters(RestContext context)
-        {
-            for (var i = 0; i < Segments.Length; i++)
-                if (IsParameter(Segments[i]))
-                    context.Set(Segments[i][1..^1], context.Path[i]);
-        }
-
-        private static bool IsParameter(string segment) => segment[0] == '{';
-    }
+    private sealed record Route(string Method, string Pattern, Func<RestContext, Task> Handler, bool IsBetweenWorkers) : RoutePattern(Method, Pattern);
 }

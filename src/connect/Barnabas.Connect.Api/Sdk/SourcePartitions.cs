@@ -1,4 +1,5 @@
 using Barnabas.Connect.Threading;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Connect.Sdk;
 
@@ -33,7 +34,7 @@ public sealed class SourcePartitions
                 Paused(name, reason);
             _paused[name] = (reason, attempts + 1);
             Changed(Describe());
-            return Backoff.Exponential(FirstBackoff, MaxBackoff, attempts + 1);
+            return ExponentialBackoff.After(attempts + 1, FirstBackoff, MaxBackoff);
         }
     }
 

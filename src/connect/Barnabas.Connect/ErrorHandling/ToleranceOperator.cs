@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Threading;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Connect.ErrorHandling;
 
@@ -103,7 +104,7 @@ public sealed class ToleranceOperator(ErrorOptions options, TimeProvider time, R
 
     private TimeSpan BackoffAfter(int attempt, TimeSpan maxDelay)
     {
-        var delay = FirstDelay * Math.Pow(2, Math.Min(attempt - 1, 30));
+        var delay = ExponentialBackoff.After(attempt, FirstDelay, TimeSpan.MaxValue);
         return delay > maxDelay ? maxDelay * (0.5 + (0.5 * random.NextDouble())) : delay;
     }
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Barnabas.Configuration;
+using Barnabas.Configuration.Security;
 using Barnabas.Configuration.Validation;
 using Barnabas.Connect.Config;
 
@@ -17,11 +18,12 @@ internal static partial class SecretPatterns
 
     private const int MinPartLength = 6;
     private const int MaxParts = 1000;
+    private const int MaxSearchedLength = 4096;
     private const int MaxNameLength = 32;
     private const RegexOptions Options = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture;
 
     /// <summary>Whether a setting holds a secret, judged by its type or, for settings without a definition, by its name.</summary>
-    public static bool IsPassword(string name, ConfigDef? definition) => definition?.Find(name)?.Type == ConfigType.Password || PasswordName().IsMatch(name);
+    public static bool IsPassword(string name, ConfigDef? definition) => definition?.Find(name)?.Type == ConfigType.Password || SecretText.IsPasswordKey(name);
 
     /// <summary>The values of password settings, and credentials inside other values.</summary>
     /// <remarks>The other parts of a JAAS entry are user names and paths, which error messages need.</remarks>
@@ -37,9 +39,12 @@ internal static partial class SecretPatterns
     public static IEnumerable<string> EmbeddedCredentials(string value) =>
         value.AsSpan().IndexOfAny("=:") < 0
             ? []
-            : Credential().Matches(value).Select(match => match.Groups["secret"].Value).Where(text => text.Length >= MinLength).Take(MaxParts);
+            : NamedCredentials(value)
+                .Select(credential => credential.Text)
+                .Union(value.Length > MaxSearchedLength ? [] : SecretText.FindCredentials(value, isMessage: true).Select(range => value[range]))
+                .Where(text => text.Length >= MinLength);
 
-    /// <summary>The <see cref="EmbeddedCredentials"/> of a value, each with the name of its parameter.</summary>
+    /// <summary>The credentials that stored offsets refer to by name. The pattern is part of that format, so it must not change.</summary>
     public static IEnumerable<(string Name, string Text)> NamedCredentials(string value) =>
         from match in Credential().Matches(value).Take(MaxParts)
         let secret = match.Groups["secret"]
@@ -106,12 +111,6 @@ internal static partial class SecretPatterns
             .Select(form => new Secret(form, replacement) { MayBeTruncated = true })
             .Concat(parts.Select(part => new Secret(part, replacement) { IsWord = true, MayBeTruncated = true }));
     }
-
-    [GeneratedRegex(
-        @"(password|passwd|pwd|passphrase|secret|token|credentials?|jaas\.config|user\.info|(api|access|secret|private|keystore)[._-]?key)$",
-        Options
-    )]
-    private static partial Regex PasswordName();
 
     [GeneratedRegex(
         """

@@ -353,7 +353,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
         catch (RetriableException error)
         {
             Waits.Failed(error.Message);
-            await BackOffAsync(Backoff.Exponential(FirstBackoff, MaxBackoff, ++_failedPolls));
+            await BackOffAsync(ExponentialBackoff.After(++_failedPolls, FirstBackoff, MaxBackoff));
             return [];
         }
     }

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Threading;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 using MQTTnet;
 using MQTTnet.Diagnostics.Logger;
@@ -112,7 +113,7 @@ internal sealed class MqttConnection : IDisposable
                 waitsFor(error.IsOutage ? reason : throw new ConnectException(reason, error));
             }
 
-            await Task.Delay(Backoff.Exponential(FirstStartBackoff, MaxStartBackoff, attempt), time, cancellationToken);
+            await Task.Delay(ExponentialBackoff.After(attempt, FirstStartBackoff, MaxStartBackoff), time, cancellationToken);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Barnabas.Client.Consumer;
+using Barnabas.Configuration.Security;
 
 namespace Barnabas.WebConsole.Connecting;
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Barnabas.Configuration.Security;
 
 namespace Barnabas.WebConsole.Connecting;
 

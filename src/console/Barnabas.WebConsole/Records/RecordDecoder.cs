@@ -1,5 +1,6 @@
 using System.Text;
 using Barnabas.Client.Consumer;
+using Barnabas.Configuration.Security;
 using Barnabas.Schemas;
 using Barnabas.Schemas.Protobuf;
 using Barnabas.WebConsole.Connecting;

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Barnabas.Configuration.Security;
 using Barnabas.Web;
 using Barnabas.WebConsole.Connecting;
 using Barnabas.WebConsole.Contracts;

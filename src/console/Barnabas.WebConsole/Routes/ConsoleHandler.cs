@@ -18,7 +18,7 @@ namespace Barnabas.WebConsole.Routes;
 /// <param name="address">The accepted host names and the base path.</param>
 /// <param name="time">The clock.</param>
 internal sealed class ConsoleHandler(
-    RouteTable routes,
+    IReadOnlyList<Route> routes,
     PageFolder pages,
     SessionStore sessions,
     Func<HttpRequest, string?> tokenOf,
@@ -97,7 +97,7 @@ internal sealed class ConsoleHandler(
     // Without a session, or if the cluster is slow, the browser gets the static page, which contains no data.
     private async Task<HttpAnswer?> PrerenderAsync(HttpRequest request, CancellationToken stop)
     {
-        if (routes.Find(request.Method, request.Path) is null)
+        if (Route.Find(routes, request.Method, request.Path) is null)
             return null;
         using var timeout = new CancellationTokenSource(PrerenderTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
@@ -113,7 +113,7 @@ internal sealed class ConsoleHandler(
 
     private async Task<HttpAnswer?> DispatchAsync(HttpRequest request, CancellationToken stop)
     {
-        var (route, segments) = routes.Find(request.Method, request.Path) ?? (Unknown(request), []);
+        var (route, segments) = Route.Find(routes, request.Method, request.Path) ?? (Unknown(request), []);
         if (request.Header(SlashEscaping.Header) is not null)
             segments = Array.ConvertAll(segments, SlashEscaping.Unescape);
         if (route.Permission == RoutePermission.Public)

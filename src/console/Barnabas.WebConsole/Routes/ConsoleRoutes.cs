@@ -10,14 +10,15 @@ namespace Barnabas.WebConsole.Routes;
 /// <summary>Every route of the console with its permission. Apart from these, only the static files of the pages are served.</summary>
 internal static class ConsoleRoutes
 {
-    public static RouteTable Create(ConsoleOptions options, PageFolder pages, SessionStore sessions, SessionRoutes session, ConnectWorker? worker)
+    public static IReadOnlyList<Route> Create(ConsoleOptions options, PageFolder pages, SessionStore sessions, SessionRoutes session, ConnectWorker? worker)
     {
         var cluster = new ClusterRoutes(worker, options.SchemaRegistry is not null, options.RejectedRequests);
         var page = new PageRoutes(pages, cluster);
         var groups = new GroupRoutes(options.LockedRecords);
         var access = new AccessRoutes(sessions);
         var connect = new ConnectRoutes(worker, options.IsReadOnly);
-        return new RouteTable([
+        return
+        [
             new("GET", "/", SignedIn, Read, page.PrerenderAsync),
             new("GET", "/topics", SignedIn, Read, page.PrerenderAsync),
             new("GET", "/groups", SignedIn, Read, page.PrerenderAsync),
@@ -74,6 +75,6 @@ internal static class ConsoleRoutes
             new("GET", "/api/connect/connectors/{connector}/offsets", DescribeClusterConfigs, Read, connect.ConnectorAsync),
             new("PATCH", "/api/connect/connectors/{connector}/offsets", AlterClusterConfigs, Write, connect.AlterOffsetsAsync),
             new("DELETE", "/api/connect/connectors/{connector}/offsets", AlterClusterConfigs, Write, connect.ConnectorAsync),
-        ]);
+        ];
     }
 }

@@ -32,25 +32,16 @@ internal enum RouteEffect
 /// <param name="Effect">Whether a read-only console rejects it.</param>
 /// <param name="HandleAsync">Returns the response, or null if the resource does not exist.</param>
 internal sealed record Route(string Method, string Pattern, RoutePermission Permission, RouteEffect Effect, Func<RouteContext, Task<HttpAnswer?>> HandleAsync)
+    : RoutePattern(Method, Pattern)
 {
-    public string[] Segments { get; } = Pattern.Split('/', StringSplitOptions.RemoveEmptyEntries);
-
     /// <summary>Recognizes a request to a write route that only previews the change.</summary>
     public Func<HttpRequest, bool>? IsPreview { get; init; }
 
     public bool IsWrite(HttpRequest request) => Effect != RouteEffect.Read && IsPreview?.Invoke(request) != true;
 
-    public bool Matches(string[] path) =>
-        path.Length == Segments.Length && Segments.Zip(path).All(pair => pair.First.StartsWith('{') || pair.First == pair.Second);
-}
-
-/// <summary>Matches requests to routes. A path is split and decoded once, here, and compared case-sensitively. Immutable.</summary>
-internal sealed class RouteTable(IReadOnlyList<Route> routes)
-{
-    public IReadOnlyList<Route> Routes => routes;
-
+    /// <summary>Matches a request. Its path is split and decoded once, here, and compared case-sensitively.</summary>
     /// <returns>The route and the decoded path segments, or null if no route matches.</returns>
-    public (Route Route, string[] Segments)? Find(string method, string path)
+    public static (Route Route, string[] Segments)? Find(IReadOnlyList<Route> routes, string method, string path)
     {
         if (!path.StartsWith('/'))
             return null;
@@ -60,7 +51,6 @@ internal sealed class RouteTable(IReadOnlyList<Route> routes)
         string[] segments = path == "/" ? [] : [.. path[1..].Split('/').Select(Uri.UnescapeDataString)];
         if (segments.Any(segment => segment is "" or "." or ".."))
             return null;
-        var route = routes.FirstOrDefault(route => route.Method == (method == "HEAD" ? "GET" : method) && route.Matches(segments));
-        return route is null ? null : (route, segments);
+        return Find(routes, method, segments) is { } route ? (route, segments) : null;
     }
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Barnabas.Protocol;
+using Barnabas.SchemaRegistry.Formats;
 
 namespace Barnabas.Schemas.Avro;
 

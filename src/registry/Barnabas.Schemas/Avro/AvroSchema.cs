@@ -1,5 +1,6 @@
 using System.Text;
 using Barnabas.SchemaRegistry;
+using Barnabas.SchemaRegistry.Formats;
 
 namespace Barnabas.Schemas.Avro;
 

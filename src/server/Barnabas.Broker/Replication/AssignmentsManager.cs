@@ -108,7 +108,7 @@ internal sealed class AssignmentsManager(
                 if (backoff < MaxBackoff && backoff * 2 >= MaxBackoff)
                     BrokerLogMessages.AssignmentsRefused(logger, e);
                 await Task.Delay(backoff, time, _stopping.Token);
-                backoff = backoff * 2 < MaxBackoff ? backoff * 2 : MaxBackoff;
+                backoff = ExponentialBackoff.Next(backoff, MaxBackoff);
             }
         }
     }

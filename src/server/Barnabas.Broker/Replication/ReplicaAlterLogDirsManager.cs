@@ -3,6 +3,7 @@ using Barnabas.Broker.Cache;
 using Barnabas.Broker.Configuration;
 using Barnabas.Broker.Quotas;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -193,7 +194,7 @@ internal sealed class ReplicaAlterLogDirsManager(
             return null;
         }
         partition.HasMoveFailed = true;
-        var seconds = Math.Min(MaxBackoffSeconds, 1 << Math.Min(move.Failures++, 6));
+        var seconds = (int)ExponentialBackoff.After(++move.Failures, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(MaxBackoffSeconds)).TotalSeconds;
         // A full disk, or a truncation of the source during a step, is expected.
         ReplicationLogMessages.MoveDelayed(logger, error is KafkaException ? LogLevel.Warning : LogLevel.Error, partition.TopicPartition, seconds, error);
         return TimeSpan.FromSeconds(seconds);

@@ -422,7 +422,6 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     private TimeSpan Backoff(int failures)
     {
         var max = TimeSpan.FromMilliseconds(Math.Max(1, _context.Config.Current.GetInt("replica.fetch.backoff.ms")));
-        var backoff = FirstBackoff * Math.Pow(2, Math.Min(failures - 1, 16));
-        return backoff < max ? backoff : max;
+        return ExponentialBackoff.After(failures, FirstBackoff, max);
     }
 }

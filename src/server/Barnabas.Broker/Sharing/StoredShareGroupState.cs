@@ -4,6 +4,7 @@ using Barnabas.Broker.Topics;
 using Barnabas.Coordination.Sharing;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Broker.Sharing;
 
@@ -207,14 +208,12 @@ internal sealed class StoredShareGroupState(
 
     private async Task<T> CallAsync<T>(Func<Task<T>> call, Func<T, IEnumerable<(Uuid, int, ErrorCode)>> resultsOf)
     {
-        var backoff = FirstBackoff;
         for (var attempt = 1; ; attempt++)
         {
             var response = await call();
             if (attempt == MaxAttempts || !resultsOf(response).Any(IsRetriable))
                 return response;
-            await Task.Delay(backoff, time, CancellationToken.None);
-            backoff *= 2;
+            await Task.Delay(ExponentialBackoff.After(attempt, FirstBackoff, TimeSpan.MaxValue), time, CancellationToken.None);
         }
     }
 

@@ -5,6 +5,7 @@ using Barnabas.Coordination.Transactions;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Transactions;
@@ -38,7 +39,7 @@ internal sealed class TransactionMarkerWriter(
             transaction.TransactionVersion
         );
         IReadOnlyCollection<TopicPartition> left = transaction.Partitions;
-        for (var backoff = RetryBackoff; ; backoff = backoff * 2 < MaxRetryBackoff ? backoff * 2 : MaxRetryBackoff)
+        for (var backoff = RetryBackoff; ; backoff = ExponentialBackoff.Next(backoff, MaxRetryBackoff))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var image = metadata.Image;

@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Coordination.Runtime;
@@ -6,7 +7,7 @@ namespace Barnabas.Coordination.Runtime;
 internal sealed partial class CoordinatorContext<TShard>
 {
     private const long FirstLoadBackoffMs = 1_000;
-    private const long MaxLoadBackoffMs = 60_000;
+    private static readonly TimeSpan MaxLoadBackoff = TimeSpan.FromMinutes(1);
 
     private void BeginLoad(int leaderEpoch)
     {
@@ -104,7 +105,10 @@ internal sealed partial class CoordinatorContext<TShard>
     /// <summary>Schedules another load. Skipping an unreadable record instead would silently restore older offsets or transaction states.</summary>
     private void Fail(Exception exception)
     {
-        _loadBackoffMs = Math.Clamp(_loadBackoffMs * 2, FirstLoadBackoffMs, MaxLoadBackoffMs);
+        _loadBackoffMs = Math.Max(
+            FirstLoadBackoffMs,
+            (long)ExponentialBackoff.Next(TimeSpan.FromMilliseconds(_loadBackoffMs), MaxLoadBackoff).TotalMilliseconds
+        );
         _retryLoadAtMs = TickMs + _loadBackoffMs;
         Interlocked.Increment(ref _loadFailures);
         // If the leadership has already moved, the resignation follows and cancels the retry.

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Coordination.Transactions;
@@ -64,7 +65,7 @@ internal sealed class TransactionEffects(
 
             if (!await IsStillDueAsync(shard, transaction, backoff, unloaded))
                 return;
-            backoff = backoff * 2 < MaxRetryBackoff ? backoff * 2 : MaxRetryBackoff;
+            backoff = ExponentialBackoff.Next(backoff, MaxRetryBackoff);
         }
     }
 
@@ -90,7 +91,7 @@ internal sealed class TransactionEffects(
     private async Task CompleteAsync(TopicPartition shard, PreparedTransaction transaction, CancellationToken unloaded)
     {
         var producer = new ProducerIdAndEpoch(transaction.ProducerId, transaction.ProducerEpoch);
-        for (var backoff = RetryBackoff; ; backoff = backoff * 2 < MaxCompletionBackoff ? backoff * 2 : MaxCompletionBackoff)
+        for (var backoff = RetryBackoff; ; backoff = ExponentialBackoff.Next(backoff, MaxCompletionBackoff))
         {
             unloaded.ThrowIfCancellationRequested();
             try

@@ -1,3 +1,4 @@
+using Barnabas.Protocol.Threading;
 using Barnabas.Raft.Quorum;
 using Barnabas.Raft.Threading;
 
@@ -19,7 +20,7 @@ internal sealed class ElectionTimer(RaftOptions options, RaftNode node, QuorumSt
             ElectionWait.Election => options.ElectionTimeout * (1 + jitter),
             ElectionWait.Moment => ShortElectionDelay * jitter,
             _ => TimeSpan.FromMilliseconds(
-                Math.Min(options.ElectionBackoffMax.TotalMilliseconds, ShortElectionDelay.TotalMilliseconds * Math.Pow(2, wait.Step)) * (0.5 + (jitter / 2))
+                ExponentialBackoff.After(wait.Step + 1, ShortElectionDelay, options.ElectionBackoffMax).TotalMilliseconds * (0.5 + (jitter / 2))
             ),
         };
         var epoch = node.Epoch;

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Transport.Sasl.OAuth;
@@ -128,11 +129,7 @@ public sealed class TokenEndpoint : IDisposable
     private static bool IsFailure(Exception e, CancellationToken cancellationToken) =>
         e is HttpRequestException or JsonException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested);
 
-    private TimeSpan PauseAfter(int failures)
-    {
-        var pause = _options.RetryBackoff * Math.Pow(2, Math.Min(failures - 1, 20));
-        return pause < _options.RetryBackoffMax ? pause : _options.RetryBackoffMax;
-    }
+    private TimeSpan PauseAfter(int failures) => ExponentialBackoff.After(failures, _options.RetryBackoff, _options.RetryBackoffMax);
 
     private long After(TimeSpan span) => _time.GetTimestamp() + (long)(span.TotalSeconds * _time.TimestampFrequency);
 

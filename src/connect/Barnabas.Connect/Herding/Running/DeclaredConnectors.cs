@@ -48,7 +48,7 @@ internal sealed class DeclaredConnectors(
                 if (stopping.IsCancellationRequested)
                     return;
                 HerderLogMessages.LeaderDutiesFailed(logger, error.Message);
-                await Task.Delay(Backoff.Exponential(InitialBackoff, MaxBackoff, ++failures), time, stopping).Ended();
+                await Task.Delay(ExponentialBackoff.After(++failures, InitialBackoff, MaxBackoff), time, stopping).Ended();
             }
         }
     }

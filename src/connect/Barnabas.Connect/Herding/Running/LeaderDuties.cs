@@ -32,7 +32,7 @@ internal sealed class LeaderDuties(
         var failures = 0;
         while (true)
         {
-            await _assigned.PauseAsync(failures > 0 ? Backoff.Exponential(InitialBackoff, MaxBackoff, failures) : UntilKeyExpires(), stopping);
+            await _assigned.PauseAsync(failures > 0 ? ExponentialBackoff.After(failures, InitialBackoff, MaxBackoff) : UntilKeyExpires(), stopping);
             if (stopping.IsCancellationRequested)
                 return;
             try

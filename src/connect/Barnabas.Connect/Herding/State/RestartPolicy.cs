@@ -2,6 +2,7 @@ using System.Globalization;
 using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Threading;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Connect.Herding.State;
 
@@ -34,7 +35,7 @@ internal sealed record RestartPolicy(TimeSpan InitialBackoff, TimeSpan MaxBackof
     public ScheduledRestart Schedule(int earlierAttempts, DateTimeOffset startedAt, DateTimeOffset now)
     {
         var attempt = now - startedAt > MaxBackoff ? 1 : earlierAttempts + 1;
-        return new(attempt, now + Backoff.Exponential(InitialBackoff, MaxBackoff, attempt));
+        return new(attempt, now + ExponentialBackoff.After(attempt, InitialBackoff, MaxBackoff));
     }
 
     private static TimeSpan Duration(ConfigValues values, string name) => TimeSpan.FromMilliseconds(Math.Min(LimitMs, values.GetLong(Prefix + name)));

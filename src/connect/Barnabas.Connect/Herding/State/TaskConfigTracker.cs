@@ -1,6 +1,7 @@
 using Barnabas.Connect.Stores;
 using Barnabas.Connect.Tasks;
 using Barnabas.Connect.Threading;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Connect.Herding.State;
 
@@ -120,5 +121,5 @@ internal sealed class TaskConfigTracker
         return isStored;
     }
 
-    private void BackOff(DateTimeOffset now) => RetryAt = now + Backoff.Exponential(InitialBackoff, MaxBackoff, ++_attempts);
+    private void BackOff(DateTimeOffset now) => RetryAt = now + ExponentialBackoff.After(++_attempts, InitialBackoff, MaxBackoff);
 }

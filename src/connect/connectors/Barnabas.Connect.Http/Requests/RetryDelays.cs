@@ -1,5 +1,6 @@
 using System.Globalization;
 using Barnabas.Connect.Config;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Connect.Http.Requests;
 
@@ -15,9 +16,7 @@ internal sealed class RetryDelays(ConfigValues values)
     /// <summary>Returns a capped exponential backoff. The cap does not apply to the server's Retry-After.</summary>
     public TimeSpan After(int attempt, TimeSpan? retryAfter)
     {
-        var delay = _first * Math.Pow(2, Math.Min(attempt - 1, 30));
-        if (delay > _longest)
-            delay = _longest;
+        var delay = ExponentialBackoff.After(attempt, _first, _longest);
         return retryAfter > delay
             ? retryAfter < Longest
                 ? retryAfter.Value

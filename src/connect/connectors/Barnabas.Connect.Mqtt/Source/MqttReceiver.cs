@@ -1,4 +1,5 @@
 using Barnabas.Connect.Errors;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 using MQTTnet;
 using MQTTnet.Packets;
@@ -57,7 +58,7 @@ internal sealed class MqttReceiver(MqttOptions options, MqttSession session, boo
                 // Two clients with the same id keep disconnecting each other, so reset the backoff only after a long-lived connection.
                 if (time.GetElapsedTime(begin) > MaxBackoff)
                     backoff = FirstBackoff;
-                for (; ; backoff = backoff * 2 < MaxBackoff ? backoff * 2 : MaxBackoff)
+                for (; ; backoff = ExponentialBackoff.Next(backoff, MaxBackoff))
                 {
                     WaitsFor = $"There is no connection to the MQTT server: {reason}";
                     MqttLogMessages.Disconnected(logger, reason, backoff);

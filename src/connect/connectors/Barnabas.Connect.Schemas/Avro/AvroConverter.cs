@@ -1,6 +1,7 @@
 using System.Buffers;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Data;
+using Barnabas.SchemaRegistry.Formats;
 using Barnabas.Schemas;
 using Barnabas.Schemas.Avro;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using Barnabas.Connect.Data;
+using Barnabas.SchemaRegistry.Formats;
 using Barnabas.Schemas.Avro;
 
 namespace Barnabas.Connect.Schemas.Avro;

@@ -1,4 +1,5 @@
 using Barnabas.Connect.Data;
+using Barnabas.SchemaRegistry.Formats;
 using Barnabas.Schemas.Avro;
 
 namespace Barnabas.Connect.Schemas.Avro;

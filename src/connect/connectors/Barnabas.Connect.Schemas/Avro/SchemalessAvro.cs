@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Connect.Converters.AvroMapping;
 using Barnabas.Connect.Data;
+using Barnabas.SchemaRegistry.Formats;
 using Barnabas.Schemas;
 using Barnabas.Schemas.Avro;
 
