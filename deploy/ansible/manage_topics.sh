@@ -25,7 +25,7 @@ if [ -z "$HOSTS" ] && grep -qsx INSTALLER=script /etc/default/barnabas-service; 
 prelude="replicas={{ [groups['kafka'] | length, 2] | min }}; topics='$service topics'
 [ -x $service ] || topics='/opt/barnabas/bin/kafka-topics.sh --bootstrap-server {{ ansible_host }}:9092'
 [ ! -x $service ] || $service status > /dev/null || { [ \$? = 3 ] && exit 99 || exit 98; }"
-run() { output=$(ansible "$host" -i "${HOSTS:-hosts}" -m ansible.builtin.shell -a "$prelude; $action" "$@"); status=$?; }
+run() { output=$(ansible "$host" -i "${HOSTS:-hosts}" -m ansible.builtin.shell -a "$prelude; exec 2>&1; $action" "$@"); status=$?; }
 exited_with() { printf '%s\n' "$output" | grep -qF "$host | FAILED | rc=$1 "; }
 # Uses the first host whose node serves. Ansible exits with code 4 if a host is unreachable.
 hosts=$(ANSIBLE_BECOME_ASK_PASS=false ansible kafka -i "${HOSTS:-hosts}" --list-hosts | tail -n +2)

@@ -62,6 +62,38 @@ public sealed class LayeringTests
         ["Cli"] = ["Broker", "Client", "Connect", "Fms", "Mirror", "Operations", "Registry", "Server", "Streams", "Trogdor", "WebConsole", "WorkerHost"],
     };
 
+    /// <summary>
+    /// The product assemblies that can use each project's internals. Prefer the public API to a new grant. The built-in connectors register through an
+    /// internal catalog, and use hooks for inferred types, time units and offset-only records that are not ready to be public.
+    /// </summary>
+    private static readonly Dictionary<string, string> Grants = new()
+    {
+        ["Broker"] = "Cli Mirror Server Testing WorkerHost",
+        ["Client"] = "Broker Cli Confluent Connect Connect.Api Connect.Mirror Hosting Mirror Registry Streams",
+        ["Configuration"] = "Broker Cli Client Connect Metadata Mirror Operations SchemaRegistry Server Trogdor WebConsole WorkerHost",
+        ["Connect"] =
+            "Cli Connect.Http Connect.Jdbc Connect.Mirror Connect.MongoDb Connect.Mqtt Connect.Schemas Connect.Storage Connect.Testing Mirror WorkerHost",
+        ["Connect.Mirror"] = "Cli Mirror WorkerHost",
+        ["Connect.Schemas"] = "Cli WorkerHost",
+        ["Coordination"] = "Broker",
+        ["Metadata"] = "Broker Cli Server",
+        ["Mirror"] = "Cli",
+        ["ObjectStores"] = "Connect.Storage",
+        ["Operations"] = "Cli Mirror WebConsole",
+        ["Protocol"] = "Broker Coordination Operations Storage Transport",
+        ["Raft"] = "Broker Cli",
+        ["Registry"] = "Cli Testing",
+        ["SchemaRegistry"] = "Cli Connect.Schemas Registry Schemas WebConsole",
+        ["Schemas"] = "Cli Connect.Schemas Registry WebConsole",
+        ["Server"] = "Cli Mirror Trogdor WorkerHost",
+        ["Storage"] = "Broker Cli Raft Server",
+        ["Streams"] = "Streams.RocksDb Testing",
+        ["Transport"] = "Broker Cli Client Connect.File Connect.Http Connect.Mqtt Connect.Storage SchemaRegistry Server Testing Web",
+        ["Trogdor"] = "Cli",
+        ["Web"] = "Connect Registry WebConsole",
+        ["WorkerHost"] = "Cli Mirror",
+    };
+
     public static TheoryData<string> Projects()
     {
         var data = new TheoryData<string>();
@@ -85,6 +117,22 @@ public sealed class LayeringTests
             .Select(reference => Path.GetFileNameWithoutExtension(reference.Attribute("Include")!.Value)["Barnabas.".Length..]);
         Assert.Empty(references.Except(allowed));
     }
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void A_project_shows_its_internals_only_to_the_listed_assemblies(string project) =>
+        Assert.Equal(
+            Grants.GetValueOrDefault(project, ""),
+            string.Join(
+                ' ',
+                XDocument
+                    .Load(Repository.ProductFiles($"Barnabas.{project}.csproj").Single())
+                    .Descendants("InternalsVisibleTo")
+                    .Select(grant => grant.Attribute("Include")!.Value is var name && name == "barnabas" ? "Cli" : name["Barnabas.".Length..])
+                    .Where(name => !name.EndsWith("Tests", StringComparison.Ordinal) && name != "Micro")
+                    .Order(StringComparer.Ordinal)
+            )
+        );
 
     [Fact]
     public void Every_project_is_in_the_solution()

@@ -7,6 +7,19 @@ public sealed partial class SourceTests
 {
     private const int LongestFile = 1000;
 
+    // The classes whose partial files add up to more, with their limits. Lower a limit or remove an entry; do not add one.
+    private static readonly Dictionary<string, int> LargeClasses = new()
+    {
+        ["AdminClient"] = 3450,
+        ["ByteConsumer"] = 1300,
+        ["Consumer"] = 1250,
+        ["ConsumerGroupProtocol"] = 1100,
+        ["KStream"] = 1050,
+        ["LogManager"] = 1200,
+        ["ReplicationControlManager"] = 1250,
+        ["UnifiedLog"] = 1800,
+    };
+
     // The formatter does not wrap comments, and cannot split string literals.
     [Fact]
     public void Only_lines_with_string_literals_exceed_160_columns() =>
@@ -22,6 +35,18 @@ public sealed partial class SourceTests
     [Fact]
     public void No_source_file_has_a_thousand_lines() =>
         Assert.DoesNotContain(Repository.ProductFiles().Concat(Repository.SourceFiles("tests")), file => File.ReadLines(file).Count() >= LongestFile);
+
+    [Fact]
+    public void The_partial_files_of_a_class_count_together() =>
+        Assert.Empty(
+            from file in Repository.ProductFiles()
+            let text = File.ReadAllText(file)
+            let type = PartialType().Match(text)
+            where type.Success
+            group text.Count(letter => letter == '\n') by (Assembly: AssemblyOf(file), Name: type.Groups[1].Value) into files
+            where files.Sum() >= LargeClasses.GetValueOrDefault(files.Key.Name, LongestFile)
+            select $"{files.Key.Name} has {files.Sum()} lines"
+        );
 
     [Fact]
     public void Source_has_no_markers_of_unfinished_work() => Assert.Empty(Offending(Repository.ProductFiles(), Unfinished()));
@@ -100,6 +125,9 @@ public sealed partial class SourceTests
 
     [GeneratedRegex("(\"{3,}).*?\\1", RegexOptions.Singleline)]
     private static partial Regex RawString();
+
+    [GeneratedRegex(@"^(?:public|internal) [a-z ]*partial (?:class|record|struct) (\w+)", RegexOptions.Multiline)]
+    private static partial Regex PartialType();
 
     [GeneratedRegex(@"\b(TODO|FIXME|HACK)\b|NotImplementedException")]
     private static partial Regex Unfinished();

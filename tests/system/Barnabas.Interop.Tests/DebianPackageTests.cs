@@ -101,6 +101,34 @@ public sealed class DebianPackageTests
     }
 
     [Fact]
+    public async Task Every_start_notices_a_removed_directory_and_the_service_notifies_systemd_only_if_it_starts()
+    {
+        var output = await IsolatedShell.RunAsync(
+            """
+            dpkg -i $packages/barnabas_*_amd64.deb > installed 2>&1 || { cat installed; exit 1; }
+            value() { sed -n "s/^$1=//p" /usr/lib/systemd/system/barnabas.service; }
+            python3 -uc 'import socket; s = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM); s.bind("\0notify"); print("bound")
+            while True: print(s.recv(99).decode())' > notified &
+            await notified bound
+            service() { env NOTIFY_SOCKET=@notify $(value Environment) $(value ExecStart) 2>&1; }
+            stop() { await $1 'clients are served'; barnabas stop > stopped; }
+            echo log.dirs=/var/lib/barnabas,/opt/disk >> /etc/barnabas/server.properties
+            service > first &
+            await first 'clients are served'
+            barnabas topics create orders --partitions 2 > created; stop first
+            sed -i '$s|,/opt/disk||' /etc/barnabas/server.properties
+            service | grep -om 1 'has data in /opt/disk'
+            BARNABAS_IN_CONTAINER=true $(value ExecStart) 2>&1 | grep -om 1 'To start anyway'
+            $(value ExecStart) > plain 2>&1 &
+            stop plain; grep -c 'WARN.*has data in /opt/disk' plain
+            cat notified
+            """
+        );
+
+        Assert.Equal("has data in /opt/disk\nTo start anyway\n1\nbound\nREADY=1\n", output);
+    }
+
+    [Fact]
     public async Task A_new_installation_does_not_enable_the_service_on_the_data_of_a_purged_one()
     {
         var output = await IsolatedShell.RunAsync(

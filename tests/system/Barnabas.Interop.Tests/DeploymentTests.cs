@@ -79,7 +79,7 @@ public sealed class DeploymentTests
                   grep -F -- $(sed -n s/^directory.id=//p /var/lib/barnabas/meta.properties)' | grep -cv Observer
 
                 on 1 'kill -9 $(pgrep -f "[b]arnabas kafka-server-start")'
-                ./manage_topics.sh create survived 1 2
+                ./manage_topics.sh create survived 1 2 | sed -n 1p
                 ./manage_kafka.sh stop > stopped
                 ./manage_kafka.sh status | grep -o 'does not run$'
                 """

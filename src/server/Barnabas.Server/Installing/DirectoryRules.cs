@@ -114,7 +114,7 @@ internal sealed class DirectoryRules(IHostState host, NodeSettings node)
         where Subdirectories(old).Select(path => Path.GetFileName(path)).Any(name => name != MetadataLog && IsPartition(name))
         select old;
 
-    /// <summary>The text of the record of a start. An earlier directory stays on record while it is formatted, because a start without it may be a mistake.</summary>
+    /// <summary>The record of a start. An earlier directory stays on record while it is formatted, because a start without it may be a mistake.</summary>
     public string RecordOf(NodeSettings? previous) =>
         $"log.dirs={string.Join(',', _data.Union(previous?.Directories.Except(_data).Where(IsFormatted) ?? [])).Replace(@"\", @"\\", StringComparison.Ordinal)}\n";
 

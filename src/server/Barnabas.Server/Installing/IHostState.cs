@@ -27,7 +27,7 @@ internal interface IHostState
     string? FindLockOwner(string directory);
 
     /// <param name="directory">The metadata directory.</param>
-    /// <param name="readsLog">Whether to read the whole metadata log. After a conversion, <c>quorum-state</c> keeps its version until the next election.</param>
+    /// <param name="readsLog">Whether to read the whole log. After a conversion, <c>quorum-state</c> keeps its version until the next election.</param>
     bool HasDynamicQuorum(string directory, bool readsLog);
 
     bool AcceptsConnections(string address);

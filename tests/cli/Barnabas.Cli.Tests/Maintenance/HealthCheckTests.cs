@@ -26,6 +26,21 @@ public sealed class HealthCheckTests
         });
 
     [Fact]
+    public void A_rolling_restart_waits_for_the_quorum_and_for_the_other_replicas()
+    {
+        var cluster = ClusterOf(3, Orders, PartitionOf("single", 0, [1]));
+        var lagging = cluster with { Partitions = [Orders with { Isr = [1, 2] }] };
+
+        Assert.Null(NodeSafety.FindRestartObstacle(cluster, 1));
+        Assert.Equal("Replicas are not in sync: orders-0.", NodeSafety.FindRestartObstacle(lagging, 1));
+        Assert.Null(NodeSafety.FindRestartObstacle(lagging, 3));
+        Assert.NotNull(NodeSafety.FindLag(lagging.Partitions));
+        Assert.Null(NodeSafety.FindLag([Orders with { Isr = [1, 2], Adding = [3] }]));
+        Assert.Contains("majority", NodeSafety.FindRestartObstacle(cluster.Fail(3), 1), StringComparison.Ordinal);
+        Assert.Contains("unknown", NodeSafety.FindRestartObstacle(cluster with { Quorum = null }, 1), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Each_failure_has_its_findings()
     {
         var cluster = ClusterOf(3, Orders);
