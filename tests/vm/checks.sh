@@ -34,11 +34,15 @@ check_debian() {
   expect 'The upgrade keeps the records' 100 "$(count_records kept 100)"
 
   vm run "cp $config /root/working"
-  restart_with() { vm run "{ cat /root/working; echo $1; } > $config; systemctl restart barnabas"; }
-  expect 'A restart with an invalid setting' fails "$(status_of restart_with num.partitions=three)"
-  expect 'A restart with a port that is in use' fails "$(status_of restart_with barnabas.metrics.listener=10.99.0.2:9092)"
-  expect 'A restart without a directory that has data' fails "$(status_of restart_with log.dirs=/var/lib/barnabas-extra/new)"
-  expect 'A restart with the working settings' succeeds "$(status_of restart_with '')"
+  # restart_with SETTING CAUSE: prints whether the restart succeeds, and whether the journal has the cause.
+  restart_with() {
+    vm run "systemctl stop barnabas; { cat /root/working; echo $1; } > $config"
+    echo "$(status_of vm run 'systemctl restart barnabas') $(vm run "journalctl --sync; journalctl -u barnabas -n 12 | grep -om 1 '$2'")"
+  }
+  expect 'A restart with an invalid setting' 'fails num.partitions' "$(restart_with num.partitions=three num.partitions)"
+  expect 'A restart with a port that is in use' 'fails in use' "$(restart_with barnabas.metrics.listener=10.99.0.2:9092 'in use')"
+  expect 'A restart without a directory that has data' 'fails has data in' "$(restart_with log.dirs=/var/lib/barnabas-extra/new 'has data in')"
+  expect 'A restart with the working settings' 'succeeds Started' "$(restart_with '' Started)"
 
   vm run sync
   seq 101 200 | tool console-producer --topic kept --command-property acks=all

@@ -138,7 +138,6 @@ internal static class Hints
             "Connect takes the worker's file first, such as config/connect-standalone.properties, and then the connectors' files."
         ),
         (["main class", "ConsumerOffsetChecker"], "Use kafka-consumer-groups.sh --describe --group GROUP."),
-        (["Invalid topics", ","], "--topic takes one name. To consume several topics, use --include 'first|second'."),
         (["Invalid topics"], "A topic name has at most 249 characters, which are letters, digits, '.', '_' and '-'."),
         (["Access to the path", "is denied"], "Run as the owner of this path, or change its owner with chown. A node's data is in log.dirs."),
         (["max.request.size"], "Raise the producer's limit with --command-property max.request.size=BYTES, and max.message.bytes of the topic."),
@@ -185,6 +184,8 @@ internal static class Hints
     {
         if (message.IndexOf(UnknownTopicConfig, StringComparison.Ordinal) is >= 0 and var at)
             return TopicKeyOf(message[(at + UnknownTopicConfig.Length)..].Split(' ')[0].TrimEnd('.'));
+        if (message.Split("Invalid topics") is [_, var names] && names.Contains(',', StringComparison.Ordinal))
+            return "--topic takes one name. To consume several topics, use --include 'first|second'.";
         return Array.Find(Table, entry => Array.TrueForAll(entry.Texts, text => message.Contains(text, StringComparison.Ordinal))).Hint;
     }
 

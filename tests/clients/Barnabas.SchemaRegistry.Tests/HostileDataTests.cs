@@ -16,10 +16,10 @@ public sealed class HostileDataTests
         """;
 
     [Theory]
-    [InlineData("00", "a value at byte 1 has length 1, and the record ends at byte 1")]
+    [InlineData("00", "The Avro data is truncated or has another schema: a value needs 1 bytes, but 0 remain.")]
     [InlineData("00FEFFFFFFFFFFFFFFFF01", "an array or map at byte 11 claims 9223372036854775807 items")]
     [InlineData("00FFFFFFFFFFFFFFFFFF0100", "an array or map at byte 12 claims 9223372036854775808 items")]
-    [InlineData("FFFFFFFFFFFFFFFFFFFF", "the varint at byte 10 is unterminated")]
+    [InlineData("FFFFFFFFFFFFFFFFFFFF", "An Avro integer has more than 64 bits.")]
     public async Task Counts_are_validated_against_the_remaining_bytes(string data, string found) =>
         Assert.Equal($"The value of a record in topic orders cannot be read: {found}", (await AssertRejectedAsync(Tree, Convert.FromHexString(data))).Message);
 
