@@ -72,7 +72,7 @@ check_playbook() {
 
 check_docker() {
   local image servers=10.99.0.2:9092 options=()
-  image=$(vm run 'docker load -q -i /mnt/share/image.tar' | sed -n 's/^Loaded image: //p')
+  image=$(vm run 'docker load -q -i /mnt/share/image.tar' | sed -n 's/^Loaded image: //p' | tail -n 1)
   vm run "docker run -d --name limited --memory 128m -p 9092:9092 -e KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://10.99.0.2:9092 $image" >> output.log
   await tool topics --create --if-not-exists --topic large --partitions 6
   tool producer-perf-test --topic large --num-records 300 --record-size 900000 --throughput -1 >> output.log

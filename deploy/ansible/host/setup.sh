@@ -124,7 +124,7 @@ RequiresMountsFor=$paths
 StartLimitIntervalSec=0
 
 [Service]
-# The start succeeds once the node has checked its settings and directories, and bound its listeners.
+# The start succeeds once the node serves, or has waited 10 seconds for its quorum or its log recovery.
 Type=notify
 NotifyAccess=all
 User=$SERVICE_USER

@@ -143,10 +143,8 @@ internal static class NodeRunner
                 ServerLogMessages.ConfigurationWarning(logger, warning);
         }
 
-        var environment = new NodeEnvironment(transport, new PhysicalDisk(), context.Time, random, loggers, status)
-        {
-            AwaitingPeers = ServiceManager.NotifyReady,
-        };
+        using var service = new ServiceManager(context.Time);
+        var environment = new NodeEnvironment(transport, new PhysicalDisk(), context.Time, random, loggers, status) { AwaitingPeers = service.NotifySoon };
         if (config is { IsController: true, IsBroker: false })
         {
             await using var controller = await ControllerNode.StartInAsync(
@@ -157,7 +155,7 @@ internal static class NodeRunner
                 },
                 context.Stop
             );
-            ServiceManager.NotifyReady();
+            OnStarted();
             await using var exported = OtlpOptions.Of(config) is { } target ? StartExport(target, controller.ReadMetrics, context.Time, loggers) : null;
             ServerLogMessages.Started(logger, config.NodeId);
             await WaitAsync(context, controller.Failed);
@@ -169,8 +167,7 @@ internal static class NodeRunner
         try
         {
             status?.Clear();
-            if (DirectoryRecord.Of(config)?.Save() is { } problem)
-                ServerLogMessages.ConfigurationWarning(logger, problem);
+            OnStarted();
             await using var export = OtlpOptions.Of(config) is { } options
                 ? StartExport(options, node.ReadMetrics, context.Time, loggers, node.RefreshMetricsAsync)
                 : null;
@@ -184,6 +181,13 @@ internal static class NodeRunner
         {
             if (!await disk.StopAsync(node))
                 ServerLogMessages.ShutdownAbandoned(logger, config.NodeId);
+        }
+
+        void OnStarted()
+        {
+            if (DirectoryRecord.Of(config)?.Save() is { } problem)
+                ServerLogMessages.ConfigurationWarning(logger, problem);
+            service.NotifyReady();
         }
     }
 

@@ -22,7 +22,7 @@ public abstract class ConverterLimitsTests(string name, SchemaRegistry.SchemaTyp
     }
 
     [Fact]
-    public async Task A_small_record_can_expand_up_to_the_limit_of_values()
+    public async Task A_record_can_expand_up_to_the_limit_of_values()
     {
         const int Limit = ConverterLimits.MaxValues / Width;
         string[] settings = this is JsonLimitsTests ? ["use.optional.for.nonrequired=true"] : [];
@@ -51,8 +51,12 @@ public sealed class AvroLimitsTests() : ConverterLimitsTests("AvroConverter", Sc
         var writer = new SchemaRegistry.Formats.AvroWriter();
         writer.WriteLong(count);
         writer.WriteLong(0);
+        writer.WriteBytes(new byte[2 << 20]);
         var row = $"{{'type':'record','name':'row','fields':[{Fields(",", index => $"{{'name':'f{index}','type':'null'}}")}]}}";
-        return FrameAsync($"{{'type':'record','name':'r','fields':[{{'name':'rows','type':{{'type':'array','items':{row}}}}}]}}", [.. writer.WrittenSpan]);
+        return FrameAsync(
+            $"{{'type':'record','name':'r','fields':[{{'name':'rows','type':{{'type':'array','items':{row}}}}},{{'name':'padding','type':'bytes'}}]}}",
+            [.. writer.WrittenSpan]
+        );
     }
 }
 

@@ -17,6 +17,7 @@ public sealed class HelmChartTests
     [InlineData("external.addresses={a:1,b:2}", "one HOST:PORT for each replica")]
     [InlineData("external.addresses={a:1,b:2,$(c):3}", "is not HOST:PORT")]
     [InlineData("external.addresses={a:1,b:2,c:3}", "needs sasl.secretName")]
+    [InlineData("external.addresses={a:1,b:1,c:3}", "its own port")]
     [InlineData("settings.num.partitions=3", "is nested")]
     [InlineData("settings.listeners=A", "The chart sets listeners")]
     public async Task Invalid_values_are_rejected(string value, string expected)

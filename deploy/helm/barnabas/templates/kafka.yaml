@@ -10,14 +10,19 @@
 {{- if and $external.addresses (ne (len $external.addresses) $replicas) }}
 {{- fail "external.addresses needs one HOST:PORT for each replica." }}
 {{- end }}
+{{- $ports := list }}
 {{- range $external.addresses }}
+{{- $ports = append $ports (regexFind "[0-9]+$" .) }}
 {{- if not (regexMatch "^[][A-Za-z0-9.:_-]+:[0-9]+$" .) }}{{ fail (printf "%s in external.addresses is not HOST:PORT." .) }}{{ end }}
+{{- end }}
+{{- if and (eq $external.type "NodePort") (ne (len $ports) (len (uniq $ports))) }}
+{{- fail "With NodePort, each of external.addresses needs its own port." }}
 {{- end }}
 {{- if and $external.addresses (not .Values.sasl.secretName) (not $external.allowUnauthenticated) }}
 {{- fail "External access needs sasl.secretName, or external.allowUnauthenticated=true." }}
 {{- end }}
 
-{{- $factor := min $controllers 3 }}
+{{- $factor := min $replicas 3 }}
 {{- $minIsr := max (sub $factor 1) 1 }}
 {{- $settings := dict "barnabas.metrics.listener" "0.0.0.0:9404" "default.replication.factor" $factor "min.insync.replicas" $minIsr
   "offsets.topic.replication.factor" $factor "transaction.state.log.replication.factor" $factor "transaction.state.log.min.isr" $minIsr
@@ -35,7 +40,8 @@
 {{- end }}
 {{- range $key, $value := .Values.settings }}
 {{- if kindIs "map" $value }}{{ fail (printf "settings.%s is nested. Write each name in full; with --set, escape its dots." $key) }}{{ end }}
-{{- if has $key (list "listeners" "advertised.listeners" "node.id" "process.roles" "controller.quorum.voters" "log.dirs" "log.dir") }}
+{{- if has $key (list "listeners" "advertised.listeners" "node.id" "process.roles" "controller.quorum.voters" "log.dirs" "log.dir" "metadata.log.dir"
+  "barnabas.metrics.listener") }}
 {{- fail (printf "The chart sets %s. Remove it from settings." $key) }}
 {{- end }}
 {{- $_ := set $settings $key $value }}
@@ -127,7 +133,8 @@ spec:
             - { name: KAFKA_ADVERTISED_LISTENERS, value: "{{ $protocol }}://$(POD_NAME).$(DOMAIN):9092,CONTROLLER://$(POD_NAME).$(DOMAIN):9093" }
             - { name: KAFKA_CONTROLLER_QUORUM_VOTERS, value: "{{ range $pod := until $controllers }}{{ if $pod }},{{ end }}{{ add1 $pod }}@{{ $name }}-{{ $pod }}.$(DOMAIN):9093{{ end }}" }
             {{- range $key, $value := $settings }}
-            {{- $text := kindIs "float64" $value | ternary (toJson $value) (kindIs "slice" $value | ternary (join "," $value) (toString $value)) }}
+            {{- $list := join (eq $key "super.users" | ternary ";" ",") $value }}
+            {{- $text := kindIs "float64" $value | ternary (toJson $value) $list }}
             - { name: KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}, value: {{ replace "$" "$$" $text | quote }} }
             {{- end }}
             {{- with .Values.tls.secretName }}

@@ -327,15 +327,15 @@ internal sealed partial class ByteConsumer
             return;
         }
         IEnumerable<TopicPartitionOffset>? chosen = null;
-        _rebalance.EnterHandler(RebalancePhase.InAssignedHandler);
+        var outer = _rebalance.EnterHandler(RebalancePhase.InAssignedHandler);
         try
         {
             chosen = _handlers.Assigned?.Invoke([.. partitions.Select(partition => partition.ToConfluent())]);
-            chosen = _rebalance.ExitHandler() ?? chosen;
+            chosen = _rebalance.Chosen ?? chosen;
         }
         finally
         {
-            _rebalance.ExitHandler();
+            _rebalance.ExitHandler(outer);
             _progress.Add(partitions);
             _client.Pause([.. partitions.Where(_paused.Contains)]);
             if (chosen is null)
@@ -356,7 +356,7 @@ internal sealed partial class ByteConsumer
             return;
         isLost |= _hasExceededPollInterval || Events.FatalError is not null;
         var handler = isLost ? _handlers.Lost ?? _handlers.Revoked : _handlers.Revoked;
-        _rebalance.EnterHandler(RebalancePhase.InRevokedHandler);
+        var outer = _rebalance.EnterHandler(RebalancePhase.InRevokedHandler);
         try
         {
             var positions = partitions.Select(partition => new TopicPartitionOffset(
@@ -371,7 +371,7 @@ internal sealed partial class ByteConsumer
         }
         finally
         {
-            _rebalance.ExitHandler();
+            _rebalance.ExitHandler(outer);
             _progress.Remove(partitions);
             foreach (var partition in partitions)
                 _fetched.Drop(partition);

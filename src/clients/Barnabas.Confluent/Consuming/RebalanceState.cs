@@ -12,12 +12,13 @@ internal enum RebalancePhase
 /// <summary>Decides what an Assign call means in each phase of a group's rebalance. Performs no I/O. Guarded by the consumer's lock.</summary>
 internal sealed class RebalanceState
 {
-    private List<TopicPartitionOffset>? _chosen;
-
     // The argument of an Assign call between Subscribe and the group's first assignment; null outside that period.
     private List<TopicPartitionOffset>? _early;
 
     public RebalancePhase Phase { get; private set; }
+
+    /// <summary>The partitions that the running assigned handler has passed to Assign, or null.</summary>
+    public List<TopicPartitionOffset>? Chosen { get; private set; }
 
     public int Count { get; private set; }
 
@@ -29,7 +30,7 @@ internal sealed class RebalanceState
     public bool TryDefer(List<TopicPartitionOffset> partitions, bool isIncremental)
     {
         if (Phase == RebalancePhase.InAssignedHandler)
-            _chosen = isIncremental ? [.. _chosen ?? [], .. partitions] : partitions;
+            Chosen = isIncremental ? [.. Chosen ?? [], .. partitions] : partitions;
         else if (_early is not null && !isIncremental)
             _early = partitions;
         else
@@ -45,12 +46,12 @@ internal sealed class RebalanceState
         return early;
     }
 
-    public void EnterHandler(RebalancePhase phase) => Phase = phase;
-
-    /// <summary>Returns the partitions that the handler passed to Assign, or null.</summary>
-    public List<TopicPartitionOffset>? ExitHandler()
+    /// <summary>Returns the phase to restore. A handler that unsubscribes runs the revoked handler inside itself.</summary>
+    public RebalancePhase EnterHandler(RebalancePhase phase)
     {
-        (var chosen, _chosen, Phase) = (_chosen, null, RebalancePhase.None);
-        return chosen;
+        (var outer, Phase) = (Phase, phase);
+        return outer;
     }
+
+    public void ExitHandler(RebalancePhase outer) => (Phase, Chosen) = (outer, Phase == RebalancePhase.InAssignedHandler ? null : Chosen);
 }

@@ -45,11 +45,14 @@ internal sealed class RollingRestart(AdminClient admin, int nodeId, TimeProvider
 
     /// <summary>Replaces the node's entry in a dynamic quorum, which identifies a voter by its directory ID.</summary>
     /// <returns>False if nothing had to change.</returns>
-    public async Task<bool> RejoinAsync(Uuid directoryId, IReadOnlyList<QuorumEndpoint> endpoints)
+    public async Task<bool> RejoinAsync(Func<Task<(Uuid DirectoryId, List<QuorumEndpoint> Endpoints)>> readVoter)
     {
         var features = await admin.DescribeFeaturesAsync(null, null, stop);
+        if (features.Finalized.GetValueOrDefault("kraft.version").Highest == 0)
+            return false;
+        var (directoryId, endpoints) = await readVoter();
         var voter = (await admin.DescribeMetadataQuorumAsync(null, stop)).Voters.FirstOrDefault(voter => voter.ReplicaId == nodeId);
-        if (features.Finalized.GetValueOrDefault("kraft.version").Highest == 0 || voter?.DirectoryId == directoryId || voter?.DirectoryId == default(Uuid))
+        if (voter?.DirectoryId == directoryId || voter?.DirectoryId == default(Uuid))
             return false;
         if (voter is not null)
             await admin.RemoveRaftVoterAsync(nodeId, voter.DirectoryId, cancellationToken: stop);

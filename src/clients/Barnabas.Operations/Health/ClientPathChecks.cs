@@ -91,6 +91,22 @@ internal static class ClientPathChecks
         }
     }
 
+    public static Finding? CheckLoading(ClusterState cluster) =>
+        cluster.UnloadedCoordinators is not { } unloaded
+            ? new(
+                Severity.Info,
+                "coordinators-unchecked",
+                "The group coordinators were not checked.",
+                $"Allow Describe on the group prefix {CoordinatorReader.Prefix}."
+            )
+            : Finding.ForPartitions(
+                Severity.Critical,
+                "coordinator-not-loaded",
+                "Partitions whose group coordinator is not loaded",
+                unloaded,
+                "Their groups cannot work. Wait if a broker has just started. Otherwise, the log of the partition's leader has the cause."
+            );
+
     private static List<string> FindClusters(ClientPath path) =>
         [
             .. path

@@ -34,13 +34,7 @@ internal static class HealthChecks
             .. CheckSnapshot(cluster),
             .. CheckNodes(cluster),
             .. ClientPathChecks.CheckCoordinators(cluster),
-            Finding.ForPartitions(
-                Severity.Critical,
-                "coordinator-not-loaded",
-                "Partitions whose group coordinator is not loaded",
-                cluster.UnloadedCoordinators,
-                "Their groups cannot work. Wait if a broker has just started. Otherwise, the log of the partition's leader has the cause."
-            ),
+            ClientPathChecks.CheckLoading(cluster),
             .. CheckDisks(cluster),
             .. CheckReplication(cluster),
             .. CheckPlacement(cluster),

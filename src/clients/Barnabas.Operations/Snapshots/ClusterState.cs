@@ -16,8 +16,8 @@ internal sealed record ClusterState(IReadOnlyDictionary<int, BrokerState> Broker
     /// <summary>The hanging transactions. Only the health command reads them.</summary>
     public IReadOnlyList<HangingTransaction> HangingTransactions { get; init; } = [];
 
-    /// <summary>The partitions of the offsets topic that have a leader, but no loaded coordinator. Only the health command reads them.</summary>
-    public IReadOnlyList<PartitionState> UnloadedCoordinators { get; init; } = [];
+    /// <summary>The offsets topic's online partitions without a loaded coordinator, or null if ACLs hide that. Only the health command reads them.</summary>
+    public IReadOnlyList<PartitionState>? UnloadedCoordinators { get; init; } = [];
 
     /// <summary>The throttled replica lists of the topics that have any.</summary>
     public IReadOnlyDictionary<string, TopicThrottle> Throttles { get; init; } = ReadOnlyDictionary<string, TopicThrottle>.Empty;

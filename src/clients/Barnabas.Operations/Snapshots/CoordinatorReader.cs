@@ -6,12 +6,13 @@ namespace Barnabas.Operations.Snapshots;
 /// <summary>Finds the online partitions of the offsets topic whose group coordinator is not loaded, by describing a nonexistent group of each.</summary>
 internal sealed class CoordinatorReader(AdminClient admin, TimeSpan timeout)
 {
-    private const string Prefix = "barnabas-health-";
+    public const string Prefix = "barnabas-health-";
 
     // Long enough for the loading after a leader change.
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
-    public async Task<IReadOnlyList<PartitionState>> ReadAsync(ClusterState cluster, CancellationToken stop)
+    /// <returns>Null if the principal may not describe the groups.</returns>
+    public async Task<IReadOnlyList<PartitionState>?> ReadAsync(ClusterState cluster, CancellationToken stop)
     {
         var partitions = cluster.Partitions.Where(partition => partition.Id.Topic == "__consumer_offsets").ToDictionary(partition => partition.Id.Partition);
         // Names that differ only in a consecutive last character have consecutive hash codes, so they cover all partitions.
@@ -21,6 +22,8 @@ internal sealed class CoordinatorReader(AdminClient admin, TimeSpan timeout)
             .ToDictionary(group => group, group => partitions[JavaHash.PartitionFor(group, partitions.Count)]);
         var online = groups.Keys.Where(group => cluster.IsOnline(groups[group])).ToList();
         var described = await admin.DescribeClassicGroupsAsync(online, timeout: timeout < MaxWait ? timeout : MaxWait, cancellationToken: stop);
+        if (described.Values.Any(group => group.Error?.ErrorCode == ErrorCode.GroupAuthorizationFailed))
+            return null;
         return [.. online.Where(group => described[group].Error?.ErrorCode == ErrorCode.RequestTimedOut).Select(group => groups[group])];
     }
 }

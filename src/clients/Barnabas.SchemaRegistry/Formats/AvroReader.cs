@@ -6,14 +6,14 @@ using System.Text.Unicode;
 namespace Barnabas.SchemaRegistry.Formats;
 
 /// <summary>Reads untrusted data in Avro's binary encoding. Every method throws <see cref="InvalidDataException"/> if the data is malformed.</summary>
-internal ref struct AvroReader(ReadOnlySpan<byte> data, int? maxValues = null)
+internal ref struct AvroReader(ReadOnlySpan<byte> data, int maxValues = int.MaxValue)
 {
     public const int MaxDepth = 200;
 
     private ReadOnlySpan<byte> _data = data;
 
     // Nulls and records occupy no bytes, so the payload's length alone does not bound the work.
-    private long _remainingValues = maxValues ?? 100_000 + (8L * data.Length);
+    private long _remainingValues = Math.Min(maxValues, 100_000 + (8L * data.Length));
 
     public readonly int Remaining => _data.Length;
 

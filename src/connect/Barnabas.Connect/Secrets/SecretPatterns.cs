@@ -41,7 +41,11 @@ internal static partial class SecretPatterns
             ? []
             : NamedCredentials(value)
                 .Select(credential => credential.Text)
-                .Union(value.Length > MaxSearchedLength ? [] : SecretText.FindCredentials(value, isMessage: true).Select(range => value[range]))
+                .Union(
+                    value.Length > MaxSearchedLength
+                        ? []
+                        : SecretText.FindCredentials(value, isMessage: true).Select(range => value[range]).Where(text => !IsOrdinaryValue(text))
+                )
                 .Where(text => text.Length >= MinLength);
 
     /// <summary>The credentials that stored offsets refer to by name. The pattern is part of that format, so it must not change.</summary>

@@ -19,7 +19,7 @@ internal sealed class DirectoryRules(IHostState host, NodeSettings node)
     /// <exception cref="HostException">The metadata directory is unreadable, and must not look unformatted.</exception>
     public string? ReadClusterId() =>
         _data is not [var first, ..] ? null
-        : host.IsUnreadable(first) ? throw new HostException($"Cannot read {first}.")
+        : host.IsUnreadable(first) || host.ReadIdentity(first) is { Values.Count: 0 } ? throw new HostException($"Cannot read {first}.")
         : host.ReadIdentity(first)?["cluster.id"] is { Length: > 0 } id ? id
         : null;
 
@@ -28,8 +28,10 @@ internal sealed class DirectoryRules(IHostState host, NodeSettings node)
     {
         if (_data.Count == 0)
             yield return "The configuration does not set log.dirs.";
-        foreach (var path in _data.Concat([logs, home]).Where(path => !path.StartsWith('/') || path.AsSpan().ContainsAny("\"'\\%$")))
-            yield return $"'{path}' must be an absolute path without quotes, backslashes, % or $.";
+        foreach (
+            var path in _data.Concat([logs, home]).Where(path => !path.StartsWith('/') || path.AsSpan().ContainsAny("\"'\\%$") || path.Any(char.IsControl))
+        )
+            yield return $"'{path}' must be an absolute path without line breaks, quotes, backslashes, % or $.";
         foreach (var path in _data.Append(logs))
         {
             if (SystemDirectories.Contains(host.Resolve(path)))
@@ -106,12 +108,15 @@ internal sealed class DirectoryRules(IHostState host, NodeSettings node)
         }
     }
 
-    /// <summary>Returns the earlier directories whose partitions a start would leave behind. A drained or copied directory has none.</summary>
+    /// <summary>Returns the directories whose partitions, or a controller's metadata log, a start would leave behind. A copy counts as the original.</summary>
     public IEnumerable<string> FindAbandoned(NodeSettings? previous) =>
         from old in previous?.Directories.Except(_data) ?? []
         let id = host.ReadIdentity(old)?["directory.id"]
-        where id is not null && !_data.Any(path => host.ReadIdentity(path)?["directory.id"] == id)
-        where Subdirectories(old).Select(path => Path.GetFileName(path)).Any(name => name != MetadataLog && IsPartition(name))
+        where id is { Length: > 0 } && !_data.Any(path => host.ReadIdentity(path)?["directory.id"] == id)
+        where
+            Subdirectories(old)
+                .Select(path => Path.GetFileName(path))
+                .Any(name => name == MetadataLog ? node["process.roles"] == "controller" : IsPartition(name))
         select old;
 
     /// <summary>The record of a start. An earlier directory stays on record while it is formatted, because a start without it may be a mistake.</summary>

@@ -34,7 +34,10 @@ internal sealed partial class HostState : IHostState
         from entry in Try(() => new DirectoryInfo(directory).GetFileSystemInfos("*", AllEntries)) ?? []
         select (entry.FullName, (entry.Attributes & (FileAttributes.Directory | FileAttributes.ReparsePoint)) == FileAttributes.Directory);
 
-    public NodeSettings? ReadIdentity(string directory) => Try(() => NodeSettings.Find(Path.Combine(directory, LogFileNames.MetaProperties)));
+    public NodeSettings? ReadIdentity(string directory) =>
+        Path.Combine(directory, LogFileNames.MetaProperties) is var file && File.Exists(file)
+            ? Try(() => NodeSettings.Find(file)) ?? new(file, new Dictionary<string, string>())
+            : null;
 
     // In a container, the same path can be another file. Only a descriptor with that path is examined, because another one could be on a hung disk.
     public string? FindLockOwner(string directory) =>
@@ -84,7 +87,7 @@ internal sealed partial class HostState : IHostState
     }
 
     // Processes exit and disks fail during a check. The rules treat what cannot be read as absent, or call IsUnreadable.
-    private static T? Try<T>(Func<T?> read)
+    public static T? Try<T>(Func<T?> read)
         where T : class
     {
         try

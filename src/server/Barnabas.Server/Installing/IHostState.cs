@@ -20,7 +20,7 @@ internal interface IHostState
     /// <summary>Lists the paths in a directory, and whether each is a directory that is not a link. The list is empty if it cannot be read.</summary>
     IEnumerable<(string Path, bool IsDirectory)> List(string directory);
 
-    /// <summary>Returns the <c>meta.properties</c> of a directory, or null if it is not formatted.</summary>
+    /// <summary>Returns the <c>meta.properties</c> of a directory, or null if it is not formatted. An unreadable file has no values.</summary>
     NodeSettings? ReadIdentity(string directory);
 
     /// <summary>Returns the ID of a process that has the directory's lock file open, or null.</summary>

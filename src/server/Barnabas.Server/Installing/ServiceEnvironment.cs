@@ -16,7 +16,9 @@ internal sealed partial class ServiceEnvironment
     public ServiceEnvironment(string unit)
     {
         _overrides = unit + ".d";
-        var files = Directory.Exists(_overrides) ? Directory.GetFiles(_overrides, "*.conf").Order(StringComparer.Ordinal).ToArray() : [];
+        var files = Directory.Exists(_overrides)
+            ? Directory.GetFiles(_overrides, "*.conf").Where(new HostState().Exists).Order(StringComparer.Ordinal).ToArray()
+            : [];
         var settings = files.SelectMany(file => Assignments(Continuation().Replace(File.ReadAllText(file), " "))).ToList();
         _isComplete = !ValuesOf(key => OpaqueKey().IsMatch(key)).Any();
         foreach (var line in ValuesOf(key => key == "Environment"))

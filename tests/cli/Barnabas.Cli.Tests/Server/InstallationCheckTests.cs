@@ -44,6 +44,7 @@ public sealed class InstallationCheckTests
     [InlineData("log.dirs=/var/lib", "must not own")]
     [InlineData("log.dirs=/opt/barnabas/data", "inside the release")]
     [InlineData("log.dirs=data", "absolute path")]
+    [InlineData(@"log.dirs=/data/a\n/etc", "without line breaks")]
     [InlineData("node.id=2", "node_id must not change")]
     [InlineData("node.id=${env:ID}", "must be a number")]
     [InlineData("ssl.keystore.location = /missing.p12", "does not exist")]
@@ -108,6 +109,11 @@ public sealed class InstallationCheckTests
 
         Assert.Equal(["/data/full"], rules.FindAbandoned(previous));
         Assert.Equal("log.dirs=/data/a,/data/copy,/data/full,/data/drained,/data/original\n", rules.RecordOf(previous));
+        _host.Format("/data/metadata", "__cluster_metadata-0");
+        Assert.Empty(rules.FindAbandoned(Settings("", "log.dirs=/data/metadata")));
+        Assert.Single(
+            new DirectoryRules(_host, Settings("", "process.roles=controller\nlog.dirs=/data/new")).FindAbandoned(Settings("", "log.dirs=/data/metadata"))
+        );
     }
 
     [Theory]

@@ -38,7 +38,7 @@ internal sealed class InstallerVerb : Verb
             "check-restart" => Run(Check().CheckRestart),
             "check-unused" => Run(() => InstallationCheck.Require(directories.CheckUnused())),
             "check-rollback" => Run(() => InstallationCheck.Require(new ChangeRules(host, node, []).CheckRollback(NodeSettings.Find(arguments[2])))),
-            "record-start" => Run(() => RecordStart(new DirectoryRecord(arguments[2], node, isService: true))),
+            "record-start" => Run(() => RecordStart(new DirectoryRecord(node, isService: true, arguments[2]))),
             _ => (IEnumerable<string?>)[await RunInClusterAsync(context, command, node)],
         };
         foreach (var line in lines.OfType<string>())
@@ -112,8 +112,10 @@ internal sealed class InstallerVerb : Verb
                     await restart.WaitUntilCaughtUpAsync();
                     return null;
                 case "rejoin":
-                    var (directoryId, endpoints) = await MetadataQuorumVerb.ReadVoterAsync(context, BrokerConfig.Create(ToolClients.LoadProperties(node.Path)));
-                    return await restart.RejoinAsync(directoryId, endpoints) ? $"Added controller {node.NodeId} with directory id {directoryId}" : null;
+                    var hasChanged = await restart.RejoinAsync(() =>
+                        MetadataQuorumVerb.ReadVoterAsync(context, BrokerConfig.Create(ToolClients.LoadProperties(node.Path)))
+                    );
+                    return hasChanged ? $"Added controller {node.NodeId}." : null;
                 // The file's value only initializes a new cluster. A dynamic default may be deliberate, so it is not overwritten.
                 case "check-min-isr":
                     return

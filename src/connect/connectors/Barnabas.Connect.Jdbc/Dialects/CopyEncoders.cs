@@ -43,6 +43,8 @@ internal static class CopyEncoders
                 rows.Int64(value is long number ? number : Convert.ToInt64(value, CultureInfo.InvariantCulture)),
             ("float4", SchemaType.Float32) => (rows, value, _) => rows.Single((float)value),
             ("float8", SchemaType.Float64) => (rows, value, _) => rows.Double((double)value),
+            ("numeric", SchemaType.Int32 or SchemaType.Int64) => (rows, value, _) =>
+                Numeric(rows, new(Convert.ToInt64(value, CultureInfo.InvariantCulture), 0)),
             ("numeric", SchemaType.String) => (rows, value, _) => Numeric(rows, BigDecimal.Parse((string)value)),
             ("bool", SchemaType.Boolean) => (rows, value, _) => rows.Byte((bool)value ? (byte)1 : (byte)0),
             ("bytea", SchemaType.Bytes) => (rows, value, _) => rows.Bytes((byte[])value),
