@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2317
 # The checks of tests/release/vm.sh. Each starts on a new guest. Clients run on this machine where they can, because the guest is slow.
 
 # expect DESCRIPTION EXPECTED ACTUAL
