@@ -16,8 +16,6 @@ public sealed partial class FileStreamSinkTask : SinkTask
     private const int WriteBytes = 64 * 1024;
     private const int MaxRetainedBytes = 4 * 1024 * 1024;
 
-    private static readonly TimeSpan OpenInterval = TimeSpan.FromSeconds(1);
-
     private string? _name;
     private AppendedFile? _file;
     private Stream? _console;
@@ -28,32 +26,24 @@ public sealed partial class FileStreamSinkTask : SinkTask
     private SinkRecord? _lastEncoded;
 
     /// <inheritdoc/>
-    public override async Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
+    public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
         _name = FileStreamSinkConnector.Definition.Parse(configs).FindString(FileStreamSinkConnector.FileKey);
-        if (_name is null)
+        if (_name is null && Console.IsOutputRedirected)
+            LogPipeRisk(context.Logger);
+        try
         {
-            if (Console.IsOutputRedirected)
-                LogPipeRisk(context.Logger);
-            _console = StandardOutput.Open();
-            return;
+            if (_name is null)
+                _console = StandardOutput.Open();
+            else
+                _file = new AppendedFile(_name);
+        }
+        catch (IOException error)
+        {
+            throw new ConnectException($"Couldn't find or create file '{_name}' for FileStreamSinkTask: {error.Message}", error);
         }
 
-        if (Directory.Exists(_name))
-            throw new ConnectException($"Couldn't find or create file '{_name}' for FileStreamSinkTask: it is a directory.");
-        while (_file is null)
-        {
-            try
-            {
-                _file = new AppendedFile(_name);
-                context.WaitsFor(null);
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                context.WaitsFor($"Couldn't find or create file '{_name}' for FileStreamSinkTask: {error.Message}");
-                await Task.Delay(OpenInterval, context.Time, cancellationToken);
-            }
-        }
+        return Task.CompletedTask;
     }
 
     /// <inheritdoc/>

@@ -59,22 +59,6 @@ public sealed class FileConformanceTests : IDisposable
             }
         );
 
-    [Fact]
-    public async Task Sink_waits_for_a_missing_directory()
-    {
-        var restore = await MoveFolderAsync();
-        await using var harness = await ConnectorHarness.StartAsync(() => new FileStreamSinkConnector());
-        await harness.CreateTopicAsync("lines", partitions: 1);
-        await harness.ProduceAsync(new Client.Producer.ProducerRecord<byte[]?, byte[]?>("lines", null, "a"u8.ToArray()));
-        await harness.ConfigureAsync(new Settings { ["file"] = Lines, ["topics"] = "lines" });
-
-        await harness.WaitUntilAsync("the status names the file", () =>
-            harness.Status?.Tasks.GetValueOrDefault(0)?.Waiting?.Reason.Contains(Lines, StringComparison.Ordinal) == true
-        );
-        await restore();
-        await harness.WaitUntilAsync("the record is stored", () => System.IO.File.Exists(Lines) && System.IO.File.ReadAllText(Lines) == "a\n");
-    }
-
     private Task<Func<Task>> MoveFolderAsync()
     {
         Directory.Move(Folder, Folder + "-moved");
