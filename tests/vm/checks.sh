@@ -42,7 +42,8 @@ check_debian() {
   expect 'A restart with an invalid setting' 'fails num.partitions' "$(restart_with num.partitions=three num.partitions)"
   expect 'A restart with a port that is in use' 'fails in use' "$(restart_with barnabas.metrics.listener=10.99.0.2:9092 'in use')"
   expect 'A restart without a directory that has data' 'fails has data in' "$(restart_with log.dirs=/var/lib/barnabas-extra/new 'has data in')"
-  expect 'A restart with the working settings' 'succeeds Started' "$(restart_with '' Started)"
+  expect 'A restart with the working settings' active "$(vm run "cp /root/working $config && systemctl restart barnabas && systemctl is-active barnabas")"
+  expect 'It keeps the records' 100 "$(count_records kept 100)"
 
   vm run sync
   seq 101 200 | tool console-producer --topic kept --command-property acks=all
