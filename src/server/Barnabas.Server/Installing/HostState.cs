@@ -40,14 +40,16 @@ internal sealed partial class HostState : IHostState
             : null;
 
     // In a container, the same path can be another file. Only a descriptor with that path is examined, because another one could be on a hung disk.
-    public string? FindLockOwner(string directory) =>
-        (
+    public string? FindLockOwner(string directory)
+    {
+        var file = Path.Combine(Resolve(directory), LogFileNames.LockFile);
+        return (
             from process in List("/proc").Where(entry => char.IsAsciiDigit(Path.GetFileName(entry.Path)[0]))
-            let file = Path.Combine(Resolve(directory), LogFileNames.LockFile)
             from descriptor in Try(() => Directory.GetFileSystemEntries($"{process.Path}/fd")) ?? []
             where Try(() => new FileInfo(descriptor).LinkTarget) == file && IsSame(descriptor, file)
             select Path.GetFileName(process.Path)
         ).FirstOrDefault();
+    }
 
     public bool HasDynamicQuorum(string directory, bool readsLog) =>
         List(Path.Combine(directory, DirectoryRules.MetadataLog))

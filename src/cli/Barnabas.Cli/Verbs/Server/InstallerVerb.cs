@@ -66,10 +66,13 @@ internal sealed class InstallerVerb : Verb
         return [];
     }
 
-    private static string AddressOf(NodeSettings node) =>
-        Variable("ADDRESS") is { Length: > 0 } address ? address
-        : node.Listeners.FirstOrDefault(listener => !listener.IsController)?.Address.Split(':', 2) is ["" or "0.0.0.0", var port] ? $"localhost:{port}"
-        : node.Listeners.FirstOrDefault(listener => !listener.IsController)?.Address ?? "";
+    private static string AddressOf(NodeSettings node)
+    {
+        if (Variable("ADDRESS") is { Length: > 0 } address)
+            return address;
+        var bound = node.Listeners.FirstOrDefault(listener => !listener.IsController)?.Address ?? "";
+        return bound.Split(':', 2) is ["" or "0.0.0.0", var port] ? $"localhost:{port}" : bound;
+    }
 
     private static InstallerState ReadState(NodeSettings node) =>
         new()

@@ -74,9 +74,7 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
         }
         isDone &= await VerifyDirectoriesAsync(requested);
         if (!isDone && context.IsTerminal)
-            context.Out.WriteLine(
-                $"\n{await MoveProgress.ReadAsync(admin, requested.ToDictionary(move => move.Partition, move => move.Replicas), context.Stop)}"
-            );
+            context.Out.WriteLine($"\n{await ReadProgressAsync(requested)}");
         if (isDone && !keepsThrottles)
             await _throttles.ClearAsync(requested);
         return 0;
@@ -86,9 +84,7 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
     public async Task WaitAsync(List<Reassignment> requested)
     {
         var status = new StatusLine(context);
-        while (
-            await MoveProgress.ReadAsync(admin, requested.ToDictionary(move => move.Partition, move => move.Replicas), context.Stop) is { Moving: > 0 } progress
-        )
+        while (await ReadProgressAsync(requested) is { Moving: > 0 } progress)
         {
             status.Show(progress.ToString);
             await Task.Delay(PollInterval, context.Time, context.Stop);
@@ -118,6 +114,9 @@ internal sealed class ReplicaMover(VerbContext context, AdminClient admin)
             await _throttles.ClearAsync(requested);
         return 0;
     }
+
+    private Task<MoveProgress> ReadProgressAsync(List<Reassignment> requested) =>
+        MoveProgress.ReadAsync(admin, requested.ToDictionary(move => move.Partition, move => move.Replicas), context.Stop);
 
     private async Task<Dictionary<TopicPartition, Reassignment>> CurrentAsync(List<Reassignment> requested)
     {
