@@ -1,27 +1,26 @@
 using System.Diagnostics.CodeAnalysis;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
-using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
-using Barnabas.Hosting.Handlers;
+using Barnabas.Hosting.Lifecycle;
+using Barnabas.Hosting.Producing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Hosting;
 
 namespace Barnabas.Hosting;
 
 /// <summary>Adds the clients and handlers of one cluster to an application's services.</summary>
-public sealed class BarnabasBuilder
+public sealed partial class BarnabasBuilder
 {
-    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
+    internal const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
 
-    private readonly ClusterSettings _cluster;
-
-    internal BarnabasBuilder(IServiceCollection services, ClusterSettings cluster) => (Services, _cluster) = (services, cluster);
+    internal BarnabasBuilder(IServiceCollection services, ClusterSettings cluster) => (Services, Cluster) = (services, cluster);
 
     /// <summary>The application's services.</summary>
     public IServiceCollection Services { get; }
+
+    internal ClusterSettings Cluster { get; }
 
     /// <summary>
     /// Changes the options of all clients of this cluster, including dead letter producers and the health check. Use it for settings that only code can
@@ -31,8 +30,63 @@ public sealed class BarnabasBuilder
     public BarnabasBuilder ConfigureClients(Func<ClientOptions, ClientOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
-        _cluster.Changes.Add(configure);
+        return ConfigureClients((_, options) => configure(options));
+    }
+
+    /// <summary>Like <see cref="ConfigureClients(Func{ClientOptions, ClientOptions})"/>, with the host's services, such as a credential provider.</summary>
+    public BarnabasBuilder ConfigureClients(Func<IServiceProvider, ClientOptions, ClientOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        Cluster.Changes.Add(configure);
         return this;
+    }
+
+    /// <summary>Sets the serializer of a type for this cluster's producers and outbox, unless a producer is given its own.</summary>
+    /// <param name="create">Creates it from the host's services.</param>
+    public BarnabasBuilder AddSerializer<T>(Func<IServiceProvider, ISerializer<T>> create)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        Cluster.Serializers[typeof(ISerializer<T>)] = create;
+        return this;
+    }
+
+    /// <summary>Sets the deserializer of a type for this cluster's handlers, unless a handler is given its own.</summary>
+    /// <param name="create">Creates it from the host's services.</param>
+    public BarnabasBuilder AddDeserializer<T>(Func<IServiceProvider, IDeserializer<T>> create)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        Cluster.Serializers[typeof(IDeserializer<T>)] = create;
+        return this;
+    }
+
+    /// <summary>
+    /// Makes this cluster's producers and outbox name the type of each <typeparamref name="T"/> value in a header, for <c>AddHandlersByType</c>.
+    /// </summary>
+    /// <param name="name">The header's value. Defaults to the type's name without its namespace.</param>
+    /// <param name="header">The header's name.</param>
+    public BarnabasBuilder AddMessageType<T>(string? name = null, string header = MessageRoutes<T>.DefaultHeader)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(header);
+        Cluster.ProducerPipeline.AddMessageType(typeof(T), name ?? typeof(T).Name, header);
+        return this;
+    }
+
+    /// <summary>Adds middleware to this cluster's producers and outbox. The middleware that is added first runs first.</summary>
+    /// <param name="middleware">Like <see cref="IProducerMiddleware.InvokeAsync"/>.</param>
+    public BarnabasBuilder UseProducerMiddleware(Func<ProducerContext, Func<Task>, Task> middleware)
+    {
+        ArgumentNullException.ThrowIfNull(middleware);
+        Cluster.ProducerPipeline.Middleware.Add(middleware);
+        return this;
+    }
+
+    /// <summary>Adds a singleton as middleware to this cluster's producers and outbox. The middleware that is added first runs first.</summary>
+    public BarnabasBuilder UseProducerMiddleware<[DynamicallyAccessedMembers(Constructors)] TMiddleware>()
+        where TMiddleware : class, IProducerMiddleware
+    {
+        Services.TryAddSingleton<TMiddleware>();
+        Cluster.Checks.Add(static scope => Dependencies.Resolve<TMiddleware>(scope));
+        return UseProducerMiddleware(static (context, next) => context.Services.GetRequiredService<TMiddleware>().InvokeAsync(context, next));
     }
 
     /// <summary>Adds a singleton <see cref="IProducer{TKey, TValue}"/>. It is flushed and closed when the host is disposed.</summary>
@@ -43,205 +97,49 @@ public sealed class BarnabasBuilder
         Func<ProducerOptions, ProducerOptions>? configure = null,
         ISerializer<TKey>? keySerializer = null,
         ISerializer<TValue>? valueSerializer = null
-    ) =>
-        AddClient<IProducer<TKey, TValue>>(environment => new Producer<TKey, TValue>(
-            Apply(configure, _cluster.Producer()),
-            keySerializer,
-            valueSerializer,
-            environment
-        ));
+    )
+    {
+        ClaimMemory(1);
+        return AddClient<IProducer<TKey, TValue>>(services =>
+        {
+            var producer = new Producer<TKey, TValue>(
+                services.GetRequiredService<HostMemory>().Limit(Apply(configure, Cluster.Producer(services))),
+                keySerializer ?? Cluster.SerializerOf<TKey>(services),
+                valueSerializer ?? Cluster.SerializerOf<TValue>(services),
+                ClusterSettings.EnvironmentOf(services)
+            );
+            return Cluster.ProducerPipeline.IsEmpty ? producer : new MiddlewareProducer<TKey, TValue>(producer, Cluster.ProducerPipeline, services);
+        });
+    }
 
     /// <summary>Adds a singleton <see cref="IAdminClient"/>.</summary>
     /// <param name="configure">Changes the configured options.</param>
     public BarnabasBuilder AddAdminClient(Func<AdminClientOptions, AdminClientOptions>? configure = null) =>
-        AddClient<IAdminClient>(environment => new AdminClient(Apply(configure, _cluster.Admin()), environment));
+        AddClient<IAdminClient>(services => new AdminClient(Apply(configure, Cluster.Admin(services)), ClusterSettings.EnvironmentOf(services)));
 
-    /// <summary>Consumes a topic in the configured group, and passes each record to a function.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="handle">Like <see cref="IRecordHandler{TKey, TValue}.HandleAsync"/>, with the services of a scope for this call.</param>
-    /// <param name="options">Concurrency, buffering and error handling; null for the defaults.</param>
-    /// <param name="configure">Changes the configured consumer options.</param>
-    /// <param name="keyDeserializer">Null for the default of the key type.</param>
-    /// <param name="valueDeserializer">Null for the default of the value type, which is JSON if Kafka has no deserializer for it.</param>
-    public BarnabasBuilder AddHandler<TKey, TValue>(
-        string topic,
-        Func<ConsumeResult<TKey, TValue>, IServiceProvider, CancellationToken, Task> handle,
-        HandlerOptions? options = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        IDeserializer<TKey>? keyDeserializer = null,
-        IDeserializer<TValue>? valueDeserializer = null
-    ) => AddHandler([topic], handle, options, configure, keyDeserializer, valueDeserializer);
+    /// <summary>Reserves shares of the host's memory budget, one for each consumer or producer.</summary>
+    internal void ClaimMemory(int shares) => Services.AddSingleton(new MemoryClaim(_ => shares));
 
-    /// <summary>Consumes topics in the configured group, and passes each record to a function.</summary>
-    /// <param name="topics">The topics.</param>
-    /// <param name="handle">Like <see cref="IRecordHandler{TKey, TValue}.HandleAsync"/>, with the services of a scope for this call.</param>
-    /// <param name="options">Concurrency, buffering and error handling; null for the defaults.</param>
-    /// <param name="configure">Changes the configured consumer options.</param>
-    /// <param name="keyDeserializer">Null for the default of the key type.</param>
-    /// <param name="valueDeserializer">Null for the default of the value type, which is JSON if Kafka has no deserializer for it.</param>
-    public BarnabasBuilder AddHandler<TKey, TValue>(
-        IReadOnlyCollection<string> topics,
-        Func<ConsumeResult<TKey, TValue>, IServiceProvider, CancellationToken, Task> handle,
-        HandlerOptions? options = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        IDeserializer<TKey>? keyDeserializer = null,
-        IDeserializer<TValue>? valueDeserializer = null
-    )
+    /// <summary>Registers a handler or middleware class, unless the application has, and checks its dependencies at startup.</summary>
+    internal void AddScoped<[DynamicallyAccessedMembers(Constructors)] T>()
+        where T : class
     {
-        ArgumentNullException.ThrowIfNull(handle);
-        options = (options ?? new()).Validate(isBatched: false);
-        var (keys, values) = (keyDeserializer ?? Deserializers.For<TKey>(), valueDeserializer ?? Deserializers.For<TValue>());
-        return Add(HandlerDefinition.ForRecords(ValidateTopics(topics), handle, options, keys, values), configure);
+        Services.TryAddScoped<T>();
+        Cluster.Checks.Add(scope => Dependencies.Require<T>(Services, scope));
     }
 
-    /// <summary>Consumes a topic in the configured group, and passes each record to a new <typeparamref name="THandler"/>.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="options">Concurrency, buffering and error handling; null for the defaults.</param>
-    /// <param name="configure">Changes the configured consumer options.</param>
-    /// <param name="keyDeserializer">Null for the default of the key type.</param>
-    /// <param name="valueDeserializer">Null for the default of the value type, which is JSON if Kafka has no deserializer for it.</param>
-    public BarnabasBuilder AddHandler<[DynamicallyAccessedMembers(Constructors)] THandler, TKey, TValue>(
-        string topic,
-        HandlerOptions? options = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        IDeserializer<TKey>? keyDeserializer = null,
-        IDeserializer<TValue>? valueDeserializer = null
-    )
-        where THandler : class, IRecordHandler<TKey, TValue> =>
-        AddHandler<THandler, TKey, TValue>([topic], options, configure, keyDeserializer, valueDeserializer);
-
-    /// <summary>Consumes topics in the configured group, and passes each record to a new <typeparamref name="THandler"/>.</summary>
-    /// <param name="topics">The topics.</param>
-    /// <param name="options">Concurrency, buffering and error handling; null for the defaults.</param>
-    /// <param name="configure">Changes the configured consumer options.</param>
-    /// <param name="keyDeserializer">Null for the default of the key type.</param>
-    /// <param name="valueDeserializer">Null for the default of the value type, which is JSON if Kafka has no deserializer for it.</param>
-    public BarnabasBuilder AddHandler<[DynamicallyAccessedMembers(Constructors)] THandler, TKey, TValue>(
-        IReadOnlyCollection<string> topics,
-        HandlerOptions? options = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        IDeserializer<TKey>? keyDeserializer = null,
-        IDeserializer<TValue>? valueDeserializer = null
-    )
-        where THandler : class, IRecordHandler<TKey, TValue>
-    {
-        Services.TryAddScoped<THandler>();
-        return AddHandler<TKey, TValue>(topics, HandleAsync, options, configure, keyDeserializer, valueDeserializer);
-
-        static Task HandleAsync(ConsumeResult<TKey, TValue> record, IServiceProvider services, CancellationToken cancellationToken) =>
-            services.GetRequiredService<THandler>().HandleAsync(record, cancellationToken);
-    }
-
-    /// <summary>Consumes a topic in the configured group, and passes each batch to a function.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="handle">Like <see cref="IBatchHandler{TKey, TValue}.HandleAsync"/>, with the services of a scope for this call.</param>
-    /// <param name="options">Concurrency, buffering and error handling; null for the defaults.</param>
-    /// <param name="configure">Changes the configured consumer options.</param>
-    /// <param name="keyDeserializer">Null for the default of the key type.</param>
-    /// <param name="valueDeserializer">Null for the default of the value type, which is JSON if Kafka has no deserializer for it.</param>
-    public BarnabasBuilder AddBatchHandler<TKey, TValue>(
-        string topic,
-        Func<IReadOnlyList<ConsumeResult<TKey, TValue>>, IServiceProvider, CancellationToken, Task> handle,
-        HandlerOptions? options = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        IDeserializer<TKey>? keyDeserializer = null,
-        IDeserializer<TValue>? valueDeserializer = null
-    ) => AddBatchHandler([topic], handle, options, configure, keyDeserializer, valueDeserializer);
-
-    /// <summary>Consumes topics in the configured group, and passes each batch to a function.</summary>
-    /// <param name="topics">The topics.</param>
-    /// <param name="handle">Like <see cref="IBatchHandler{TKey, TValue}.HandleAsync"/>, with the services of a scope for this call.</param>
-    /// <param name="options">Concurrency, buffering and error handling; null for the defaults.</param>
-    /// <param name="configure">Changes the configured consumer options.</param>
-    /// <param name="keyDeserializer">Null for the default of the key type.</param>
-    /// <param name="valueDeserializer">Null for the default of the value type, which is JSON if Kafka has no deserializer for it.</param>
-    public BarnabasBuilder AddBatchHandler<TKey, TValue>(
-        IReadOnlyCollection<string> topics,
-        Func<IReadOnlyList<ConsumeResult<TKey, TValue>>, IServiceProvider, CancellationToken, Task> handle,
-        HandlerOptions? options = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        IDeserializer<TKey>? keyDeserializer = null,
-        IDeserializer<TValue>? valueDeserializer = null
-    )
-    {
-        ArgumentNullException.ThrowIfNull(handle);
-        options = (options ?? new()).Validate(isBatched: true);
-        var (keys, values) = (keyDeserializer ?? Deserializers.For<TKey>(), valueDeserializer ?? Deserializers.For<TValue>());
-        return Add(HandlerDefinition.ForBatches(ValidateTopics(topics), handle, options, keys, values), configure);
-    }
-
-    /// <summary>Consumes a topic in the configured group, and passes each batch to a new <typeparamref name="THandler"/>.</summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="options">Concurrency, buffering and error handling; null for the defaults.</param>
-    /// <param name="configure">Changes the configured consumer options.</param>
-    /// <param name="keyDeserializer">Null for the default of the key type.</param>
-    /// <param name="valueDeserializer">Null for the default of the value type, which is JSON if Kafka has no deserializer for it.</param>
-    public BarnabasBuilder AddBatchHandler<[DynamicallyAccessedMembers(Constructors)] THandler, TKey, TValue>(
-        string topic,
-        HandlerOptions? options = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        IDeserializer<TKey>? keyDeserializer = null,
-        IDeserializer<TValue>? valueDeserializer = null
-    )
-        where THandler : class, IBatchHandler<TKey, TValue> =>
-        AddBatchHandler<THandler, TKey, TValue>([topic], options, configure, keyDeserializer, valueDeserializer);
-
-    /// <summary>Consumes topics in the configured group, and passes each batch to a new <typeparamref name="THandler"/>.</summary>
-    /// <param name="topics">The topics.</param>
-    /// <param name="options">Concurrency, buffering and error handling; null for the defaults.</param>
-    /// <param name="configure">Changes the configured consumer options.</param>
-    /// <param name="keyDeserializer">Null for the default of the key type.</param>
-    /// <param name="valueDeserializer">Null for the default of the value type, which is JSON if Kafka has no deserializer for it.</param>
-    public BarnabasBuilder AddBatchHandler<[DynamicallyAccessedMembers(Constructors)] THandler, TKey, TValue>(
-        IReadOnlyCollection<string> topics,
-        HandlerOptions? options = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        IDeserializer<TKey>? keyDeserializer = null,
-        IDeserializer<TValue>? valueDeserializer = null
-    )
-        where THandler : class, IBatchHandler<TKey, TValue>
-    {
-        Services.TryAddScoped<THandler>();
-        return AddBatchHandler<TKey, TValue>(topics, HandleAsync, options, configure, keyDeserializer, valueDeserializer);
-
-        static Task HandleAsync(IReadOnlyList<ConsumeResult<TKey, TValue>> batch, IServiceProvider services, CancellationToken cancellationToken) =>
-            services.GetRequiredService<THandler>().HandleAsync(batch, cancellationToken);
-    }
-
-    private BarnabasBuilder AddClient<TClient>(Func<ClientEnvironment, TClient> create)
+    private BarnabasBuilder AddClient<TClient>(Func<IServiceProvider, TClient> create)
         where TClient : class
     {
-        if (_cluster.Name is null)
-            Services.AddSingleton(services => create(ClusterSettings.EnvironmentOf(services)));
+        if (Cluster.Name is null)
+            Services.AddSingleton(create);
         else
-            Services.AddKeyedSingleton(_cluster.Name, (services, _) => create(ClusterSettings.EnvironmentOf(services)));
-        _cluster.ClientTypes.Add(typeof(TClient));
-        return this;
-    }
-
-    private BarnabasBuilder Add(HandlerDefinition handler, Func<ConsumerOptions, ConsumerOptions>? configure)
-    {
-        if (handler.Options.DeadLetterTopic is { } topic && handler.Topics.Contains(topic))
-            throw new ArgumentException($"DeadLetterTopic '{topic}' is one of the handler's topics, so a failing record would be redelivered indefinitely.");
-        Services.AddSingleton<IHostedService>(services => new HandlerService(handler, _cluster, Apply(configure, _cluster.Consumer()), services));
+            Services.AddKeyedSingleton(Cluster.Name, (services, _) => create(services));
+        // Constructors validate the options. Resolving the client skips one that a test has removed or replaced.
+        Cluster.Checks.Add(scope => _ = Cluster.Name is null ? scope.GetService<TClient>() : scope.GetKeyedService<TClient>(Cluster.Name));
         return this;
     }
 
     private static T Apply<T>(Func<T, T>? configure, T options)
         where T : ClientOptions => configure?.Invoke(options) ?? options;
-
-    private static List<string> ValidateTopics(IReadOnlyCollection<string> topics)
-    {
-        ArgumentNullException.ThrowIfNull(topics);
-        if (topics.Count == 0)
-            throw new ArgumentException("A handler needs at least one topic.", nameof(topics));
-        foreach (var topic in topics)
-        {
-            ArgumentException.ThrowIfNullOrWhiteSpace(topic);
-            if (topic.Contains(',', StringComparison.Ordinal))
-                throw new ArgumentException($"'{topic}' is not a topic name. Pass several topics as a list.", nameof(topics));
-        }
-
-        return [.. topics.Distinct().Order(StringComparer.Ordinal)];
-    }
 }

@@ -1,7 +1,6 @@
 using Barnabas.Hosting;
-using Barnabas.Hosting.Handlers;
+using Barnabas.Hosting.Lifecycle;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -16,14 +15,14 @@ public static class BarnabasServices
     public static BarnabasBuilder AddBarnabas(this IServiceCollection services, IConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        return Add(services, new ClusterSettings(null, configuration, ""));
+        return Add(services, new ClusterSettings(null, () => configuration, ""));
     }
 
     /// <summary>Adds the cluster at these comma-separated addresses.</summary>
     public static BarnabasBuilder AddBarnabas(this IServiceCollection services, string bootstrapServers)
     {
         ArgumentException.ThrowIfNullOrEmpty(bootstrapServers);
-        return Add(services, new ClusterSettings(null, null, bootstrapServers));
+        return Add(services, new ClusterSettings(null, static () => null, bootstrapServers));
     }
 
     /// <summary>Adds a named cluster, configured by a section. Its producers and its admin client are keyed services, with the name as the key.</summary>
@@ -31,7 +30,7 @@ public static class BarnabasServices
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(configuration);
-        return Add(services, new ClusterSettings(name, configuration, ""));
+        return Add(services, new ClusterSettings(name, () => configuration, ""));
     }
 
     /// <summary>Adds a named cluster at these addresses. Its producers and its admin client are keyed services, with the name as the key.</summary>
@@ -39,7 +38,7 @@ public static class BarnabasServices
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentException.ThrowIfNullOrEmpty(bootstrapServers);
-        return Add(services, new ClusterSettings(name, null, bootstrapServers));
+        return Add(services, new ClusterSettings(name, static () => null, bootstrapServers));
     }
 
     /// <summary>Adds a check of all clusters. It is unhealthy if a cluster does not respond, and degraded if a handler is failing or slow.</summary>
@@ -48,7 +47,7 @@ public static class BarnabasServices
         string name = "kafka",
         TimeSpan? timeout = null,
         IEnumerable<string>? tags = null
-    ) => AddCheck(builder, null, name, timeout, tags);
+    ) => AddCheck(builder, name, null, timeout, tags);
 
     /// <summary>Adds a check of one named cluster and its handlers. The check has the cluster's name.</summary>
     public static IHealthChecksBuilder AddBarnabasCluster(
@@ -59,23 +58,20 @@ public static class BarnabasServices
     )
     {
         ArgumentException.ThrowIfNullOrEmpty(cluster);
-        return AddCheck(builder, cluster, cluster, timeout, tags);
+        return AddCheck(builder, cluster, new(cluster), timeout, tags);
     }
 
-    private static IHealthChecksBuilder AddCheck(IHealthChecksBuilder builder, string? cluster, string name, TimeSpan? timeout, IEnumerable<string>? tags)
+    internal static IHealthChecksBuilder AddCheck(IHealthChecksBuilder builder, string name, ClusterName? cluster, TimeSpan? timeout, IEnumerable<string>? tags)
     {
         ArgumentNullException.ThrowIfNull(builder);
         timeout ??= TimeSpan.FromSeconds(5);
         return builder.Add(new(name, services => services.GetRequiredService<ClusterHealthCheck>().For(cluster), HealthStatus.Unhealthy, tags, timeout));
     }
 
-    private static BarnabasBuilder Add(IServiceCollection services, ClusterSettings cluster)
+    internal static BarnabasBuilder Add(IServiceCollection services, ClusterSettings cluster)
     {
         ArgumentNullException.ThrowIfNull(services);
-        services.AddSingleton(cluster);
-        services.TryAddSingleton<HandlerRegistry>();
-        services.TryAddSingleton<ClusterHealthCheck>();
-        services.AddHostedService<StartupValidator>();
+        services.AddBarnabasHost().AddSingleton(cluster);
         return new BarnabasBuilder(services, cluster);
     }
 }

@@ -2,6 +2,9 @@ using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
+using Barnabas.Client.Serialization;
+using Barnabas.Hosting.Handlers;
+using Barnabas.Hosting.Producing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -10,57 +13,86 @@ namespace Barnabas.Hosting;
 
 /// <summary>The settings that the clients of one <c>AddBarnabas</c> call share. Changed only while services are registered.</summary>
 /// <param name="name">The cluster's name and the key of its services; null for the default cluster.</param>
-/// <param name="section">The configuration section; null if only addresses were given.</param>
+/// <param name="readSection">Returns the configuration section, or null if only addresses were given. Called after the host was built.</param>
 /// <param name="bootstrapServers">The addresses, if there is no section.</param>
-internal sealed class ClusterSettings(string? name, IConfiguration? section, string bootstrapServers)
+internal sealed class ClusterSettings(string? name, Func<IConfiguration?> readSection, string bootstrapServers)
 {
+    private readonly Lazy<IConfiguration?> _section = new(readSection);
+
     public string? Name { get; } = name;
 
-    /// <summary>Changes to the options of every client, in order.</summary>
-    public List<Func<ClientOptions, ClientOptions>> Changes { get; } = [];
+    /// <summary>The configuration section; null if only addresses were given. Do not read it while services are registered.</summary>
+    public IConfiguration? Section => _section.Value;
 
-    /// <summary>The service types of the registered producers and admin clients.</summary>
-    public List<Type> ClientTypes { get; } = [];
+    /// <summary>Changes to the options of every client, in order.</summary>
+    public List<Func<IServiceProvider, ClientOptions, ClientOptions>> Changes { get; } = [];
+
+    /// <summary>Checks that throw to fail the start of the host. They receive the services of a scope.</summary>
+    public List<Action<IServiceProvider>> Checks { get; } = [];
+
+    /// <summary>Factories of serializers and deserializers, by their interface type.</summary>
+    public Dictionary<Type, Func<IServiceProvider, object>> Serializers { get; } = [];
+
+    /// <summary>The topics of all handlers.</summary>
+    public HashSet<string> HandledTopics { get; } = [];
+
+    public HandlerPipeline HandlerPipeline { get; } = new();
+
+    public ProducerPipeline ProducerPipeline { get; } = new();
 
     public static ClientEnvironment EnvironmentOf(IServiceProvider services) => ClientEnvironment.ForProgram(services.GetService<ILoggerFactory>());
 
-    public ProducerOptions Producer() => Change(section is null ? new() { BootstrapServers = [bootstrapServers] } : ProducerOptions.Read(section));
+    public ProducerOptions Producer(IServiceProvider services) =>
+        Change(Section is null ? new() { BootstrapServers = [bootstrapServers] } : ProducerOptions.Read(Section), services);
 
-    public ConsumerOptions Consumer() => Change(section is null ? new() { BootstrapServers = [bootstrapServers] } : ConsumerOptions.Read(section));
+    public ConsumerOptions Consumer(IServiceProvider services) =>
+        Change(Section is null ? new() { BootstrapServers = [bootstrapServers] } : ConsumerOptions.Read(Section), services);
 
-    public AdminClientOptions Admin() => Change(section is null ? new() { BootstrapServers = [bootstrapServers] } : AdminClientOptions.Read(section));
+    public AdminClientOptions Admin(IServiceProvider services) =>
+        Change(Section is null ? new() { BootstrapServers = [bootstrapServers] } : AdminClientOptions.Read(Section), services);
 
     /// <summary>
-    /// Returns the admin client options for the health check. If there is no <c>Admin</c> subsection, uses the consumer's or producer's settings, because the
+    /// Returns the options of the library's own admin clients. If there is no <c>Admin</c> subsection, uses the consumer's or producer's settings, because the
     /// addresses or the login may be configured only there.
     /// </summary>
-    public AdminClientOptions HealthCheck()
+    public AdminClientOptions InternalAdmin(IServiceProvider services)
     {
         if (Has("Admin"))
-            return Admin();
+            return Admin(services);
         if (Has("Consumer"))
-            return new(Consumer());
-        return Has("Producer") ? new(Producer()) : Admin();
+            return new(Consumer(services));
+        return Has("Producer") ? new(Producer(services)) : Admin(services);
     }
+
+    /// <summary>
+    /// The registered serializer of a type, or else the default one. Pass the root services, and keep the result: it has its own schema cache.
+    /// </summary>
+    public ISerializer<T> SerializerOf<T>(IServiceProvider services) =>
+        (ISerializer<T>?)Serializers.GetValueOrDefault(typeof(ISerializer<T>))?.Invoke(services) ?? Client.Serialization.Serializers.For<T>();
+
+    /// <inheritdoc cref="SerializerOf"/>
+    public IDeserializer<T> DeserializerOf<T>(IServiceProvider services) =>
+        (IDeserializer<T>?)Serializers.GetValueOrDefault(typeof(IDeserializer<T>))?.Invoke(services) ?? Deserializers.For<T>();
 
     /// <summary>Reads the sections of all client kinds, including those that no registered client uses.</summary>
     /// <exception cref="Barnabas.Configuration.ConfigException">A setting is unknown or invalid.</exception>
-    public void Validate()
+    public void Validate(IServiceProvider services)
     {
         if (Has("Producer"))
-            _ = Producer();
+            _ = Producer(services);
         if (Has("Consumer"))
-            _ = Consumer();
+            _ = Consumer(services);
         if (Has("Admin"))
-            _ = Admin();
+            _ = Admin(services);
     }
 
-    private bool Has(string subsection) => section?.GetSection(subsection).Exists() ?? false;
-
-    private T Change<T>(T options)
+    /// <summary>Applies the functions of <c>ConfigureClients</c>.</summary>
+    public T Change<T>(T options, IServiceProvider services)
         where T : ClientOptions =>
-        Changes.Aggregate(options, static (current, change) =>
-            change(current) as T
+        Changes.Aggregate(options, (current, change) =>
+            change(services, current) as T
             ?? throw new InvalidOperationException("The function passed to ConfigureClients must return its argument, or a copy created with 'with'.")
         );
+
+    private bool Has(string subsection) => Section?.GetSection(subsection).Exists() ?? false;
 }

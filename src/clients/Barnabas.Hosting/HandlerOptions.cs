@@ -3,6 +3,8 @@ namespace Barnabas.Hosting;
 /// <summary>Options for a handler's concurrency, buffering and error handling.</summary>
 public sealed record HandlerOptions
 {
+    internal const long DefaultMaxBufferedBytes = 64 * 1024 * 1024;
+
     private const int DefaultMaxBatchSize = 500;
 
     // Far beyond any useful value, and small enough that sums of durations cannot overflow.
@@ -24,9 +26,21 @@ public sealed record HandlerOptions
 
     /// <summary>
     /// The maximum number of attempts per record; unlimited by default. After the last one, the record is sent to <see cref="DeadLetterTopic"/>, or is
-    /// logged and skipped.
+    /// logged and skipped. With <see cref="RetryDelays"/>, it applies to each topic that the record passes through, and defaults to 1.
     /// </summary>
     public int Attempts { get; init; } = int.MaxValue;
+
+    /// <summary>
+    /// Moves a failed record to a retry topic, so that later records do not wait for it. <b>This gives up the order of its key.</b> Each delay has a topic,
+    /// <c>TOPIC.GROUP.retry.N</c>, which is created at startup. After the last one, the record goes to <see cref="DeadLetterTopic"/>, which is required.
+    /// </summary>
+    public IReadOnlyList<TimeSpan> RetryDelays { get; init; } = [];
+
+    /// <summary>
+    /// Recognizes failures that are not the record's fault, such as <c>error => error is DbException { IsTransient: true }</c>. They do not count as attempts,
+    /// so the record waits in place until the outage ends. It is also called for inner exceptions.
+    /// </summary>
+    public Func<Exception, bool>? IsOutage { get; init; }
 
     /// <summary>
     /// Exception types, including their subclasses, that are never retried. An <see cref="AggregateException"/> matches if all of its inner
@@ -60,15 +74,18 @@ public sealed record HandlerOptions
 
     /// <summary>
     /// The total size of incomplete records at which a consumer pauses fetching. The limit is divided equally among the consumer's partitions. A single poll
-    /// can take the buffer above this limit.
+    /// can take the buffer above this limit. The default of 64 MiB is lowered to fit <see cref="BarnabasHostOptions.MemoryBudgetBytes"/>; other values are not.
     /// </summary>
-    public long MaxBufferedBytes { get; init; } = 64 * 1024 * 1024;
+    public long MaxBufferedBytes { get; init; } = DefaultMaxBufferedBytes;
 
     /// <summary>
-    /// How long handler calls may continue after their partition is revoked, before their token is cancelled. Capped at half of <c>max.poll.interval.ms</c>. At
-    /// shutdown, this timeout applies only to handlers that process records concurrently by key; other handlers are cancelled immediately.
+    /// How long handler calls may continue after their partition is revoked or the host begins to stop, before their token is cancelled. Capped at half of
+    /// <c>max.poll.interval.ms</c>.
     /// </summary>
     public TimeSpan DrainTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Whether a shutdown cancels the calls in progress immediately, instead of after <see cref="DrainTimeout"/>.</summary>
+    public bool CancelOnShutdown { get; init; }
 
     /// <summary>A call that takes longer degrades the health check. Defaults to 30 s, or to <c>max.poll.interval.ms</c> if that is shorter.</summary>
     public TimeSpan? SlowCallThreshold { get; init; }
@@ -92,12 +109,17 @@ public sealed record HandlerOptions
                 throw new ArgumentException($"NonRetriableExceptions contains {type}, which is not an exception type.");
         }
 
+        ArgumentNullException.ThrowIfNull(RetryDelays);
+        if (RetryDelays.Count > 0 && DeadLetterTopic is null)
+            throw new ArgumentException("RetryDelays requires a DeadLetterTopic, which receives a record after its last retry.");
         if (!isBatched && (MaxBatchSize != DefaultMaxBatchSize || MaxBatchWait != TimeSpan.Zero))
             throw new ArgumentException("MaxBatchSize and MaxBatchWait apply only to handlers that are added with AddBatchHandler.");
         if (isBatched && MaxBatchSize > MaxBufferedRecords)
             throw new ArgumentException($"MaxBatchSize ({MaxBatchSize}) must not exceed MaxBufferedRecords ({MaxBufferedRecords}).");
         return this with
         {
+            Attempts = RetryDelays.Count > 0 && Attempts == int.MaxValue ? 1 : Attempts,
+            RetryDelays = [.. RetryDelays.Select(static delay => Limit(delay, nameof(RetryDelays)))],
             NonRetriableExceptions = [.. NonRetriableExceptions],
             RetryBackoff = Limit(RetryBackoff, nameof(RetryBackoff)),
             RetryBackoffMax = Limit(RetryBackoffMax, nameof(RetryBackoffMax)),

@@ -14,6 +14,9 @@ internal static partial class HostingLogMessages
     [LoggerMessage(3, LogLevel.Error, "Sent {TopicPartition} offset {Offset} to {DeadLetterTopic} after {Attempts} attempts.")]
     public static partial void SentToDeadLetterTopic(ILogger logger, TopicPartition topicPartition, long offset, string deadLetterTopic, int attempts);
 
+    [LoggerMessage(13, LogLevel.Warning, "Sent {TopicPartition} offset {Offset} to the retry topic {RetryTopic}.")]
+    public static partial void SentToRetryTopic(ILogger logger, TopicPartition topicPartition, long offset, string retryTopic);
+
     [LoggerMessage(4, LogLevel.Error, "Failed to consume {Topic}: {Reason} Retrying.")]
     public static partial void ConsumingFailed(ILogger logger, string topic, string reason);
 

@@ -68,7 +68,7 @@ public sealed class SimulationTests
             await using var services = new ServiceCollection().BuildServiceProvider();
             var consumer = new Service(simulation, hasFaults: false).NewConsumer(null, simulation.Environment, services);
             using var stop = new CancellationTokenSource();
-            var running = consumer.RunAsync(stop.Token);
+            var running = consumer.RunAsync(new(stop.Token, default), []);
             Assert.True(await simulation.WaitUntilAsync(() => consumer.DescribeProblems().Count > 0, TimeSpan.FromSeconds(15)));
             Assert.Contains("waiting for the Kafka coordinator", Assert.Single(consumer.DescribeProblems()), StringComparison.Ordinal);
             Assert.True(await simulation.WaitUntilAsync(() => consumer.DescribeProblems().Count == 0, TimeSpan.FromMinutes(2)));
@@ -95,7 +95,7 @@ public sealed class SimulationTests
             };
             var consumer = new HandlerConsumer(handler, options, null, simulation.Environment, services);
             using var stop = new CancellationTokenSource();
-            var running = consumer.RunAsync(stop.Token);
+            var running = consumer.RunAsync(new(stop.Token, default), []);
             const string Problem = "Cannot consume orders, refunds: waiting for topic refunds to be created";
             Assert.True(await simulation.WaitUntilAsync(() => consumer.DescribeProblems() is [Problem], TimeSpan.FromMinutes(1)));
 
@@ -173,10 +173,10 @@ public sealed class SimulationTests
             while (true)
             {
                 _starts++;
-                await using var deadLetters = new DeadLetterProducer("failed", ProducerOptions, environment);
+                await using var deadLetters = new DeadLetterProducer("failed", "billing", ProducerOptions, environment);
                 var consumer = NewConsumer(deadLetters, environment, services);
                 using var stop = new CancellationTokenSource();
-                var running = consumer.RunAsync(stop.Token);
+                var running = consumer.RunAsync(new(stop.Token, default), []);
                 do await await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(environment.Random.Next(2, 25)), environment.Time));
                 while (_isCalm);
                 await stop.CancelLaterAsync();

@@ -70,16 +70,16 @@ public readonly struct ConsumeResult<TKey, TValue>
     public long Timestamp { get; }
 
     /// <summary>Whether the producer or the broker set the timestamp.</summary>
-    public TimestampType TimestampType { get; }
+    public TimestampType TimestampType { get; private init; }
 
     /// <summary>The record's leader epoch, or -1 if unknown.</summary>
     public int LeaderEpoch { get; }
 
     /// <summary>The serialized key size, or -1 for a null key.</summary>
-    public int KeySizeInBytes { get; }
+    public int KeySizeInBytes { get; private init; }
 
     /// <summary>The serialized value size, or -1 for a null value.</summary>
-    public int ValueSizeInBytes { get; }
+    public int ValueSizeInBytes { get; private init; }
 
     /// <summary>The record headers, in order.</summary>
     public IReadOnlyList<RecordHeader> Headers { get; }
@@ -96,7 +96,8 @@ public readonly struct ConsumeResult<TKey, TValue>
     public TValue Value => Error is null ? _value : throw Error;
 
     /// <summary>
-    /// Starts a processing span as a child of the record's producer span. It is the current activity until disposed. Returns null if there are no listeners.
+    /// Starts a processing span as a child of the record's producer span, with its baggage. It is the current activity until disposed.
+    /// Returns null if there are no listeners.
     /// </summary>
     /// <param name="groupId">The consumer group to tag the span with.</param>
     public Activity? StartActivity(string? groupId = null) => StartActivity(ClientTelemetry.Source, groupId);
@@ -104,12 +105,23 @@ public readonly struct ConsumeResult<TKey, TValue>
     /// <summary>Combines the metadata of a record that was read as bytes with its deserialized key and value.</summary>
     internal static ConsumeResult<TKey, TValue> FromRaw(in ConsumeResult<byte[]?, byte[]?> raw, TKey key, TValue value) => new(raw, key, value);
 
+    /// <summary>The same key and value at another position.</summary>
+    internal ConsumeResult<TKey, TValue> At(TopicPartition partition, long offset, long timestamp, IReadOnlyList<RecordHeader> headers) =>
+        new(partition, offset, _key, _value, timestamp, headers)
+        {
+            TimestampType = TimestampType,
+            KeySizeInBytes = KeySizeInBytes,
+            ValueSizeInBytes = ValueSizeInBytes,
+        };
+
     internal Activity? StartActivity(ActivitySource source, string? groupId)
     {
         if (!source.HasListeners())
             return null;
         var links = Activity.Current is { } current ? new[] { new ActivityLink(current.Context) } : null;
         var activity = source.StartActivity($"process {Topic}", ActivityKind.Consumer, TraceHeaders.Read(Headers), links: links);
+        if (activity is not null)
+            TraceHeaders.RestoreBaggage(Headers, activity);
         if (activity is not { IsAllDataRequested: true })
             return activity;
         activity

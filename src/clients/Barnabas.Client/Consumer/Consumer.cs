@@ -6,6 +6,7 @@ using Barnabas.Client.Groups;
 using Barnabas.Client.Metadata;
 using Barnabas.Client.Networking;
 using Barnabas.Client.Serialization;
+using Barnabas.Client.Telemetry;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
@@ -76,11 +77,14 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
             _lookup,
             _membership is null ? null : (partitions, token) => _membership.Committer.FetchAsync(partitions, options.ApiTimeout, token)
         );
+        Lag = new LagReporter(_context, _lookup);
         cluster.Metadata.Updated += OnMetadataUpdated;
     }
 
     /// <summary>The consumer's options.</summary>
     public ConsumerOptions Options => _options;
+
+    internal LagReporter Lag { get; }
 
     /// <summary>The member id, or empty if the consumer is not in a group.</summary>
     public string MemberId => _membership?.Current.MemberId ?? "";
@@ -118,6 +122,7 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
         var longest = TimeSpan.FromTicks(Math.Min(_options.RequestTimeout.Ticks, TimeSpan.FromSeconds(30).Ticks));
         using var deadline = new CancellationTokenSource(longest, _context.Time);
         _context.Cluster.Metadata.Updated -= OnMetadataUpdated;
+        Lag.Dispose();
         try
         {
             if (_membership is not null)

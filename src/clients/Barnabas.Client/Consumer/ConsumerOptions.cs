@@ -169,7 +169,12 @@ public sealed record ConsumerOptions : ClientOptions
     public bool StopOnDeserializationError { get; init; }
 
     /// <summary>The decompressed size at which a poll ends.</summary>
-    internal long MaxPollBytes => Math.Max(FetchMaxBytes, 1024 * 1024);
+    internal long MaxPollBytes => Math.Min(Math.Max(FetchMaxBytes, 1024 * 1024), FetchMemoryBytes / 4);
+
+    /// <summary>
+    /// The memory for fetch responses, in flight and buffered, also of paused partitions. It is exceeded only because a broker always returns a whole batch.
+    /// </summary>
+    internal long FetchMemoryBytes { get; init; } = long.MaxValue;
 
     /// <summary>Whether fetch responses fit the arrays of <see cref="Protocol.Buffers.ByteArrayPool"/>, which does not retain one for each thread.</summary>
     internal bool HasSmallFetches { get; init; }

@@ -15,7 +15,7 @@ public static class ClientTelemetry
     /// <summary>The name of the activity source and of the meter.</summary>
     public const string Name = "Barnabas.Client";
 
-    private static readonly Meter Meter = new(Name, ClientVersion.Text);
+    internal static readonly Meter Meter = new(Name, ClientVersion.Text);
     private static readonly Counter<long> Sent = Meter.CreateCounter<long>(
         "messaging.client.sent.messages",
         "{message}",
@@ -26,11 +26,26 @@ public static class ClientTelemetry
         "{message}",
         "Records delivered to consumers."
     );
+
+    // The boundaries that the conventions advise. OpenTelemetry's defaults suit milliseconds, not seconds.
+    private static readonly InstrumentAdvice<double> Seconds = new()
+    {
+        HistogramBucketBoundaries = [0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10],
+    };
     private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
         "messaging.client.operation.duration",
         "s",
-        "Time from a batch's first record to its delivery or failure."
+        "Time from a batch's first record to its delivery or failure.",
+        advice: Seconds
     );
+    private static readonly Histogram<double> ProcessDuration = Meter.CreateHistogram(
+        "messaging.process.duration",
+        "s",
+        "Duration of a handler's call.",
+        advice: Seconds
+    );
+
+    internal static bool MeasuresProcessing => ProcessDuration.Enabled;
 
     internal static ActivitySource Source { get; } = new(Name, ClientVersion.Text);
 
@@ -53,6 +68,22 @@ public static class ClientTelemetry
         if (group is not null)
             tags.Add("messaging.consumer.group.name", group);
         Consumed.Add(records, tags);
+    }
+
+    internal static void CountProcessed(TopicPartition partition, string group, TimeSpan duration, Exception? error)
+    {
+        var tags = Tags("process", partition);
+        tags.Add("messaging.consumer.group.name", group);
+        if (error is not null)
+            tags.Add("error.type", error.GetType().FullName);
+        ProcessDuration.Record(duration.TotalSeconds, tags);
+    }
+
+    internal static Measurement<long> Lag(TopicPartition partition, string group, long records)
+    {
+        var tags = Tags("poll", partition);
+        tags.Add("messaging.consumer.group.name", group);
+        return new(records, tags);
     }
 
     private static TagList Tags(string operation, TopicPartition partition) =>

@@ -29,13 +29,21 @@ internal static class TraceHeaders
             return default;
         DistributedContextPropagator.Current.ExtractTraceIdAndState(headers, Find, out var parent, out var state);
         return ActivityContext.TryParse(parent, state, isRemote: true, out var context) ? context : default;
+    }
 
-        static void Find(object? carrier, string name, out string? value, out IEnumerable<string>? values)
-        {
-            values = null;
-            value = ((IReadOnlyList<RecordHeader>)carrier!).LastOrDefault(header => header.Key == name).Value is { } bytes
-                ? Encoding.UTF8.GetString(bytes.Span)
-                : null;
-        }
+    public static void RestoreBaggage(IReadOnlyList<RecordHeader> headers, Activity activity)
+    {
+        if (headers.Count == 0)
+            return;
+        foreach (var (name, value) in DistributedContextPropagator.Current.ExtractBaggage(headers, Find) ?? [])
+            activity.SetBaggage(name, value);
+    }
+
+    private static void Find(object? carrier, string name, out string? value, out IEnumerable<string>? values)
+    {
+        values = null;
+        value = ((IReadOnlyList<RecordHeader>)carrier!).LastOrDefault(header => header.Key == name).Value is { } bytes
+            ? Encoding.UTF8.GetString(bytes.Span)
+            : null;
     }
 }

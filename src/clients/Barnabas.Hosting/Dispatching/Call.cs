@@ -28,6 +28,9 @@ internal enum FailureKind
 
     NonRetriable,
 
+    /// <summary>The record is not at fault. It is retried after a backoff, and the attempt does not count.</summary>
+    Outage,
+
     /// <summary>The application is stopping. The attempt does not count.</summary>
     Interrupted,
 }
@@ -44,6 +47,6 @@ internal enum FailureAction
     /// <summary>The call has ended, and each record of the batch gets its own call.</summary>
     Split,
 
-    /// <summary>The call continues: the caller skips the record or sends it to the dead letter topic, and then ends the call.</summary>
+    /// <summary>The call continues: the caller skips the record or sends it to a retry or dead letter topic, and then ends the call.</summary>
     Reject,
 }

@@ -36,6 +36,8 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
 
     public bool IsKeyOrdered { get; } = options is { Concurrency: > 1, PreservePartitionOrder: false } && !isBatched;
 
+    public int MaxAttempts => options.Attempts;
+
     /// <summary>The memory that the incomplete records of all partitions take.</summary>
     public long SizeBytes { get; private set; }
 
@@ -57,11 +59,15 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
     }
 
     /// <summary>Adds a polled record. Every polled record must be added, because an empty queue means that the consumer's position can be committed.</summary>
-    public void Add(in ConsumeResult<byte[]?, byte[]?> record, Uuid topicId, TimeSpan now)
+    /// <param name="record">The record.</param>
+    /// <param name="topicId">The ID of the topic that it was fetched from.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="delay">The time until a record of a retry topic is due; null for other records.</param>
+    public void Add(in ConsumeResult<byte[]?, byte[]?> record, Uuid topicId, TimeSpan now, TimeSpan? delay = null)
     {
         var queue = _queues[record.TopicPartition];
         var before = queue.SizeBytes;
-        queue.Add(record, topicId, now);
+        queue.Add(record, topicId, now, delay);
         Resize(queue, queue.SizeBytes - before, now);
     }
 
@@ -129,16 +135,22 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
             return FailureAction.Redeliver;
         }
 
-        var attempts = (int)Math.Min((earlier?.Attempts ?? 0) + 1L, int.MaxValue - 1);
-        var isFinal = kind == FailureKind.NonRetriable || attempts >= options.Attempts || _deletedTopicIds.Contains(call.First.TopicId);
-        if (call.Records.Count > 1 && (isFinal || isDeserialization))
+        var isOutage = kind == FailureKind.Outage;
+        var (attempts, outages) = (Count(earlier?.Attempts, !isOutage), Count(earlier?.Outages, isOutage));
+        var isFinal = !isOutage && (kind == FailureKind.NonRetriable || attempts >= options.Attempts || _deletedTopicIds.Contains(call.First.TopicId));
+        if (call.Records.Count > 1 && (isFinal || (isDeserialization && !isOutage)))
         {
             if (End(call, now))
                 call.Queue.Split(call);
             return FailureAction.Split;
         }
 
-        call.First.Failure = new Failure(error, attempts, earlier?.Since ?? now, isFinal) { RetryAt = isFinal ? now : now + Backoff(attempts) };
+        call.First.Failure = new Failure(error, attempts, earlier?.Since ?? now, isFinal)
+        {
+            Outages = outages,
+            IsNonRetriable = kind == FailureKind.NonRetriable,
+            RetryAt = isFinal ? now : now + Backoff(attempts + outages),
+        };
         if (isFinal)
         {
             ReleaseSlot(call);
@@ -148,6 +160,8 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         if (End(call, now))
             call.Queue.Retry(call, call.First.Failure.RetryAt);
         return FailureAction.Retry;
+
+        static int Count(int? before, bool isAdded) => Math.Min((before ?? 0) + (isAdded ? 1 : 0), int.MaxValue / 2);
     }
 
     /// <summary>
@@ -172,12 +186,12 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         return failing.Count > 0;
     }
 
-    /// <summary>Ends a call whose record the dead letter topic did not accept. Only the send is retried.</summary>
-    public void FailDeadLetter(Call call, Exception error, TimeSpan now)
+    /// <summary>Ends a call whose record a retry or dead letter topic did not accept. Only the send is retried.</summary>
+    public void FailDeadLetter(Call call, string topic, Exception error, TimeSpan now)
     {
         var failure = call.First.Failure!;
         var retryAt = now + Backoff(failure.DeadLetterAttempts + 1);
-        call.First.Failure = failure with { DeadLetterError = error, DeadLetterAttempts = failure.DeadLetterAttempts + 1, RetryAt = retryAt };
+        call.First.Failure = failure with { DeadLetterError = (topic, error), DeadLetterAttempts = failure.DeadLetterAttempts + 1, RetryAt = retryAt };
         if (End(call, now))
             call.Queue.Retry(call, retryAt);
     }
@@ -195,6 +209,9 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
     /// <summary>The offset and topic ID of the first incomplete record; null if all polled records are complete.</summary>
     public (OffsetAndMetadata Position, Uuid TopicId)? FirstIncomplete(TopicPartition partition) =>
         _queues[partition].FirstIncomplete is { } first ? (new OffsetAndMetadata(first.Record.Offset, first.Record.LeaderEpoch), first.TopicId) : null;
+
+    /// <summary>The offset of the first incomplete record; null if there is none, or the partition is not assigned.</summary>
+    public long? FirstPendingOffset(TopicPartition partition) => _queues.GetValueOrDefault(partition)?.FirstIncomplete?.Id.Offset;
 
     public FetchPlan PlanFetching(TimeSpan now)
     {

@@ -65,7 +65,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
 
     private bool HasReadyRecord => _ready.TryPeek(out _, out var sequence) && sequence < _startLimitSequence;
 
-    public void Add(in ConsumeResult<byte[]?, byte[]?> record, Uuid topicId, TimeSpan now)
+    public void Add(in ConsumeResult<byte[]?, byte[]?> record, Uuid topicId, TimeSpan now, TimeSpan? delay)
     {
         if (record.Offset <= _lastOffset)
         {
@@ -74,7 +74,11 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
         }
 
         _lastOffset = record.Offset;
-        var pending = new PendingRecord(record, topicId, isKeyOrdered ? record.Key : [], _nextSequence++, now);
+        var pending = new PendingRecord(record, topicId, isKeyOrdered ? record.Key : [], _nextSequence++, now)
+        {
+            NotBefore = now + (delay ?? TimeSpan.Zero),
+            IsIsolated = delay is not null,
+        };
         if (_dropped.Remove(pending.Id, out var failure) && failure is null)
         {
             pending.Complete();
@@ -267,6 +271,8 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
     {
         if (record.Failure is { } failure)
             _retries.Enqueue(record, failure.RetryAt);
+        else if (record.NotBefore > record.AddedAt)
+            _retries.Enqueue(record, record.NotBefore);
         else
             _ready.Enqueue(record, record.Sequence);
     }

@@ -26,11 +26,14 @@ internal sealed class PendingRecord(ConsumeResult<byte[]?, byte[]?> record, Uuid
 
     public TimeSpan AddedAt { get; } = addedAt;
 
+    /// <summary>The time before which a record of a retry topic must not be handled.</summary>
+    public TimeSpan NotBefore { get; init; }
+
     public long SizeBytes { get; } = SizeOf(record);
 
     public PendingRecord? NextInLane { get; set; }
 
-    /// <summary>Whether the record was part of a failed batch and is therefore passed to the handler as a batch of one.</summary>
+    /// <summary>Whether the record is from a retry topic or was part of a failed batch, and is therefore passed to the handler as a batch of one.</summary>
     public bool IsIsolated { get; set; }
 
     /// <summary>The failure of the last call that started with this record; null if there was none.</summary>
@@ -54,16 +57,22 @@ internal readonly record struct RecordId(Uuid TopicId, long Offset, int LeaderEp
 
 /// <summary>The failed attempts to handle a record.</summary>
 /// <param name="Error">The handler's last exception.</param>
-/// <param name="Attempts">The number of failed handler calls.</param>
+/// <param name="Attempts">The number of failed handler calls, except during outages.</param>
 /// <param name="Since">The time of the first failure.</param>
 /// <param name="IsFinal">Whether no attempt is left, so that the record is skipped or sent to the dead letter topic.</param>
 internal sealed record Failure(Exception Error, int Attempts, TimeSpan Since, bool IsFinal)
 {
+    /// <summary>The number of calls that failed because of an outage. They lengthen the backoff, but are not attempts.</summary>
+    public int Outages { get; init; }
+
+    /// <summary>Whether retry topics are bypassed.</summary>
+    public bool IsNonRetriable { get; init; }
+
     /// <summary>The end of the backoff.</summary>
     public TimeSpan RetryAt { get; init; }
 
-    /// <summary>The last error of the dead letter producer; null if there was none.</summary>
-    public Exception? DeadLetterError { get; init; }
+    /// <summary>The last failure to write the record to a retry or dead letter topic; null if there was none.</summary>
+    public (string Topic, Exception Error)? DeadLetterError { get; init; }
 
     public int DeadLetterAttempts { get; init; }
 }

@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Hosting.Dispatching;
+using Barnabas.Hosting.Retrying;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
@@ -22,6 +23,7 @@ internal sealed class CallRunner : IDisposable
     private readonly Dispatcher _dispatcher;
     private readonly HandlerInvoker _invoker;
     private readonly DeadLetterProducer? _deadLetters;
+    private readonly RetryRouting _retries;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Action _wakePollLoop;
@@ -36,17 +38,25 @@ internal sealed class CallRunner : IDisposable
     /// <param name="dispatcher">The state machine, which only this object may use afterwards.</param>
     /// <param name="invoker">Calls the handler.</param>
     /// <param name="deadLetters">Null to skip rejected records.</param>
+    /// <param name="retries">The handler's retry topics.</param>
     /// <param name="time">The clock.</param>
     /// <param name="logger">The logger.</param>
     /// <param name="wakePollLoop">Called under the lock if the buffer regains capacity, a partition is drained, or a fatal error occurs.</param>
-    public CallRunner(Dispatcher dispatcher, HandlerInvoker invoker, DeadLetterProducer? deadLetters, TimeProvider time, ILogger logger, Action wakePollLoop)
+    public CallRunner(
+        Dispatcher dispatcher,
+        HandlerInvoker invoker,
+        DeadLetterProducer? deadLetters,
+        RetryRouting retries,
+        TimeProvider time,
+        ILogger logger,
+        Action wakePollLoop
+    )
     {
-        (_dispatcher, _invoker, _deadLetters, _time, _logger, _wakePollLoop) = (dispatcher, invoker, deadLetters, time, logger, wakePollLoop);
+        (_dispatcher, _invoker, _deadLetters, _retries) = (dispatcher, invoker, deadLetters, retries);
+        (_time, _logger, _wakePollLoop) = (time, logger, wakePollLoop);
         _originTimestamp = time.GetTimestamp();
         _timer = time.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
-
-    public bool IsKeyOrdered => _dispatcher.IsKeyOrdered;
 
     public List<TopicPartition> Partitions
     {
@@ -70,12 +80,12 @@ internal sealed class CallRunner : IDisposable
         lock (_gate)
         {
             var now = Now;
-            (TopicPartition? Partition, Uuid TopicId) last = default;
+            (TopicPartition? Partition, Uuid TopicId, RetryStage? Stage) last = default;
             foreach (var record in records)
             {
                 if (last.Partition != record.TopicPartition)
-                    last = (record.TopicPartition, topicIdOf(record.TopicPartition));
-                _dispatcher.Add(record, last.TopicId, now);
+                    last = (record.TopicPartition, topicIdOf(record.TopicPartition), _retries.StageOf(record.Topic));
+                _dispatcher.Add(record, last.TopicId, now, last.Stage is null ? null : _retries.WaitOf(record, last.Stage, _time.GetUtcNow()));
             }
 
             StartCalls(now);
@@ -100,6 +110,13 @@ internal sealed class CallRunner : IDisposable
     {
         lock (_gate)
             return _dispatcher.FirstIncomplete(partition);
+    }
+
+    /// <inheritdoc cref="Dispatcher.FirstPendingOffset"/>
+    public long? FirstPendingOffset(TopicPartition partition)
+    {
+        lock (_gate)
+            return _dispatcher.FirstPendingOffset(partition);
     }
 
     /// <inheritdoc cref="Dispatcher.CheckTopics"/>
@@ -161,8 +178,9 @@ internal sealed class CallRunner : IDisposable
             {
                 var reason = failure switch
                 {
-                    { DeadLetterError: { } error } => $"cannot write to {_deadLetters!.Topic}: {error.Message}",
-                    { IsFinal: true } when _deadLetters is not null => $"waiting to write to {_deadLetters.Topic} after this error: {failure.Error.Message}",
+                    { DeadLetterError: var (topic, error) } => $"cannot write to {topic}: {error.Message}",
+                    { IsFinal: true } when _deadLetters is not null =>
+                        $"waiting to write to {DestinationOf(failure)} after this error: {failure.Error.Message}",
                     _ => failure.Error.Message,
                 };
                 problems.Add(Describe(partition, offset, "failing", now - failure.Since) + $": {reason}");
@@ -172,6 +190,8 @@ internal sealed class CallRunner : IDisposable
                 problems.Add(Describe(call.Partition, call.Offset, "in progress", now - call.StartedAt));
             return problems;
         }
+
+        string DestinationOf(Failure failure) => failure.IsNonRetriable || _retries.Delays.Count == 0 ? _deadLetters!.Topic : "the next topic";
 
         static string Describe(TopicPartition partition, long offset, string state, TimeSpan duration) =>
             string.Create(CultureInfo.InvariantCulture, $"{partition} offset {offset} has been {state} for {duration.TotalSeconds:0} s");
@@ -253,24 +273,31 @@ internal sealed class CallRunner : IDisposable
     {
         if (call.First.Failure is { IsFinal: true })
             return await RejectAsync(call, cancellationToken);
-        if (await _invoker.InvokeAsync(call, cancellationToken) is not { } failed)
+        var records = new ConsumeResult<byte[]?, byte[]?>[call.Records.Count];
+        for (var index = 0; index < records.Length; index++)
+            records[index] = _retries.Original(call.Records[index].Record);
+        var attempt = AttemptsBefore(call) + 1;
+        if (await _invoker.InvokeAsync(records, attempt, cancellationToken) is not { } failed)
             return true;
         FailureAction verdict;
-        int attempts;
         lock (_gate)
-        {
             verdict = _dispatcher.Fail(call, failed.Error, failed.Kind, failed.IsDeserialization, Now);
-            attempts = call.First.Failure?.Attempts ?? 0;
-        }
-
         if (verdict == FailureAction.Redeliver)
             HostingLogMessages.Interrupted(_logger, call.Partition, call.Offset, failed.Error.Message);
         else if (verdict == FailureAction.Split)
             HostingLogMessages.BatchSplit(_logger, call.Records.Count, call.Partition, call.Offset, failed.Error);
         else
-            HostingLogMessages.HandlingFailed(_logger, call.Partition, call.Offset, attempts, failed.Error);
+            HostingLogMessages.HandlingFailed(_logger, call.Partition, call.Offset, attempt, failed.Error);
         return verdict == FailureAction.Reject && await RejectAsync(call, cancellationToken);
     }
+
+    // Includes the attempts in the topics that the record has passed through.
+    private int AttemptsBefore(Call call) =>
+        (int)
+            Math.Min(
+                (call.First.Failure?.Attempts ?? 0) + ((long)(_retries.StageOf(call.Partition.Topic)?.Number ?? 0) * _dispatcher.MaxAttempts),
+                int.MaxValue - 1
+            );
 
     private async ValueTask<bool> RejectAsync(Call call, CancellationToken cancellationToken)
     {
@@ -287,17 +314,22 @@ internal sealed class CallRunner : IDisposable
             StartCalls(Now);
         }
 
+        var retry = failure.IsNonRetriable ? null : _retries.NextOf(call.First.Record, _time.GetUtcNow());
+        var topic = retry?.Topic ?? _deadLetters.Topic;
         try
         {
-            await _deadLetters.SendAsync(call.First.Record, failure.Error, cancellationToken);
-            HostingLogMessages.SentToDeadLetterTopic(_logger, call.Partition, call.Offset, _deadLetters.Topic, failure.Attempts);
+            await _deadLetters.SendAsync(topic, _retries.Original(call.First.Record), failure.Error, retry?.Headers ?? [], cancellationToken);
+            if (retry is null)
+                HostingLogMessages.SentToDeadLetterTopic(_logger, call.Partition, call.Offset, topic, AttemptsBefore(call));
+            else
+                HostingLogMessages.SentToRetryTopic(_logger, call.Partition, call.Offset, topic);
             return true;
         }
         catch (Exception error) when (error is KafkaException or OperationCanceledException or ObjectDisposedException)
         {
-            HostingLogMessages.DeadLetterFailed(_logger, call.Partition, call.Offset, _deadLetters.Topic, error.Message);
+            HostingLogMessages.DeadLetterFailed(_logger, call.Partition, call.Offset, topic, error.Message);
             lock (_gate)
-                _dispatcher.FailDeadLetter(call, error, Now);
+                _dispatcher.FailDeadLetter(call, topic, error, Now);
             return false;
         }
     }

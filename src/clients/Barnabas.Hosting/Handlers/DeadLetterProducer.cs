@@ -9,25 +9,35 @@ using Barnabas.Protocol.Records;
 
 namespace Barnabas.Hosting.Handlers;
 
-/// <summary>Writes rejected records to a handler's dead letter topic. Thread-safe.</summary>
-internal sealed class DeadLetterProducer : IAsyncDisposable
+/// <summary>Writes rejected records to a handler's dead letter topic and retry topics. Thread-safe.</summary>
+internal sealed class DeadLetterProducer : IAsyncDisposable, IDisposable
 {
     private const int MaxMessageLength = 4096;
 
     // The topic's max.message.bytes is the effective limit. This is above the largest request that brokers accept by default.
     private const int MaxRecordBytes = 128 * 1024 * 1024;
 
-    private static readonly string[] ErrorHeaders = ["errors.topic", "errors.partition", "errors.offset", "errors.exception", "errors.message", "errors.cause"];
+    private static readonly string[] ErrorHeaders =
+    [
+        "errors.topic",
+        "errors.partition",
+        "errors.offset",
+        "errors.group",
+        "errors.exception",
+        "errors.message",
+        "errors.cause",
+    ];
 
+    private readonly string _groupId;
     private readonly Producer<byte[]?, byte[]?> _producer;
     private readonly Lazy<Producer<byte[]?, byte[]?>> _compressingProducer;
 
     /// <summary>
     /// Creates the producer from the application's producer options, overriding the settings that could cause a record to be lost or rejected.
     /// </summary>
-    public DeadLetterProducer(string topic, ProducerOptions application, ClientEnvironment environment)
+    public DeadLetterProducer(string topic, string groupId, ProducerOptions application, ClientEnvironment environment)
     {
-        Topic = topic;
+        (Topic, _groupId) = (topic, groupId);
         var options = application with
         {
             TransactionalId = null,
@@ -45,9 +55,19 @@ internal sealed class DeadLetterProducer : IAsyncDisposable
 
     public string Topic { get; }
 
-    public async Task SendAsync(ConsumeResult<byte[]?, byte[]?> record, Exception cause, CancellationToken cancellationToken)
+    public Task SendAsync(ConsumeResult<byte[]?, byte[]?> record, Exception cause, CancellationToken cancellationToken) =>
+        SendAsync(Topic, record, cause, [], cancellationToken);
+
+    /// <summary>Writes a record to another topic, with more headers.</summary>
+    public async Task SendAsync(
+        string topic,
+        ConsumeResult<byte[]?, byte[]?> record,
+        Exception cause,
+        RecordHeader[] headers,
+        CancellationToken cancellationToken
+    )
     {
-        var letter = new ProducerRecord<byte[]?, byte[]?>(Topic, record.Key, record.Value)
+        var letter = new ProducerRecord<byte[]?, byte[]?>(topic, record.Key, record.Value)
         {
             Headers =
             [
@@ -56,9 +76,11 @@ internal sealed class DeadLetterProducer : IAsyncDisposable
                 Header("errors.topic", record.Topic),
                 Header("errors.partition", record.Partition.ToString(CultureInfo.InvariantCulture)),
                 Header("errors.offset", record.Offset.ToString(CultureInfo.InvariantCulture)),
+                Header("errors.group", _groupId),
                 Header("errors.exception", cause.GetType().FullName!),
                 Header("errors.message", Truncate(cause.Message)),
                 .. CauseHeaders(cause),
+                .. headers,
             ],
         };
         try
@@ -78,6 +100,8 @@ internal sealed class DeadLetterProducer : IAsyncDisposable
         if (_compressingProducer.IsValueCreated)
             await _compressingProducer.Value.DisposeAsync();
     }
+
+    public void Dispose() => Blocking.Wait(DisposeAsync());
 
     private static RecordHeader[] CauseHeaders(Exception error)
     {

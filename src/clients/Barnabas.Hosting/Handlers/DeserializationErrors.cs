@@ -35,6 +35,12 @@ internal static class DeserializationErrors
         return isMalformed;
     }
 
+    /// <summary>Whether a deserializer failed because of a schema registry or the network, so that valid records fail too.</summary>
+    public static bool IsUnavailable(Exception error) =>
+        error.GetType().FullName == RegistryException
+            ? RegistryErrorCodeOf(error) != SchemaNotFound
+            : IsOutage(error) || (error.InnerException is { } cause && IsUnavailable(cause));
+
     // The exceptions of parsers, and of constructors and setters that validate their arguments.
     private static bool IsDataError(Exception error) =>
         error

@@ -1,6 +1,8 @@
 using Barnabas.Client;
 using Barnabas.Client.Consumer;
 using Barnabas.Hosting.Dispatching;
+using Barnabas.Hosting.Lifecycle;
+using Barnabas.Hosting.Retrying;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
@@ -36,7 +38,8 @@ internal sealed class HandlerConsumer : IRebalanceListener
     private Consumer<byte[]?, byte[]?> _consumer;
     private volatile ProgressCommitter _committer;
     private CancellationTokenSource _wake = new();
-    private CancellationToken _stopping;
+    private ShutdownTokens _shutdown;
+    private List<string> _topics = [];
     private volatile string? _readProblem;
     private volatile string? _waitsFor;
     private long _sampledAt;
@@ -55,21 +58,27 @@ internal sealed class HandlerConsumer : IRebalanceListener
     )
     {
         (_handler, _environment, _time) = (handler, environment, environment.Time);
-        // The consumer's position is ahead of the handler, so the consumer itself must not commit.
-        _options = options with { EnableAutoCommit = false };
-        _consumer = new(_options, environment: environment);
+        var retries = new RetryRouting(handler.Topics, options.GroupId!, handler.Options.RetryDelays);
+        _options = options with
+        {
+            // The consumer's position is ahead of the handler, so the consumer itself must not commit.
+            EnableAutoCommit = false,
+            OffsetResetOfTopic = topic => retries.StageOf(topic) is null ? null : OffsetReset.Earliest,
+        };
+        _consumer = NewConsumer();
         _logger = environment.LoggerFactory.CreateLogger("Barnabas.Hosting");
         _signal = new Signal(_time);
         _dispatcher = new Dispatcher(handler.Options, handler.IsBatched);
-        _runner = new CallRunner(_dispatcher, new HandlerInvoker(handler, options.GroupId!, services), deadLetters, _time, _logger, Wake);
+        _runner = new CallRunner(_dispatcher, new HandlerInvoker(handler, options.GroupId!, services, _time), deadLetters, retries, _time, _logger, Wake);
         _committer = new ProgressCommitter(_consumer, _runner, _time, _logger);
     }
 
-    /// <summary>Consumes until the token is cancelled; then ends the calls in progress, commits and leaves the group.</summary>
-    public async Task RunAsync(CancellationToken stopping)
+    /// <summary>Consumes until the host stops; then drains the calls in progress, commits and leaves the group.</summary>
+    public async Task RunAsync(ShutdownTokens shutdown, IEnumerable<string> retryTopics)
     {
         OneThread.LeaveCallersContext();
-        _stopping = stopping;
+        (_shutdown, _topics) = (shutdown, [.. _handler.Topics, .. retryTopics]);
+        var stopping = shutdown.Stopping;
         using var runner = _runner;
         await using var registration = stopping.Register(Wake);
         while (true)
@@ -93,7 +102,7 @@ internal sealed class HandlerConsumer : IRebalanceListener
             await Task.Delay(Min(_dispatcher.Backoff(++_readFailures) + MinWait, TimeSpan.FromHours(1)), _time, stopping).Ended();
             if (stopping.IsCancellationRequested)
                 return;
-            _consumer = new(_options, environment: _environment);
+            _consumer = NewConsumer();
             _committer = new ProgressCommitter(_consumer, _runner, _time, _logger);
         }
     }
@@ -132,15 +141,22 @@ internal sealed class HandlerConsumer : IRebalanceListener
         await _committer.CancelAsync();
     }
 
+    private Consumer<byte[]?, byte[]?> NewConsumer()
+    {
+        var consumer = new Consumer<byte[]?, byte[]?>(_options, environment: _environment);
+        consumer.Lag.FirstPending = partition => _runner.FirstPendingOffset(partition);
+        return consumer;
+    }
+
     private async Task PollUntilStoppedAsync()
     {
-        _consumer.Subscribe(_handler.Topics, this);
+        _consumer.Subscribe(_topics, this);
         var start = _time.GetTimestamp();
         List<ConsumeResult<byte[]?, byte[]?>> records = [];
         while (true)
         {
             var wake = RenewWakeToken();
-            if (_stopping.IsCancellationRequested)
+            if (_shutdown.Stopping.IsCancellationRequested)
                 return;
             if (!_consumer.IsJoining)
                 _committer.CommitIfDue();
@@ -210,7 +226,7 @@ internal sealed class HandlerConsumer : IRebalanceListener
     }
 
     private string? FindMissingTopic() =>
-        _handler.Topics.FirstOrDefault(topic => _consumer.Cluster.Metadata.TopicError(topic) == ErrorCode.UnknownTopicOrPartition) is { } missing
+        _topics.FirstOrDefault(topic => _consumer.Cluster.Metadata.TopicError(topic) == ErrorCode.UnknownTopicOrPartition) is { } missing
             ? $"topic {missing} to be created"
             : null;
 
@@ -244,6 +260,9 @@ internal sealed class HandlerConsumer : IRebalanceListener
         var start = _time.GetTimestamp();
         var cancelAfter = Min(_handler.Options.DrainTimeout, _options.MaxPollInterval * 0.5);
         _runner.Drain(partitions);
+        // The process may be killed before the drain ends.
+        if (_shutdown.Stopping.IsCancellationRequested)
+            _committer.MakeDue();
         while (_runner.FindUndrained(partitions) is { Count: > 0 } busy)
         {
             var elapsed = _time.GetElapsedTime(start);
@@ -253,8 +272,7 @@ internal sealed class HandlerConsumer : IRebalanceListener
                 break;
             }
 
-            // Cancelling a sequential handler causes no duplicates of other records, so shutdown does not wait for it.
-            if (elapsed >= cancelAfter || (_stopping.IsCancellationRequested && !_runner.IsKeyOrdered))
+            if (elapsed >= cancelAfter || (_handler.Options.CancelOnShutdown ? _shutdown.Stopping : _shutdown.Aborting).IsCancellationRequested)
                 _runner.Cancel(busy);
             _committer.CommitIfDue();
             await _signal.WaitAsync(NextWait(Dispatcher.MaxPollDelay), CancellationToken.None);

@@ -1,41 +1,53 @@
 using System.Diagnostics;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Telemetry;
 using Barnabas.Hosting.Dispatching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Barnabas.Hosting.Handlers;
 
-/// <summary>The failure of a handler or of a deserializer.</summary>
+/// <summary>The failure of a handler, of middleware or of a deserializer.</summary>
 internal sealed record CallError(Exception Error, FailureKind Kind, bool IsDeserialization);
 
-/// <summary>Calls a handler within a service scope and a trace span. Thread-safe.</summary>
-internal sealed class HandlerInvoker(HandlerDefinition handler, string groupId, IServiceProvider services)
+/// <summary>Calls a handler and its middleware within a service scope and a trace span, and measures the call. Thread-safe.</summary>
+internal sealed class HandlerInvoker(HandlerDefinition handler, string groupId, IServiceProvider services, TimeProvider time)
 {
     private readonly IServiceScopeFactory _scopes = services.GetRequiredService<IServiceScopeFactory>();
     private readonly CancellationToken _applicationStopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
 
+    /// <param name="records">One record, or a batch of one partition.</param>
+    /// <param name="attempt">The number of the attempt, starting at 1.</param>
+    /// <param name="cancellationToken">The handler's token.</param>
     /// <returns>Null if the handler succeeded.</returns>
-    public async ValueTask<CallError?> InvokeAsync(Call call, CancellationToken cancellationToken)
+    public async ValueTask<CallError?> InvokeAsync(ConsumeResult<byte[]?, byte[]?>[] records, int attempt, CancellationToken cancellationToken)
     {
-        using var activity = call.First.Record.StartActivity(groupId);
+        var partition = records[0].TopicPartition;
+        using var activity = records[0].StartActivity(groupId);
         if (handler.IsBatched)
-            activity?.SetTag("messaging.batch.message_count", call.Records.Count);
-        Invocation? invocation = null;
+            activity?.SetTag("messaging.batch.message_count", records.Length);
+        var start = ClientTelemetry.MeasuresProcessing ? time.GetTimestamp() : (long?)null;
+        HandlerContext? context = null;
+        CallError? failure = null;
         try
         {
-            invocation = handler.Deserialize(call);
             await using var scope = _scopes.CreateAsyncScope();
-            await invocation(scope.ServiceProvider, cancellationToken);
-            return null;
+            context = new(records, groupId, scope.ServiceProvider) { Attempt = attempt, CancellationToken = cancellationToken };
+            await handler.Pipeline.InvokeAsync(partition.Topic, context, handler.Handle);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
+            var isDeserialization = context?.DeserializationError == error;
             // Libraries report cancellation with many exception types, and the handler's dependencies may stop before its token is cancelled.
             if (cancellationToken.IsCancellationRequested || _applicationStopping.IsCancellationRequested || IsContainerDisposed())
-                return new CallError(error, FailureKind.Interrupted, invocation is null);
+                return new CallError(error, FailureKind.Interrupted, isDeserialization);
             activity?.SetStatus(ActivityStatusCode.Error, error.Message).SetTag("error.type", error.GetType().FullName);
-            return new CallError(error, handler.Classify(error, invocation is null), invocation is null);
+            failure = new CallError(error, handler.Classify(error, isDeserialization), isDeserialization);
         }
+
+        if (start is not null)
+            ClientTelemetry.CountProcessed(partition, groupId, time.GetElapsedTime(start.Value), failure?.Error);
+        return failure;
     }
 
     // A host can be disposed without being stopped.

@@ -1,26 +1,27 @@
 using System.Globalization;
+using Barnabas.Hosting.Lifecycle;
 
 namespace Barnabas.Hosting.Handlers;
 
-/// <summary>The handlers of a host. The host constructs all of them before it starts the first. Thread-safe.</summary>
+/// <summary>The handlers and other workers of a host. The host constructs all of them before it starts the first. Thread-safe.</summary>
 internal sealed class HandlerRegistry
 {
     private readonly Lock _gate = new();
-    private readonly List<HandlerService> _handlers = [];
+    private readonly List<WorkerService> _workers = [];
 
-    public IReadOnlyList<HandlerService> Handlers
+    public IReadOnlyList<WorkerService> Workers
     {
         get
         {
             lock (_gate)
-                return [.. _handlers];
+                return [.. _workers];
         }
     }
 
-    public void Add(HandlerService handler)
+    public void Add(WorkerService worker)
     {
         lock (_gate)
-            _handlers.Add(handler);
+            _workers.Add(worker);
     }
 
     /// <summary>
@@ -30,7 +31,10 @@ internal sealed class HandlerRegistry
     public IEnumerable<string?> InstanceIdsOf(HandlerService handler)
     {
         var (id, topic, consumers) = (handler.Options.GroupInstanceId, handler.Handler.Topics[0], handler.Handler.Options.Consumers);
-        var sharing = Handlers.Where(other => other.Options.GroupId == handler.Options.GroupId && other.Options.GroupInstanceId == id).ToList();
+        var sharing = Workers
+            .OfType<HandlerService>()
+            .Where(other => other.Options.GroupId == handler.Options.GroupId && other.Options.GroupInstanceId == id)
+            .ToList();
         if (id is null || (sharing.Count == 1 && consumers == 1))
             return Enumerable.Repeat(id, consumers);
         var first = sharing.TakeWhile(other => other != handler).Where(other => other.Handler.Topics[0] == topic).Sum(other => other.Handler.Options.Consumers);

@@ -1,117 +1,110 @@
+using Barnabas.Client;
+using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
+using Barnabas.Hosting.Lifecycle;
+using Barnabas.Hosting.Retrying;
+using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Barnabas.Hosting.Handlers;
 
 /// <summary>The hosted service of one handler. It owns the handler's consumers and its dead letter producer.</summary>
-internal sealed class HandlerService : BackgroundService, IHostedLifecycleService
+internal sealed class HandlerService(HandlerDefinition handler, ClusterSettings cluster, ConsumerOptions options, IServiceProvider services)
+    : WorkerService($"The handler of {handler.Name}", cluster, services)
 {
-    private readonly IServiceProvider _services;
-    private readonly HandlerRegistry _registry;
-    private CancellationTokenSource _stopping = new();
     private volatile IReadOnlyList<HandlerConsumer> _consumers = [];
-    private Task _running = Task.CompletedTask;
-    private volatile string? _failure;
+    private volatile string? _retryTopicProblem;
 
-    public HandlerService(HandlerDefinition handler, ClusterSettings cluster, ConsumerOptions options, IServiceProvider services)
-    {
-        (Handler, Cluster, Options, _services) = (handler, cluster, options, services);
-        _registry = services.GetRequiredService<HandlerRegistry>();
-        _registry.Add(this);
-    }
+    public HandlerDefinition Handler => handler;
 
-    public HandlerDefinition Handler { get; }
+    public ConsumerOptions Options => options;
 
-    public ClusterSettings Cluster { get; }
-
-    public ConsumerOptions Options { get; }
-
-    public IEnumerable<string> DescribeProblems() =>
-        _failure is { } failure
-            ? [$"The handler of {Handler.Name} has stopped: {failure}"]
+    protected override IEnumerable<string> DescribeProblems() =>
+        _retryTopicProblem is { } problem
+            ? [$"Cannot consume {handler.Name}: {problem}"]
             : _consumers.SelectMany(static consumer => consumer.DescribeProblems());
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
     /// <summary>Creates the clients here, so that invalid options fail the start of the host.</summary>
-    public override async Task StartAsync(CancellationToken cancellationToken)
+    protected override Task Start(ShutdownTokens shutdown)
     {
-        if (Options.GroupId is null)
+        if (options.GroupId is null)
         {
             throw new InvalidOperationException(
-                $"The handler of {Handler.Name} needs a group: set GroupId in the configuration, or configure it where the handler is added."
+                $"The handler of {handler.Name} needs a group: set GroupId in the configuration, or configure it where the handler is added."
             );
         }
 
-        var environment = ClusterSettings.EnvironmentOf(_services);
-        var deadLetters = Handler.Options.DeadLetterTopic is { } topic ? new DeadLetterProducer(topic, Cluster.Producer(), environment) : null;
+        var environment = ClusterSettings.EnvironmentOf(Services);
+        var memory = Services.GetRequiredService<HostMemory>();
+        var limited = handler with { Options = memory.Limit(handler.Options) };
+        var deadLetters = handler.Options.DeadLetterTopic is { } topic
+            ? new DeadLetterProducer(topic, options.GroupId, Cluster!.Producer(Services), environment)
+            : null;
         try
         {
-            var members = _registry.InstanceIdsOf(this).Select(id => Options with { GroupInstanceId = id });
-            _consumers = [.. members.Select(options => new HandlerConsumer(Handler, options, deadLetters, environment, _services))];
+            var members = Services.GetRequiredService<HandlerRegistry>().InstanceIdsOf(this).Select(id => memory.Limit(options) with { GroupInstanceId = id });
+            _consumers = [.. members.Select(member => new HandlerConsumer(limited, member, deadLetters, environment, Services))];
         }
         catch when (deadLetters is not null)
         {
-            await deadLetters.DisposeAsync();
+            deadLetters.Dispose();
             throw;
         }
 
-        // Not in ExecuteAsync, which never runs if the host stops immediately.
-        (_stopping, _failure) = (new CancellationTokenSource(), null);
-        _running = RunAsync(deadLetters, _stopping);
-        await base.StartAsync(cancellationToken);
+        return RunAsync(deadLetters, environment, shutdown);
     }
 
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <summary>
-    /// Starts draining the handler. Draining starts at this early stage because the host calls <see cref="StopAsync"/> on its services one at a time, and they
-    /// all share one timeout.
-    /// </summary>
-    public Task StoppingAsync(CancellationToken cancellationToken) => _stopping.CancelLaterAsync();
-
-    public override async Task StopAsync(CancellationToken cancellationToken)
-    {
-        await _stopping.CancelLaterAsync();
-        await _running.WaitAsync(cancellationToken).Ended();
-        await base.StopAsync(cancellationToken);
-    }
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public override void Dispose()
-    {
-        _stopping.Cancel();
-        base.Dispose();
-    }
-
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) => _running;
-
-    private async Task RunAsync(DeadLetterProducer? deadLetters, CancellationTokenSource stopping)
+    private async Task RunAsync(DeadLetterProducer? deadLetters, ClientEnvironment environment, ShutdownTokens shutdown)
     {
         OneThread.LeaveCallersContext();
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(shutdown.Stopping);
         await using (deadLetters)
-            await Task.WhenAll(_consumers.Select(consumer => RunConsumerAsync(consumer, stopping)));
+        {
+            var retryTopics = handler.Options.RetryDelays.Count == 0 ? [] : await EnsureRetryTopicsAsync(environment, stopping.Token);
+            await Task.WhenAll(_consumers.Select(consumer => RunConsumerAsync(consumer, retryTopics)));
+        }
+
+        // If one consumer fails, the others stop too, so that the host receives the exception.
+        async Task RunConsumerAsync(HandlerConsumer consumer, List<string> retryTopics)
+        {
+            try
+            {
+                await consumer.RunAsync(shutdown with { Stopping = stopping.Token }, retryTopics);
+            }
+            finally
+            {
+                await stopping.CancelLaterAsync();
+            }
+        }
     }
 
-    // If one consumer fails, the others stop too, so that the host receives the exception.
-    private async Task RunConsumerAsync(HandlerConsumer consumer, CancellationTokenSource stopping)
+    // Before the consumers subscribe, which could create the topics with the cluster's default retention.
+    private async Task<List<string>> EnsureRetryTopicsAsync(ClientEnvironment environment, CancellationToken stopping)
     {
-        try
+        var logger = environment.LoggerFactory.CreateLogger("Barnabas.Hosting");
+        var routing = new RetryRouting(handler.Topics, options.GroupId!, handler.Options.RetryDelays);
+        await using var admin = new AdminClient(new(options), environment);
+        for (var failures = 1; !stopping.IsCancellationRequested; failures++)
         {
-            await consumer.RunAsync(stopping.Token);
+            try
+            {
+                var topics = await RetryTopics.EnsureAsync(admin, routing, stopping);
+                _retryTopicProblem = null;
+                return topics;
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                break;
+            }
+            catch (KafkaException error)
+            {
+                HostingLogMessages.ConsumingFailed(logger, handler.Name, error.Message);
+                _retryTopicProblem = error.Message;
+                await Task.Delay(ExponentialBackoff.After(failures, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30)), environment.Time, stopping).Ended();
+            }
         }
-        catch (Exception error)
-        {
-            // The host keeps running if its BackgroundServiceExceptionBehavior is Ignore.
-            _failure ??= error.Message;
-            throw;
-        }
-        finally
-        {
-            await stopping.CancelLaterAsync();
-        }
+
+        return [];
     }
 }

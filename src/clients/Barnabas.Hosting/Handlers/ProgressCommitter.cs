@@ -17,6 +17,7 @@ internal sealed class ProgressCommitter(Consumer<byte[]?, byte[]?> consumer, Cal
     private readonly ConsumerOptions _options = consumer.Options;
     private readonly HashSet<TopicPartition> _starting = [];
     private long _lastTimestamp = time.GetTimestamp();
+    private bool _isDue;
     private Task _inFlight = Task.CompletedTask;
     private CancellationTokenSource? _cancellation;
     private volatile string? _problem;
@@ -39,15 +40,17 @@ internal sealed class ProgressCommitter(Consumer<byte[]?, byte[]?> consumer, Cal
         _starting.IntersectWith(runner.Partitions);
     }
 
+    public void MakeDue() => _isDue = true;
+
     /// <summary>Starts a commit in the background if one is due.</summary>
     public void CommitIfDue()
     {
         if (!_inFlight.IsCompleted)
             return;
         var hasStarted = _starting.Count > 0 && _starting.RemoveWhere(partition => consumer.KnownPositionAndEpoch(partition) is not null) > 0;
-        if (UntilDue > TimeSpan.Zero && !hasStarted)
+        if (UntilDue > TimeSpan.Zero && !hasStarted && !_isDue)
             return;
-        _lastTimestamp = time.GetTimestamp();
+        (_lastTimestamp, _isDue) = (time.GetTimestamp(), false);
         _cancellation?.Dispose();
         _cancellation = new CancellationTokenSource();
         _inFlight = CommitAsync(_options.ApiTimeout, isFinal: false, _cancellation.Token);

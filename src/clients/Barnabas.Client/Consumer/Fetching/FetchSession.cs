@@ -35,7 +35,7 @@ internal sealed class FetchSession
 
     public string? NameOf(Uuid topicId) => _names.GetValueOrDefault(topicId);
 
-    public FetchRequest Build(List<FetchTarget> targets, ConsumerOptions options)
+    public FetchRequest Build(List<FetchTarget> targets, ConsumerOptions options, FetchSizes sizes)
     {
         var ids = targets.TrueForAll(static target => target.TopicId != Uuid.Zero);
         // A session cannot change between names and ids.
@@ -49,7 +49,7 @@ internal sealed class FetchSession
         {
             MaxWaitMs = (int)options.FetchMaxWait.TotalMilliseconds,
             MinBytes = options.FetchMinBytes,
-            MaxBytes = options.FetchMaxBytes,
+            MaxBytes = sizes.MaxBytes,
             IsolationLevel = (sbyte)options.IsolationLevel,
             SessionId = _sessionId,
             SessionEpoch = _epoch,
@@ -86,7 +86,7 @@ internal sealed class FetchSession
                     Partition = target.Partition.Partition,
                     CurrentLeaderEpoch = target.LeaderEpoch,
                     FetchOffset = target.Offset,
-                    PartitionMaxBytes = options.MaxPartitionFetchBytes,
+                    PartitionMaxBytes = sizes.MaxPartitionBytes,
                 }
             );
         }

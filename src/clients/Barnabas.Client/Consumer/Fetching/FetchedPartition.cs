@@ -87,17 +87,16 @@ internal sealed class FetchedPartition : IDisposable
     public long RecordMemoryBytes => Record.SizeInBytes + RecordOverheadBytes + ((long)Record.HeaderCount * HeaderOverheadBytes);
 
     /// <summary>The approximate memory that <see cref="Suspend"/> would release; zero if the batch is too small to be worth releasing.</summary>
-    public long ReleasableBytes
-    {
-        get
-        {
-            if (!_inBatch || _isSuspended || Batch.Compression == CompressionType.None)
-                return 0;
-            if (_chunker is not null)
-                return ChunkerBytes;
-            return _records.UncompressedBytes > MaxSmallBatchBytes ? _records.UncompressedBytes : 0;
-        }
-    }
+    public long ReleasableBytes => DecompressedBytes > MaxSmallBatchBytes ? DecompressedBytes : 0;
+
+    /// <summary>The response, which stays in memory as a whole while this part of it is buffered.</summary>
+    public SharedFrame Frame => _frame;
+
+    /// <summary>The approximate memory of the current batch, in addition to the frame.</summary>
+    public long DecompressedBytes =>
+        !_inBatch || _isSuspended || Batch.Compression == CompressionType.None ? 0
+        : _chunker is not null ? ChunkerBytes
+        : _records.UncompressedBytes;
 
     /// <summary>Whether the data is still valid, meaning that no seek or reset has happened since the fetch.</summary>
     public bool IsCurrent => PositionVersion == State.PositionVersion;

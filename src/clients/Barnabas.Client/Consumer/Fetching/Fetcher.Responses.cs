@@ -176,7 +176,7 @@ internal sealed partial class Fetcher
         {
             var next = fetchOffset;
             foreach (var batch in RecordBatches.EnumerateComplete(records))
-                next = Math.Max(next, batch.NextOffset);
+                (next, _batchBytes) = (Math.Max(next, batch.NextOffset), batch.SizeInBytes);
             return next;
         }
         catch (UnsupportedForMessageFormatException)

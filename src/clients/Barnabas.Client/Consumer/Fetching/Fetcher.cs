@@ -19,6 +19,8 @@ internal sealed partial class Fetcher(ConsumerContext context)
     private readonly Dictionary<int, FetchSession> _sessions = [];
     private readonly LinkedList<FetchedPartition> _buffered = [];
     private readonly HashSet<Task> _running = [];
+    private int _batchBytes;
+    private int _rotation;
     private bool _stopped;
     private bool _isSending;
 
@@ -84,6 +86,7 @@ internal sealed partial class Fetcher(ConsumerContext context)
                 node = next;
             }
 
+            EvictPaused();
             return null;
         }
     }
@@ -164,10 +167,42 @@ internal sealed partial class Fetcher(ConsumerContext context)
         }
     }
 
+    // Called if only paused partitions have buffered records. They are fetched again later, because they must not keep the others from being fetched.
+    private void EvictPaused()
+    {
+        if (!IsMemoryFull() || !context.Subscription.Assigned.Any(static state => state.IsFetchable))
+            return;
+        while (_buffered.Last is { Value: var fetched } && IsMemoryFull())
+        {
+            if (fetched.IsCurrent)
+                fetched.State.SeekTo(fetched.State.Position, fetched.State.PositionEpoch);
+            _buffered.RemoveLast();
+            fetched.Dispose();
+        }
+
+        context.Signal.Set();
+    }
+
+    // The other half is for the fetches in flight. The parts of one response are adjacent, except for a few that were requeued.
+    private bool IsMemoryFull()
+    {
+        if (context.Options.FetchMemoryBytes == long.MaxValue)
+            return false;
+        var sum = 0L;
+        SharedFrame? previous = null;
+        foreach (var fetched in _buffered)
+        {
+            sum += fetched.DecompressedBytes + (fetched.Frame == previous ? 0 : fetched.Frame.SizeInBytes);
+            previous = fetched.Frame;
+        }
+
+        return sum >= context.Options.FetchMemoryBytes / 2;
+    }
+
     // Each paused partition could keep a decompressed batch. The most recently read ones do, because a suspended batch is decompressed from its start.
     private void LimitPausedBatches(LinkedListNode<FetchedPartition> before)
     {
-        var bytesLeft = Math.Max(MinPausedBytes, context.Options.MaxPollBytes);
+        var bytesLeft = Math.Min(Math.Max(MinPausedBytes, context.Options.MaxPollBytes), context.Options.FetchMemoryBytes / 2);
         for (var paused = _buffered.First!; paused != before; paused = paused.Next!)
         {
             if (paused.Value.ReleasableBytes > bytesLeft)
@@ -221,7 +256,7 @@ internal sealed partial class Fetcher(ConsumerContext context)
 
         if (missing)
             context.Cluster.Metadata.RequestUpdate();
-        if (targets is null || IsFull(BufferedBytes(), context.Options.FetchMaxBytes))
+        if (targets is null || IsFull(BufferedBytes(), context.Options.FetchMaxBytes) || IsMemoryFull())
             return null;
         if (full is not null)
         {
@@ -274,7 +309,11 @@ internal sealed partial class Fetcher(ConsumerContext context)
         var session = _sessions[node.Id];
         session.IsInFlight = true;
         session.SentTimestamp = context.Time.GetTimestamp();
-        var fetch = FetchAsync(node, session, session.Build(targets, context.Options));
+        var sizes = FetchSizes.Of(context.Options, _sessions.Count, targets.Count, _batchBytes);
+        // A broker without fetch sessions fills a small response from the first partitions.
+        if (sizes.MaxBytes < context.Options.FetchMaxBytes && (++_rotation & int.MaxValue) % targets.Count is > 0 and var first)
+            targets = [.. targets[first..], .. targets[..first]];
+        var fetch = FetchAsync(node, session, session.Build(targets, context.Options, sizes));
         if (fetch.IsCompleted)
             return fetch;
         _running.Add(fetch);

@@ -10,6 +10,8 @@ internal sealed class SharedFrame(PooledResponse<FetchResponse> response)
 
     public FetchResponse Response => response.Response;
 
+    public int SizeInBytes => response.SizeInBytes;
+
     public void Hold() => Interlocked.Increment(ref _holders);
 
     public void Release()

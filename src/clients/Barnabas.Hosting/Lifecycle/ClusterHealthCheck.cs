@@ -1,9 +1,13 @@
 using Barnabas.Client.Admin;
 using Barnabas.Hosting.Handlers;
 using Barnabas.Protocol;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace Barnabas.Hosting;
+namespace Barnabas.Hosting.Lifecycle;
+
+/// <summary>Selects one cluster. The default cluster's name is null.</summary>
+internal sealed record ClusterName(string? Value);
 
 /// <summary>Checks that clusters respond and that their handlers make progress. One instance serves all registered checks. Thread-safe.</summary>
 internal sealed class ClusterHealthCheck(IEnumerable<ClusterSettings> clusters, HandlerRegistry registry, IServiceProvider services) : IAsyncDisposable
@@ -15,11 +19,11 @@ internal sealed class ClusterHealthCheck(IEnumerable<ClusterSettings> clusters, 
     [
         .. clusters
             .DistinctBy(static cluster => cluster.Name)
-            .Select(cluster => (cluster.Name, new Lazy<AdminClient>(() => new(cluster.HealthCheck(), ClusterSettings.EnvironmentOf(services))))),
+            .Select(cluster => (cluster.Name, new Lazy<AdminClient>(() => new(cluster.InternalAdmin(services), ClusterSettings.EnvironmentOf(services))))),
     ];
 
-    /// <summary>The check of one named cluster, or of all clusters if the name is null.</summary>
-    public IHealthCheck For(string? name) => new Check(this, name);
+    /// <summary>The check of one cluster, or of all clusters if the name is null.</summary>
+    public IHealthCheck For(ClusterName? name) => new Check(this, name);
 
     public async ValueTask DisposeAsync()
     {
@@ -27,21 +31,23 @@ internal sealed class ClusterHealthCheck(IEnumerable<ClusterSettings> clusters, 
             await admin.Value.DisposeAsync();
     }
 
-    private async Task<HealthCheckResult> CheckAsync(string? name, HealthCheckRegistration registration, CancellationToken cancellationToken)
+    private async Task<HealthCheckResult> CheckAsync(ClusterName? name, HealthCheckRegistration registration, CancellationToken cancellationToken)
     {
-        var chosen = _clusters.FindAll(cluster => name is null || cluster.Name == name);
+        var chosen = _clusters.FindAll(cluster => name is null || cluster.Name == name.Value);
         if (chosen.Count == 0)
-            return new HealthCheckResult(registration.FailureStatus, $"AddBarnabas was not called for a cluster named {name}.");
+            return new HealthCheckResult(registration.FailureStatus, $"AddBarnabas was not called for a cluster named {name?.Value}.");
         var results = await Task.WhenAll(chosen.Select(cluster => DescribeAsync(cluster.Name, cluster.Admin.Value, registration, cancellationToken)));
         if (results.Where(static result => result.Error is not null).ToList() is { Count: > 0 } failed)
             return new HealthCheckResult(registration.FailureStatus, string.Join("; ", failed.Select(static result => result.Text)), failed[0].Error);
 
-        var problems = registry
-            .Handlers.Where(handler => name is null || handler.Cluster.Name == name)
-            .SelectMany(static handler => handler.DescribeProblems().Select(problem => Prefix(handler.Cluster.Name, problem)))
-            .Distinct()
-            .Order(StringComparer.Ordinal)
-            .ToList();
+        var sources = services
+            .GetServices<IHealthSource>()
+            .Union(registry.Workers)
+            .Where(source => source.Cluster is { } cluster && (name is null || cluster.Name == name.Value));
+        var described = await Task.WhenAll(
+            sources.Select(async source => (await source.DescribeProblemsAsync(cancellationToken)).Select(problem => Prefix(source.Cluster!.Name, problem)))
+        );
+        var problems = described.SelectMany(static texts => texts).Distinct().Order(StringComparer.Ordinal).ToList();
         if (problems.Count == 0)
             return HealthCheckResult.Healthy(string.Join("; ", results.Select(static result => result.Text)));
         var more = problems.Count > MaxListedProblems ? $"; and {problems.Count - MaxListedProblems} more" : "";
@@ -69,7 +75,7 @@ internal sealed class ClusterHealthCheck(IEnumerable<ClusterSettings> clusters, 
 
     private static string Prefix(string? cluster, string text) => cluster is null ? text : $"{cluster}: {text}";
 
-    private sealed class Check(ClusterHealthCheck owner, string? name) : IHealthCheck
+    private sealed class Check(ClusterHealthCheck owner, ClusterName? name) : IHealthCheck
     {
         public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
             owner.CheckAsync(name, context.Registration, cancellationToken);

@@ -1,0 +1,24 @@
+namespace Barnabas.Hosting.Handlers;
+
+/// <summary>A cluster's handler middleware. Changed only while services are registered, and thread-safe afterwards.</summary>
+internal sealed class HandlerPipeline
+{
+    private readonly List<(string[] Topics, Func<HandlerContext, Func<Task>, Task> Invoke)> _middleware = [];
+
+    /// <summary>Adds middleware inside the existing middleware. An empty list of topics means all topics.</summary>
+    public void Add(string[] topics, Func<HandlerContext, Func<Task>, Task> middleware) => _middleware.Add((topics, middleware));
+
+    /// <summary>Runs a topic's middleware around a handler.</summary>
+    public Task InvokeAsync(string topic, HandlerContext context, Func<HandlerContext, Task> handle) => InvokeAsync(topic, context, handle, 0);
+
+    private Task InvokeAsync(string topic, HandlerContext context, Func<HandlerContext, Task> handle, int index)
+    {
+        while (index < _middleware.Count && _middleware[index].Topics is { Length: > 0 } topics && !topics.Contains(topic))
+            index++;
+        return index < _middleware.Count ? _middleware[index].Invoke(context, Next(topic, context, handle, index + 1)) : handle(context);
+    }
+
+    // A separate method, so that a call without middleware allocates no closure.
+    private Func<Task> Next(string topic, HandlerContext context, Func<HandlerContext, Task> handle, int index) =>
+        () => InvokeAsync(topic, context, handle, index);
+}

@@ -1,0 +1,68 @@
+using System.Data.Common;
+using Barnabas.Client.Options;
+using Barnabas.Configuration;
+using Microsoft.Extensions.Configuration;
+
+namespace Barnabas.Hosting;
+
+/// <summary>Merges the settings of a named connection into one section: <c>Kafka</c>, then <c>Kafka:NAME</c>, then <c>ConnectionStrings:NAME</c>.</summary>
+internal static class NamedConnection
+{
+    private const string SectionName = "Kafka";
+
+    private static readonly string[] Subsections = ["Producer", "Consumer", "Admin", "Streams"];
+
+    /// <exception cref="ConfigException">The connection has no addresses, or its connection string is malformed.</exception>
+    public static IConfiguration Read(IConfiguration configuration, string name)
+    {
+        var section = configuration.GetSection(SectionName);
+        var merged = new ConfigurationBuilder();
+        AddLayers(section, section.GetChildren().Where(child => !IsConnection(child)));
+        AddLayers(section.GetSection(name), section.GetSection(name).GetChildren());
+        if (configuration.GetConnectionString(name) is { Length: > 0 } text)
+            merged.AddInMemoryCollection(
+                Parse(text, name).Select(static entry => KeyValuePair.Create<string, string?>($"{SectionName}:{entry.Key}", entry.Value))
+            );
+        var result = merged.Build().GetSection(SectionName);
+        return HasAddresses(result)
+            ? result
+            : throw new ConfigException($"The Kafka connection '{name}' has no addresses. Set ConnectionStrings:{name}, for example to localhost:9092.");
+
+        bool IsConnection(IConfigurationSection child) =>
+            child.Value is null
+            && !Subsections.Contains(child.Key, StringComparer.OrdinalIgnoreCase)
+            && (child.Key.Equals(name, StringComparison.OrdinalIgnoreCase) || configuration.GetConnectionString(child.Key) is not null || HasAddresses(child));
+
+        // A layer per provider, because the order of the providers decides between two spellings of a setting.
+        void AddLayers(IConfigurationSection parent, IEnumerable<IConfigurationSection> children)
+        {
+            var entries = children.SelectMany(static child => child.AsEnumerable()).Where(static entry => entry.Value is not null);
+            foreach (
+                var layer in entries
+                    .GroupBy(entry => ConfigurationRoots.PrecedenceOf(configuration as IConfigurationRoot, entry.Key))
+                    .OrderBy(static layer => layer.Key)
+            )
+                merged.AddInMemoryCollection(layer.Select(entry => KeyValuePair.Create(SectionName + entry.Key[parent.Path.Length..], entry.Value)));
+        }
+    }
+
+    private static bool HasAddresses(IConfigurationSection section) =>
+        section
+            .AsEnumerable()
+            .Any(static entry => entry.Value is not null && SettingNames.Normalize(entry.Key).Contains("bootstrapservers", StringComparison.Ordinal));
+
+    private static Dictionary<string, string> Parse(string text, string name)
+    {
+        if (!text.Contains('=', StringComparison.Ordinal))
+            return new() { ["BootstrapServers"] = text };
+        try
+        {
+            var settings = new DbConnectionStringBuilder { ConnectionString = text };
+            return settings.Keys.Cast<string>().ToDictionary(static key => key, key => (string)settings[key]);
+        }
+        catch (ArgumentException error)
+        {
+            throw new ConfigException($"ConnectionStrings:{name} must be a list of addresses, or NAME=VALUE pairs separated by semicolons. {error.Message}");
+        }
+    }
+}

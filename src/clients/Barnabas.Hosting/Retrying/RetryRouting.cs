@@ -1,0 +1,95 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
+using Barnabas.Client.Consumer;
+using Barnabas.Protocol.Records;
+
+namespace Barnabas.Hosting.Retrying;
+
+/// <summary>A retry topic.</summary>
+/// <param name="Origin">The handler's topic whose records it holds.</param>
+/// <param name="Number">Its position in the sequence of retry topics, starting at 1.</param>
+internal sealed record RetryStage(string Origin, int Number);
+
+/// <summary>
+/// The names and headers of a handler's retry topics. They are numbered instead of named after their delays, so that changing a delay strands no record.
+/// Immutable, and without I/O.
+/// </summary>
+internal sealed partial class RetryRouting(IReadOnlyList<string> origins, string groupId, IReadOnlyList<TimeSpan> delays)
+{
+    private const string TopicHeader = "retry.topic";
+    private const string PartitionHeader = "retry.partition";
+    private const string OffsetHeader = "retry.offset";
+    private const string TimestampHeader = "retry.timestamp";
+    private const string DueHeader = "retry.due";
+
+    private readonly string _infix = $".{IllegalInTopic().Replace(groupId, "_")}.retry.";
+
+    public IReadOnlyList<string> Origins { get; } = origins;
+
+    public IReadOnlyList<TimeSpan> Delays { get; } = delays;
+
+    public static bool IsOwnHeader(string name) => name is TopicHeader or PartitionHeader or OffsetHeader or TimestampHeader or DueHeader;
+
+    public string NameOf(RetryStage stage) => string.Create(CultureInfo.InvariantCulture, $"{stage.Origin}{_infix}{stage.Number}");
+
+    /// <summary>Null if the topic is not one of the handler's retry topics. Includes the topics of delays that were removed.</summary>
+    public RetryStage? StageOf(string topic) =>
+        Delays.Count > 0
+        && topic.LastIndexOf(_infix, StringComparison.Ordinal) is > 0 and var end
+        && int.TryParse(topic.AsSpan(end + _infix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+        && number > 0
+        && Origins.Contains(topic[..end])
+        && !Origins.Contains(topic)
+            ? new(topic[..end], number)
+            : null;
+
+    /// <summary>
+    /// The time until a record of a retry topic is due. It never exceeds the delay, even if the clock of the instance that wrote it was wrong.
+    /// </summary>
+    public TimeSpan WaitOf(in ConsumeResult<byte[]?, byte[]?> record, RetryStage stage, DateTimeOffset now)
+    {
+        var left = (double)(NumberOf(record, DueHeader) ?? 0) - now.ToUnixTimeMilliseconds();
+        return TimeSpan.FromMilliseconds(Math.Clamp(left, 0, Delays[Math.Min(stage.Number, Delays.Count) - 1].TotalMilliseconds));
+    }
+
+    /// <summary>Returns a record of a retry topic as it was first consumed, and any other record unchanged.</summary>
+    public ConsumeResult<byte[]?, byte[]?> Original(in ConsumeResult<byte[]?, byte[]?> record)
+    {
+        if (StageOf(record.Topic) is not { } stage)
+            return record;
+        var partition = NumberOf(record, PartitionHeader) is { } number and <= int.MaxValue ? (int)number : -1;
+        var (offset, timestamp) = (NumberOf(record, OffsetHeader) ?? -1, NumberOf(record, TimestampHeader) ?? record.Timestamp);
+        return record.At(new(stage.Origin, partition), offset, timestamp, [.. record.Headers.Where(static header => !IsOwnHeader(header.Key))]);
+    }
+
+    /// <summary>The retry topic for a record that has failed, and the headers to add; null if it was in the last one.</summary>
+    public (string Topic, RecordHeader[] Headers)? NextOf(in ConsumeResult<byte[]?, byte[]?> record, DateTimeOffset now)
+    {
+        var passed = StageOf(record.Topic)?.Number ?? 0;
+        if (passed >= Delays.Count)
+            return null;
+        var original = Original(record);
+        return (
+            NameOf(new(original.Topic, passed + 1)),
+            [
+                new(TopicHeader, Encoding.UTF8.GetBytes(original.Topic)),
+                Header(PartitionHeader, original.Partition),
+                Header(OffsetHeader, original.Offset),
+                Header(TimestampHeader, original.Timestamp),
+                Header(DueHeader, now.ToUnixTimeMilliseconds() + (long)Delays[passed].TotalMilliseconds),
+            ]
+        );
+    }
+
+    private static RecordHeader Header(string name, long number) => new(name, Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture)));
+
+    private static long? NumberOf(in ConsumeResult<byte[]?, byte[]?> record, string name) =>
+        record.Headers.LastOrDefault(header => header.Key == name).Value is { } bytes
+        && long.TryParse(bytes.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
+
+    [GeneratedRegex("[^a-zA-Z0-9._-]", RegexOptions.CultureInvariant)]
+    private static partial Regex IllegalInTopic();
+}
