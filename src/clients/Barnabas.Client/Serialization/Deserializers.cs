@@ -51,11 +51,12 @@ public static class Deserializers
     /// <exception cref="NotSupportedException">The type requires reflection-based JSON, which is disabled in this application.</exception>
     public static IDeserializer<T> For<T>() => SerializersByType.DeserializerOf<T>();
 
-    /// <summary>Creates a JSON deserializer. Null data yields the type's default value.</summary>
+    /// <summary>Creates a JSON deserializer, which also reads collections without a setter. Null data yields the type's default value.</summary>
     /// <param name="options">The JSON options, or null for ASP.NET Core's defaults (case-insensitive names, quoted numbers allowed).</param>
     [RequiresUnreferencedCode("Uses reflection-based JSON. In trimmed code, pass the type information of a JsonSerializerContext.")]
     [RequiresDynamicCode("Uses reflection-based JSON. With Native AOT, pass the type information of a JsonSerializerContext.")]
-    public static IDeserializer<T?> Json<T>(JsonSerializerOptions? options = null) => new JsonDeserializer<T>(JsonTypes.Of<T>(options));
+    public static IDeserializer<T?> Json<T>(JsonSerializerOptions? options = null) =>
+        new JsonDeserializer<T>(JsonCollections.Include(JsonTypes.Of<T>(options)));
 
     /// <summary>Creates a reflection-free JSON deserializer from source-generated metadata. Null data yields the type's default value.</summary>
     public static IDeserializer<T?> Json<T>(JsonTypeInfo<T> type) => new JsonDeserializer<T>(type);

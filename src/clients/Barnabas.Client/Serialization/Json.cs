@@ -20,13 +20,20 @@ internal static class JsonTypes
         options.MakeReadOnly(populateMissingResolver: true);
         return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
     }
+
+    /// <summary>Whether the options must be used unchanged: source-generated metadata, or references, which cannot span nested serializations.</summary>
+    public static bool IsExplicit(JsonSerializerOptions options) => options.TypeInfoResolver is JsonSerializerContext || options.ReferenceHandler is not null;
 }
 
 [JsonSerializable(typeof(JsonElement))]
+[JsonSerializable(typeof(Dictionary<string, JsonElement>))]
 internal sealed partial class JsonElementContext : JsonSerializerContext;
 
 /// <summary>Writes compact JSON. String values are escaped by the writer's encoder, not by that of the type's options.</summary>
-internal sealed class JsonSerializer<T>(JsonTypeInfo<T> type, JavaScriptEncoder? encoder) : ISerializer<T>
+/// <param name="type">The metadata for keys, whose bytes determine their partition and so must not change.</param>
+/// <param name="encoder">The encoder, or null for the default.</param>
+/// <param name="valueType">The metadata for values, if it differs.</param>
+internal sealed class JsonSerializer<T>(JsonTypeInfo<T> type, JavaScriptEncoder? encoder, JsonTypeInfo<T>? valueType = null) : ISerializer<T>
 {
     [ThreadStatic]
     private static Utf8JsonWriter? _writer;
@@ -42,7 +49,7 @@ internal sealed class JsonSerializer<T>(JsonTypeInfo<T> type, JavaScriptEncoder?
         writer.Reset(output);
         try
         {
-            JsonSerializer.Serialize(writer, data, type);
+            JsonSerializer.Serialize(writer, data, valueType is null || context.IsKey || IsHashed(context) ? type : valueType);
             return true;
         }
         catch (Exception e) when (e is JsonException or NotSupportedException or InvalidOperationException or ArgumentException)
@@ -55,6 +62,9 @@ internal sealed class JsonSerializer<T>(JsonTypeInfo<T> type, JavaScriptEncoder?
             _writer = writer;
         }
     }
+
+    // A foreign-key join in Streams compares the hash of a value with that of its stored copy, which is read back as the declared type.
+    private static bool IsHashed(SerializationContext context) => context is { Headers: null, Topic: [.., '-', 'v', 'h'] };
 }
 
 internal sealed class JsonDeserializer<T>(JsonTypeInfo<T> type) : IDeserializer<T?>

@@ -48,11 +48,15 @@ public static class Serializers
     /// <exception cref="NotSupportedException">The type requires reflection-based JSON, which is disabled in this application.</exception>
     public static ISerializer<T> For<T>() => SerializersByType.SerializerOf<T>();
 
-    /// <summary>Creates a JSON serializer that preserves null.</summary>
+    /// <summary>Creates a JSON serializer that preserves null. Values include the members of subtypes; keys have only those of the declared type.</summary>
     /// <param name="options">The JSON options, or null for ASP.NET Core's defaults (camelCase).</param>
     [RequiresUnreferencedCode("Uses reflection-based JSON. In trimmed code, pass the type information of a JsonSerializerContext.")]
     [RequiresDynamicCode("Uses reflection-based JSON. With Native AOT, pass the type information of a JsonSerializerContext.")]
-    public static ISerializer<T> Json<T>(JsonSerializerOptions? options = null) => Json(JsonTypes.Of<T>(options));
+    public static ISerializer<T> Json<T>(JsonSerializerOptions? options = null)
+    {
+        var type = JsonTypes.Of<T>(options);
+        return new JsonSerializer<T>(type, type.Options.Encoder, JsonSubtypes.Include(type));
+    }
 
     /// <summary>Creates a reflection-free JSON serializer from source-generated metadata. Preserves null.</summary>
     public static ISerializer<T> Json<T>(JsonTypeInfo<T> type)
@@ -63,7 +67,7 @@ public static class Serializers
 
     /// <summary>
     /// Creates a JSON serializer that escapes string values with .NET's default encoder and ignores <see cref="JsonSerializerOptions.Encoder"/>, as earlier
-    /// versions did. Use it for keys that are already stored, so that they keep mapping to the same partitions.
+    /// versions did. Use it for keys that are already stored, so that they keep mapping to the same partitions. It omits the members of subtypes.
     /// </summary>
     [RequiresUnreferencedCode("Uses reflection-based JSON. In trimmed code, pass the type information of a JsonSerializerContext.")]
     [RequiresDynamicCode("Uses reflection-based JSON. With Native AOT, pass the type information of a JsonSerializerContext.")]
