@@ -1,10 +1,8 @@
 using System.Runtime.CompilerServices;
 using Barnabas.Client.Consumer.Fetching;
 using Barnabas.Client.Consumer.Membership;
-using Barnabas.Client.Serialization;
 using Barnabas.Client.Telemetry;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Records;
 using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Client.Consumer;
@@ -21,7 +19,8 @@ public sealed partial class Consumer<TKey, TValue>
 
     /// <summary>
     /// Returns up to <c>max.poll.records</c> records, or none if the timeout expires. A poll also stops adding records once their total decompressed size
-    /// reaches <see cref="ConsumerOptions.FetchMaxBytes"/>. Rebalance listeners run inside this call.
+    /// reaches <see cref="ConsumerOptions.FetchMaxBytes"/>. Rebalance listeners run inside this call. If an asynchronous deserializer has to wait, the poll
+    /// ends before that record, and a later poll returns it.
     /// </summary>
     /// <param name="timeout">How long to wait for the first record.</param>
     /// <param name="cancellationToken">Cancels the poll without losing records.</param>
@@ -45,7 +44,7 @@ public sealed partial class Consumer<TKey, TValue>
         using var entry = Enter();
         return await WaitAsync(
             timeout,
-            static consumer => consumer._fetcher.Take() is { } fetched ? new FetchedBatches(fetched, consumer._options.GroupId, consumer.Release) : null,
+            static consumer => consumer.TakeUndeserialized() is { } fetched ? new FetchedBatches(fetched, consumer._options.GroupId, consumer.Release) : null,
             cancellationToken
         );
     }
@@ -69,7 +68,7 @@ public sealed partial class Consumer<TKey, TValue>
         using var entry = Enter();
         return await WaitAsync(
             timeout,
-            static consumer => consumer._fetcher.Take() is { } fetched ? new FetchedRecords(fetched, consumer._options, consumer.ReleaseRead) : null,
+            static consumer => consumer.TakeUndeserialized() is { } fetched ? new FetchedRecords(fetched, consumer._options, consumer.ReleaseRead) : null,
             cancellationToken
         );
     }
@@ -88,7 +87,7 @@ public sealed partial class Consumer<TKey, TValue>
             OneThread.LeaveCallersContext();
             FetchedPartition? fetched;
             using (Enter())
-                fetched = await WaitAsync(Timeout.InfiniteTimeSpan, static consumer => consumer._fetcher.Take(), cancellationToken);
+                fetched = await WaitAsync(Timeout.InfiniteTimeSpan, static consumer => consumer.TakeFetched(), cancellationToken);
             if (fetched is null)
                 continue;
             var isDone = false;
@@ -102,13 +101,14 @@ public sealed partial class Consumer<TKey, TValue>
                     // Check before advancing, or the next record would be lost.
                     cancellationToken.ThrowIfCancellationRequested();
                     // A seek or rebalance in the loop body invalidates previously fetched data.
-                    if (!fetched.IsCurrent || fetched.State.IsPaused || !fetched.MoveNext())
+                    if (!fetched.IsCurrent || fetched.State.IsPaused || !MoveNext(fetched))
                     {
                         isDone = !fetched.State.IsPaused;
                         break;
                     }
 
-                    var result = Result(fetched);
+                    if (!TryDeserialize(fetched, out var result))
+                        break;
                     isDelivering = true;
                     _currentFetch = fetched;
                     yield return result;
@@ -196,7 +196,7 @@ public sealed partial class Consumer<TKey, TValue>
         var limit = Math.Min(_options.MaxPollRecords, maxRecords);
         var count = 0;
         var bytesLeft = _options.MaxPollBytes;
-        while (count < limit && bytesLeft > 0 && _fetcher.Take() is { } fetched)
+        while (count < limit && bytesLeft > 0 && TakeFetched() is { } fetched)
         {
             var isDone = false;
             var isRead = false;
@@ -205,13 +205,14 @@ public sealed partial class Consumer<TKey, TValue>
             {
                 while (count < limit && bytesLeft > 0)
                 {
-                    if (!fetched.MoveNext())
+                    if (!MoveNext(fetched))
                     {
                         isDone = true;
                         break;
                     }
 
-                    var result = Result(fetched);
+                    if (!TryDeserialize(fetched, out var result))
+                        break;
                     // Presize from the previous poll to avoid resizing.
                     (results ??= new List<ConsumeResult<TKey, TValue>>(Math.Min(_lastPollCount, limit))).Add(result);
                     count++;
@@ -240,42 +241,12 @@ public sealed partial class Consumer<TKey, TValue>
         return results;
     }
 
-    private ConsumeResult<TKey, TValue> Result(FetchedPartition fetched)
-    {
-        ref readonly var record = ref fetched.Record;
-        var partition = fetched.State.Partition;
-        TKey key = default!;
-        TValue value = default!;
-        RecordDeserializationException? error = null;
-        var part = "key";
-        try
-        {
-            key = _keyDeserializer.Deserialize(record.KeyBytes.Span, !record.HasKey, new SerializationContext(partition.Topic, true));
-            part = "value";
-            value = _valueDeserializer.Deserialize(record.ValueBytes.Span, !record.HasValue, new SerializationContext(partition.Topic, false));
-        }
-        catch (Exception cause) when (cause is not OutOfMemoryException)
-        {
-            // Deserializers are user code. Any exception affects only this record.
-            error = new RecordDeserializationException(partition, record.Offset, part, cause);
-            if (_options.StopOnDeserializationError)
-            {
-                // Rewind to this record so that the caller can retry or seek past it.
-                lock (_context.Subscription.Gate)
-                    fetched.State.SeekTo(record.Offset, fetched.State.PositionEpoch);
-                throw error;
-            }
-        }
-
-        return new ConsumeResult<TKey, TValue>(partition, in record, fetched.TimestampType, fetched.LeaderEpoch, key, value, error);
-    }
-
     private void Advance(FetchedPartition fetched)
     {
         lock (_context.Subscription.Gate)
         {
             if (fetched.IsCurrent)
-                fetched.State.Advance(fetched.NextOffset, fetched.LeaderEpoch);
+                fetched.State.Advance(_deferred?.Fetched == fetched ? fetched.Record.Offset : fetched.NextOffset, fetched.LeaderEpoch);
         }
     }
 

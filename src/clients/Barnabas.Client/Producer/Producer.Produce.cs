@@ -60,7 +60,7 @@ public sealed partial class Producer<TKey, TValue>
     /// <param name="record">The record.</param>
     /// <param name="handler">The delivery handler, or null to ignore the result.</param>
     /// <param name="state">An object to pass to the handler.</param>
-    /// <param name="cancellationToken">Cancels the wait for metadata and memory.</param>
+    /// <param name="cancellationToken">Cancels the wait for serializers, metadata and memory.</param>
     /// <returns>Completes when the record is in a batch, which is immediate if metadata and memory are available.</returns>
     /// <exception cref="KafkaException">
     /// It was not taken: too large, no such partition, or no metadata or memory within <c>max.block.ms</c> (<see cref="KafkaTimeoutException"/>).
@@ -82,9 +82,11 @@ public sealed partial class Producer<TKey, TValue>
         try
         {
             _transactions?.OnProduce();
-            if (TryEnqueueNow(record, handler, state))
+            if (!IsAsynchronous && TryEnqueueNow(record, handler, state))
                 return default;
-            var taken = EnqueueCopyAsync(Copy(record), handler, state, cancellationToken);
+            var taken = SerializeAndEnqueueAsync(record, handler, state, cancellationToken);
+            if (taken.IsCompletedSuccessfully)
+                return default;
             return new ValueTask(traced is null ? taken : AfterAsync(taken, traced));
         }
         catch (Exception e)
@@ -109,7 +111,10 @@ public sealed partial class Producer<TKey, TValue>
         }
     }
 
-    /// <summary>Enqueues a record without waiting. Returns false if metadata or memory is unavailable.</summary>
+    /// <summary>
+    /// Enqueues a record without waiting. Returns false if metadata or memory is unavailable. If an asynchronous serializer has to wait, the record is
+    /// accepted, and a later failure is reported to the handler.
+    /// </summary>
     /// <inheritdoc cref="EnqueueAsync(ProducerRecord{TKey, TValue}, IDeliveryHandler?, object?, CancellationToken)"/>
     public bool TryEnqueue(in ProducerRecord<TKey, TValue> record, IDeliveryHandler? handler, object? state = null)
     {
@@ -118,7 +123,7 @@ public sealed partial class Producer<TKey, TValue>
         try
         {
             _transactions?.OnProduce();
-            if (TryEnqueueNow(taken, traced ?? handler, state))
+            if (IsAsynchronous ? TrySerializeAndEnqueue(taken, traced ?? handler, state) : TryEnqueueNow(taken, traced ?? handler, state))
                 return true;
             traced?.Discard();
             return false;
@@ -157,8 +162,12 @@ public sealed partial class Producer<TKey, TValue>
         var scratch = SerializationScratch.Take();
         try
         {
-            var hasKey = Serialize(_keySerializer, record.Key, scratch.Key, new(record.Topic, IsKey: true), out var key);
-            var hasValue = Serialize(_valueSerializer, record.Value, scratch.Value, new(record.Topic, IsKey: false), out var value);
+            var headers = scratch.Headers;
+            if (record.Headers is not null)
+                headers.AddRange(record.Headers);
+            var hasKey = Serialize(_keySerializer, record.Key, scratch.Key, new(record.Topic, IsKey: true) { Headers = headers }, out var key);
+            var hasValue = Serialize(_valueSerializer, record.Value, scratch.Value, new(record.Topic, IsKey: false) { Headers = headers }, out var value);
+            var sentHeaders = headers.Count == 0 ? null : headers;
             var serialized = new SerializedRecord
             {
                 Timestamp = record.Timestamp ?? _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds(),
@@ -166,34 +175,13 @@ public sealed partial class Producer<TKey, TValue>
                 Key = key,
                 HasValue = hasValue,
                 Value = value,
-                Headers = record.Headers,
+                Headers = sentHeaders,
                 Handler = handler,
                 State = state,
-                UpperBoundBytes = RecordSizes.RecordSizeUpperBound(hasKey ? key.Length : -1, hasValue ? value.Length : -1, record.Headers),
+                UpperBoundBytes = RecordSizes.RecordSizeUpperBound(hasKey ? key.Length : -1, hasValue ? value.Length : -1, sentHeaders),
             };
             RequireSize(serialized.UpperBoundBytes);
             return Append(serialized, record.Partition, topic, queues, now, ref reserved, out _) == EnqueueStatus.Taken;
-        }
-        finally
-        {
-            scratch.Return();
-        }
-    }
-
-    // The caller may reuse its objects and buffers as soon as a send returns, even if the send has to wait.
-    private ProducerRecord<byte[]?, byte[]?> Copy(in ProducerRecord<TKey, TValue> record)
-    {
-        var scratch = SerializationScratch.Take();
-        try
-        {
-            var hasKey = Serialize(_keySerializer, record.Key, scratch.Key, new(record.Topic, IsKey: true), out var key);
-            var hasValue = Serialize(_valueSerializer, record.Value, scratch.Value, new(record.Topic, IsKey: false), out var value);
-            return new(record.Topic, hasKey ? key.ToArray() : null, hasValue ? value.ToArray() : null)
-            {
-                Partition = record.Partition,
-                Timestamp = record.Timestamp,
-                Headers = record.Headers?.Select(static header => header.Value is { } bytes ? header with { Value = bytes.ToArray() } : header).ToArray(),
-            };
         }
         finally
         {
@@ -330,15 +318,16 @@ public sealed partial class Producer<TKey, TValue>
         }
     }
 
-    private Task EnqueueCopyAsync(ProducerRecord<byte[]?, byte[]?> record, IDeliveryHandler? handler, object? state, CancellationToken cancellationToken) =>
-        EnqueueSlowlyAsync(
-            record.Topic,
-            record.Partition,
-            (queues, ref reserved, out needed) => TryEnqueueCopy(record, queues, handler, state, ref reserved, out needed),
-            cancellationToken
-        );
+    private Task EnqueueSlowlyAsync(string name, int? wanted, AppendAttempt tryAppend, CancellationToken cancellationToken) =>
+        EnqueueSlowlyAsync(name, wanted, _ => new(tryAppend), cancellationToken);
 
-    private async Task EnqueueSlowlyAsync(string name, int? wanted, AppendAttempt tryAppend, CancellationToken cancellationToken)
+    // The send takes its place in the topic's queue before it waits for serializers, so that flushes wait for it and later sends stay behind it.
+    private async Task EnqueueSlowlyAsync(
+        string name,
+        int? wanted,
+        Func<MaxBlockDeadline, ValueTask<AppendAttempt>> serialize,
+        CancellationToken cancellationToken
+    )
     {
         OneThread.LeaveCallersContext();
         var aborted = _transactions?.Aborted ?? default;
@@ -349,6 +338,7 @@ public sealed partial class Producer<TKey, TValue>
         var reserved = 0;
         try
         {
+            var tryAppend = await serialize(block);
             await WaitForTurnAsync(place.Turn, name, wanted, block);
             if (wanted is { } partition && await MustWaitForPartitionAsync(name, partition, queues, block))
             {

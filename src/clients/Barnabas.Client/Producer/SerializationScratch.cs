@@ -1,4 +1,5 @@
 using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Records;
 
 namespace Barnabas.Client.Producer;
 
@@ -14,6 +15,9 @@ internal sealed class SerializationScratch
     public PooledBuffer Key { get; private set; } = NewBuffer();
 
     public PooledBuffer Value { get; private set; } = NewBuffer();
+
+    /// <summary>The record's headers, which its serializers can change.</summary>
+    public List<RecordHeader> Headers { get; } = [];
 
     /// <summary>Takes the thread's buffers. A reentrant send from a serializer gets a new instance.</summary>
     public static SerializationScratch Take()
@@ -31,6 +35,7 @@ internal sealed class SerializationScratch
             Value = Renewed(Value);
         Key.Clear();
         Value.Clear();
+        Headers.Clear();
         _ofThread = this;
     }
 

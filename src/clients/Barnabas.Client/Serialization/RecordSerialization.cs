@@ -1,48 +1,42 @@
-using System.Buffers;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
+using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Client.Serialization;
 
 /// <summary>Converts whole records to and from bytes, for components that store or route records outside a typed client.</summary>
 internal static class RecordSerialization
 {
-    public static ValueTask<ProducerRecord<byte[]?, byte[]?>> SerializeAsync<TKey, TValue>(
+    /// <summary>The result has the headers that the serializers left, and shares no memory with <paramref name="record"/>.</summary>
+    public static async ValueTask<ProducerRecord<byte[]?, byte[]?>> SerializeAsync<TKey, TValue>(
         ProducerRecord<TKey, TValue> record,
         ISerializer<TKey> keys,
         ISerializer<TValue> values,
         CancellationToken cancellationToken
     )
     {
+        OneThread.LeaveCallersContext();
         cancellationToken.ThrowIfCancellationRequested();
-        var key = BytesOf(keys, record.Key, new SerializationContext(record.Topic, IsKey: true));
-        var value = BytesOf(values, record.Value, new SerializationContext(record.Topic, IsKey: false));
-        return new(
-            new ProducerRecord<byte[]?, byte[]?>(record.Topic, key, value)
-            {
-                Partition = record.Partition,
-                Timestamp = record.Timestamp,
-                Headers = record.Headers,
-            }
-        );
+        var call = SerializationCall.Start(record, keys, values);
+        var serialized = await call.WaitAsync(cancellationToken);
+        call.Release();
+        return serialized;
     }
 
-    public static ValueTask<ConsumeResult<TKey, TValue>> DeserializeAsync<TKey, TValue>(
+    /// <summary>Throws a deserializer's exception unchanged.</summary>
+    public static async ValueTask<ConsumeResult<TKey, TValue>> DeserializeAsync<TKey, TValue>(
         ConsumeResult<byte[]?, byte[]?> raw,
         IDeserializer<TKey> keys,
         IDeserializer<TValue> values,
         CancellationToken cancellationToken
     )
     {
+        OneThread.LeaveCallersContext();
         cancellationToken.ThrowIfCancellationRequested();
-        var key = keys.Deserialize(raw.Key, raw.Key is null, new SerializationContext(raw.Topic, IsKey: true));
-        var value = values.Deserialize(raw.Value, raw.Value is null, new SerializationContext(raw.Topic, IsKey: false));
-        return new(ConsumeResult<TKey, TValue>.FromRaw(raw, key, value));
-    }
-
-    private static byte[]? BytesOf<T>(ISerializer<T> serializer, T data, SerializationContext context)
-    {
-        var buffer = new ArrayBufferWriter<byte>();
-        return serializer.Serialize(data, buffer, context) ? buffer.WrittenSpan.ToArray() : null;
+        var context = new SerializationContext(raw.Topic, IsKey: true) { Headers = raw.Headers as RecordHeader[] ?? [.. raw.Headers] };
+        var key = await keys.ReadAsync(raw.Key, raw.Key is null, context, cancellationToken);
+        var value = await values.ReadAsync(raw.Value, raw.Value is null, context with { IsKey = false }, cancellationToken);
+        return ConsumeResult<TKey, TValue>.FromRaw(raw, key, value);
     }
 }
