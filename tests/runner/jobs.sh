@@ -4,7 +4,7 @@
 
 system_projects='@(Browser|Interop|Operations|Pipeline)'
 # In these projects, only the *ProcessTests classes run bin/barnabas.
-process_projects='@(Connect.Jdbc|Connect.MongoDb|Connect.Storage|Fms)'
+process_projects='@(Aspire.Hosting|Connect.Jdbc|Connect.MongoDb|Connect.Storage|Fms)'
 # Long jobs start first, so that all slots finish at about the same time. A job that waits for packages lets later ones pass.
 longest_first=(Interop Pipeline Browser Operations Connect.Storage Connect.MongoDb Connect.Jdbc Fms Testing Streams Connect Broker Cli Storage Client
   Connect.Mirror Registry WebConsole Connect.Schemas Confluent)

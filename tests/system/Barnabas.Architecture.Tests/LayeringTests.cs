@@ -21,7 +21,7 @@ public sealed class LayeringTests
         ["Client"] = ["Transport", "Configuration", "Protocol"],
         ["Hosting"] = ["Client"],
         ["EntityFrameworkCore"] = ["Hosting"],
-        ["Aspire.Hosting"] = [],
+        ["Aspire.Hosting"] = ["Client"],
         ["Operations"] = ["Client"],
         ["SchemaRegistry"] = ["Client", "Hosting"],
         ["Schemas"] = ["SchemaRegistry"],
