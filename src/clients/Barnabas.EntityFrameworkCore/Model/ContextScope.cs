@@ -1,0 +1,37 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Barnabas.EntityFrameworkCore.Model;
+
+/// <summary>Gives background work a short-lived context, however the application has registered it.</summary>
+internal static class ContextScope
+{
+    public static async Task<T> RunAsync<TContext, T>(IServiceProvider services, Func<TContext, Task<T>> work)
+        where TContext : DbContext
+    {
+        await using var scope = services.CreateAsyncScope();
+        if (scope.ServiceProvider.GetService<TContext>() is { } scoped)
+            return await work(scoped);
+        await using var created = await FactoryOf<TContext>(scope.ServiceProvider).CreateDbContextAsync();
+        return await work(created);
+    }
+
+    /// <summary>Checks the model without connecting to the database.</summary>
+    /// <exception cref="InvalidOperationException">The context is not registered, or its model lacks the entity type.</exception>
+    public static void RequireEntity<TContext, TEntity>(IServiceProvider scope, string method)
+        where TContext : DbContext
+    {
+        var scoped = scope.GetService<TContext>();
+        using var created = scoped is null ? FactoryOf<TContext>(scope).CreateDbContext() : null;
+        if ((scoped ?? created)!.Model.FindEntityType(typeof(TEntity)) is null)
+            throw new InvalidOperationException(
+                $"The model of {typeof(TContext).Name} has no {typeof(TEntity).Name} table. "
+                    + $"Call modelBuilder.{method}() in OnModelCreating, and add a migration."
+            );
+    }
+
+    private static IDbContextFactory<TContext> FactoryOf<TContext>(IServiceProvider scope)
+        where TContext : DbContext =>
+        scope.GetService<IDbContextFactory<TContext>>()
+        ?? throw new InvalidOperationException($"{typeof(TContext).Name} is not registered. Call AddDbContext, AddDbContextPool or AddDbContextFactory.");
+}

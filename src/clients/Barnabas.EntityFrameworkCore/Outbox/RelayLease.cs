@@ -1,0 +1,96 @@
+using Barnabas.EntityFrameworkCore.Model;
+using Microsoft.EntityFrameworkCore;
+
+namespace Barnabas.EntityFrameworkCore.Outbox;
+
+/// <summary>
+/// One relay's view of the lease row. No wall clock is involved: the owner increments the version, and another relay takes over after it has seen the same
+/// version for the owner's lease duration. The owner counts that duration from before its write, so its term ends first. Calls must not overlap.
+/// </summary>
+internal sealed class RelayLease<TContext>(TimeSpan duration, TimeProvider time, IServiceProvider services)
+    where TContext : DbContext
+{
+    private const int RowId = 1;
+
+    private readonly Guid _owner = Guid.CreateVersion7(time.GetUtcNow());
+    private (Guid? Owner, long Version, long Since) _observed;
+    private long _renewedAt;
+
+    // A write that failed or was cancelled may still have taken effect.
+    private bool _mayOwn;
+
+    /// <summary>The rest of the term that the last successful acquisition or renewal began. Thread-safe.</summary>
+    public TimeSpan Remaining => TimeSpan.FromTicks(Math.Max(0, (duration - time.GetElapsedTime(Volatile.Read(ref _renewedAt))).Ticks));
+
+    public Task<bool> TryAcquireAsync(CancellationToken cancellationToken) => ContextScope.RunAsync<TContext, bool>(services, async context =>
+        {
+            if (await Row(context).SingleOrDefaultAsync(cancellationToken) is not { } lease)
+            {
+                await CreateRowAsync(context, cancellationToken);
+                lease = new OutboxLease();
+            }
+            if (lease.Owner is not null && lease.Owner != _owner)
+            {
+                if ((lease.Owner, lease.Version) != (_observed.Owner, _observed.Version))
+                    _observed = (lease.Owner, lease.Version, time.GetTimestamp());
+                if (time.GetElapsedTime(_observed.Since).TotalMilliseconds < lease.DurationMs)
+                    return false;
+            }
+            var version = lease.Version;
+            return await TryWriteAsync(Row(context).Where(row => row.Version == version), cancellationToken);
+        });
+
+    /// <returns>False if another relay has taken the lease.</returns>
+    public Task<bool> TryRenewAsync(CancellationToken cancellationToken) =>
+        ContextScope.RunAsync<TContext, bool>(services, context => TryWriteAsync(Owned(context), cancellationToken));
+
+    public async Task ReleaseAsync(CancellationToken cancellationToken)
+    {
+        if (!_mayOwn)
+            return;
+        await ContextScope.RunAsync<TContext, int>(services, context =>
+            Owned(context).ExecuteUpdateAsync(static set => set.SetProperty(static row => row.Owner, (Guid?)null), cancellationToken)
+        );
+        _mayOwn = false;
+    }
+
+    private static IQueryable<OutboxLease> Row(TContext context) =>
+        context.Set<OutboxLease>().AsNoTracking().IgnoreQueryFilters().Where(static row => row.Id == RowId);
+
+    private static async Task CreateRowAsync(TContext context, CancellationToken cancellationToken)
+    {
+        try
+        {
+            context.Add(new OutboxLease { Id = RowId });
+            await context.SaveChangesAsync(cancellationToken);
+        }
+        catch (DbUpdateException)
+        {
+            // Another relay may have created the row first.
+            if (!await Row(context).AnyAsync(cancellationToken))
+                throw;
+        }
+    }
+
+    private IQueryable<OutboxLease> Owned(TContext context)
+    {
+        var owner = _owner;
+        return Row(context).Where(row => row.Owner == owner);
+    }
+
+    private async Task<bool> TryWriteAsync(IQueryable<OutboxLease> lease, CancellationToken cancellationToken)
+    {
+        var start = time.GetTimestamp();
+        _mayOwn = true;
+        var updated = await lease.ExecuteUpdateAsync(
+            set =>
+                set.SetProperty(static row => row.Owner, _owner)
+                    .SetProperty(static row => row.Version, static row => row.Version + 1)
+                    .SetProperty(static row => row.DurationMs, (long)Math.Ceiling(duration.TotalMilliseconds)),
+            cancellationToken
+        );
+        if (updated > 0)
+            Volatile.Write(ref _renewedAt, start);
+        return updated > 0;
+    }
+}
