@@ -12,6 +12,12 @@ if (args is ["client" or "confluent", .. var load])
     return 0;
 }
 
+if (args is ["backlog", .. var backlog])
+{
+    await BacklogLoad.RunAsync(backlog);
+    return 0;
+}
+
 if (args is ["handler", .. var handler])
 {
     await HandlerLoad.RunAsync(handler);

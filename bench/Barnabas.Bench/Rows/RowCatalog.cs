@@ -54,6 +54,7 @@ internal static class RowCatalog
             }
         }
         yield return new HandlerRow();
+        yield return new HandlerMemoryRow();
         foreach (var isExactlyOnce in (bool[])[false, true])
         {
             foreach (var kind in (string[])["map", "count", "window", "join"])

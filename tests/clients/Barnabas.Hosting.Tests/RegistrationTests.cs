@@ -59,6 +59,7 @@ public sealed class RegistrationTests
         AssertRejected("System.String", new() { NonRetriableExceptions = [typeof(string)] });
         AssertRejected("AddBatchHandler", new() { MaxBatchSize = 10 });
         AssertRejected("DeadLetterTopic 'orders'", new() { DeadLetterTopic = "orders" });
+        AssertRejected("requires a DeadLetterTopic", new() { RetryDelays = [TimeSpan.FromSeconds(1)] });
         AssertRejected("as a list", new(), "orders,refunds");
 
         static void AssertRejected(string message, HandlerOptions options, string topic = "orders")

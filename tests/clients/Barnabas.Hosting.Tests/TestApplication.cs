@@ -38,6 +38,9 @@ internal sealed class TestApplication(TestBroker broker) : IAsyncDisposable
             await Task.Delay(10, limit.Token);
     }
 
+    public static string HeaderOf(ConsumeResult<string, string> record, string name) =>
+        System.Text.Encoding.UTF8.GetString(record.Headers.Single(header => header.Key == name).Value!.Value.Span);
+
     public async Task CreateTopicAsync(string name, int maxMessageBytes = 5_000_000)
     {
         var configs = new Dictionary<string, string?> { ["max.message.bytes"] = $"{maxMessageBytes}" };

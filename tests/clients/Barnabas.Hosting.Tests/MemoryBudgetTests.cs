@@ -1,0 +1,116 @@
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Producer;
+using Barnabas.Client.Serialization;
+using Barnabas.Hosting.Handlers;
+using Barnabas.Hosting.Lifecycle;
+using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Threading;
+using Barnabas.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Barnabas.Hosting.Tests;
+
+public sealed class MemoryBudgetTests
+{
+    private const int MiB = 1024 * 1024;
+    private const int Partitions = 8;
+    private const int RecordsPerPartition = 150;
+
+    public static TheoryData<int> Seeds => [.. TestSeeds.Range(2)];
+
+    [Fact]
+    public async Task Every_consumer_and_producer_of_every_cluster_gets_one_share()
+    {
+        var services = new ServiceCollection().Configure<BarnabasHostOptions>(options => options.MemoryBudgetBytes = 40 * MiB);
+        services
+            .AddBarnabas("localhost:1")
+            .AddProducer<string, string>()
+            .AddHandler<string, string>("orders", (_, _, _) => Task.CompletedTask, new() { Consumers = 3 });
+        services.AddBarnabas("audit", "localhost:1").AddBatchHandler<string, string>("orders", (_, _, _) => Task.CompletedTask);
+        await using var provider = services.BuildServiceProvider();
+
+        Assert.Equal(8 * MiB, provider.GetRequiredService<HostMemory>().ShareBytes);
+    }
+
+    [Fact]
+    public void Limit_lowers_only_defaults_and_leaves_space_for_the_largest_record()
+    {
+        var (small, large) = (new HostMemory(MiB, 1), new HostMemory(4096L * MiB, 1));
+        var (consumer, producer) = (new ConsumerOptions { BootstrapServers = [] }, new ProducerOptions { BootstrapServers = [] });
+
+        Assert.Equal((3 * MiB / 8, 64 * MiB), (small.Limit(new HandlerOptions()).MaxBufferedBytes, large.Limit(new HandlerOptions()).MaxBufferedBytes));
+        Assert.Equal(100 * MiB, small.Limit(new HandlerOptions { MaxBufferedBytes = 100 * MiB }).MaxBufferedBytes);
+        Assert.Equal((MiB / 2, 16 * MiB), (small.Limit(consumer).FetchMemoryBytes, small.Limit(consumer with { FetchMaxBytes = 8 * MiB }).FetchMemoryBytes));
+        Assert.Equal((2 * MiB, 32 * MiB), (small.Limit(producer).BufferMemoryBytes, large.Limit(producer).BufferMemoryBytes));
+        Assert.Equal(20 * MiB, small.Limit(producer with { MaxRequestSizeBytes = 10 * MiB }).BufferMemoryBytes);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public Task With_a_small_share_stuck_partitions_neither_block_the_others_nor_lose_records(int seed)
+    {
+        var cluster = new SimulationOptions
+        {
+            HasFaults = false,
+            Nodes = seed % 2 == 0 ? 1 : 3,
+            Topics = new Dictionary<string, int> { ["orders"] = Partitions },
+            Properties = new Dictionary<string, string> { ["offsets.topic.num.partitions"] = "1", ["group.initial.rebalance.delay.ms"] = "0" },
+        };
+        return Simulation.RunAsync(seed, cluster, async simulation =>
+        {
+            var random = new Random(seed);
+            var writing = new ProducerOptions
+            {
+                BootstrapServers = [simulation.BootstrapServers],
+                BatchSizeBytes = random.Next(2) == 0 ? 16 * 1024 : 400 * 1024,
+                Compression = random.Next(2) == 0 ? CompressionType.None : CompressionType.Lz4,
+            };
+            await using (var producer = new Producer<byte[]?, byte[]>(writing, environment: simulation.Environment))
+            {
+                for (var number = 0; number < Partitions * RecordsPerPartition; number++)
+                    await producer.EnqueueAsync(new("orders", null, new byte[number == 500 ? 700_000 : 4000]) { Partition = number % Partitions });
+            }
+
+            var (next, isStuck, memory) = (new long[Partitions], true, new HostMemory(1, 1));
+            var bytes = Deserializers.For<byte[]>();
+            var options = memory.Limit(new HandlerOptions { RetryBackoffMax = TimeSpan.FromSeconds(1) });
+            var reading = new ConsumerOptions
+            {
+                BootstrapServers = [simulation.BootstrapServers],
+                GroupId = "billing",
+                AutoOffsetReset = OffsetReset.Earliest,
+            };
+            await using var services = new ServiceCollection().BuildServiceProvider();
+            var consumer = new HandlerConsumer(
+                HandlerDefinition.ForRecords(["orders"], HandleAsync, options, bytes, bytes),
+                memory.Limit(reading),
+                null,
+                simulation.Environment,
+                services
+            );
+            using var stop = new CancellationTokenSource();
+            var running = consumer.RunAsync(new(stop.Token, default), []);
+
+            Assert.True(
+                await simulation.WaitUntilAsync(() => next[^1] == RecordsPerPartition && next[^2] == RecordsPerPartition, TimeSpan.FromSeconds(30)),
+                string.Join(' ', next)
+            );
+            isStuck = false;
+            Assert.True(
+                await simulation.WaitUntilAsync(() => next.All(offset => offset == RecordsPerPartition), TimeSpan.FromSeconds(30)),
+                string.Join(' ', next)
+            );
+            await stop.CancelLaterAsync();
+            await running;
+
+            // A skipped or repeated record fails indefinitely.
+            async Task HandleAsync(ConsumeResult<byte[], byte[]> record, IServiceProvider scope, CancellationToken cancellationToken)
+            {
+                Assert.False(isStuck && record.Partition < Partitions - 2 && record.Offset == 3);
+                Assert.Equal(next[record.Partition], record.Offset);
+                await Task.Delay(TimeSpan.FromMilliseconds(5), simulation.Time, cancellationToken);
+                next[record.Partition]++;
+            }
+        });
+    }
+}
