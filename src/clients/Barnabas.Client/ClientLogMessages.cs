@@ -11,6 +11,9 @@ internal static partial class ClientLogMessages
     [LoggerMessage(2, LogLevel.Warning, "Connection to node {Node} could not be established: {Reason}. Node may not be available. Retrying after a backoff.")]
     public static partial void ConnectFailed(ILogger logger, Node node, string reason);
 
+    [LoggerMessage(17, LogLevel.Debug, "Node {Node} closed the connection after ApiVersions v{Version}. Reconnecting with v{OlderVersion}.")]
+    public static partial void RetryingOlderApiVersions(ILogger logger, Node node, short version, short olderVersion);
+
     [LoggerMessage(3, LogLevel.Warning, "These configurations '[{Names}]' were supplied but are not used yet.")]
     public static partial void UnknownConfigurations(ILogger logger, string names);
 

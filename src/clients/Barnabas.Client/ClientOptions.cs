@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
+using Barnabas.Client.Networking;
 using Barnabas.Client.Options;
 using Barnabas.Client.Security;
 using Barnabas.Configuration;
@@ -30,6 +31,12 @@ public record ClientOptions
         BootstrapServers = values.GetList("bootstrap.servers");
         ClientId = values.GetString("client.id") is { Length: > 0 } id ? id : ClientId;
         RequestTimeout = values.GetMilliseconds("request.timeout.ms");
+        // In librdkafka, socket.timeout.ms does not apply to produce requests.
+        if (this is not Producer.ProducerOptions && !values.IsSet("request.timeout.ms"))
+            RequestTimeout = values.FindMilliseconds(LibrdkafkaKeys.SocketTimeout) ?? RequestTimeout;
+        ApiVersionsTimeout = values.FindMilliseconds(LibrdkafkaKeys.ApiVersionsTimeout);
+        if (values.IsSet(LibrdkafkaKeys.AddressFamily))
+            BrokerAddressFamily = LibrdkafkaKeys.ParseAddressFamily(values.GetString(LibrdkafkaKeys.AddressFamily));
         RetryBackoff = values.GetMilliseconds("retry.backoff.ms");
         RetryBackoffMax = values.GetMilliseconds("retry.backoff.max.ms");
         ReconnectBackoff = values.GetMilliseconds("reconnect.backoff.ms");
@@ -40,6 +47,11 @@ public record ClientOptions
         ReceiveBufferBytes = ExplicitBufferSize(values, "receive.buffer.bytes");
         SendBufferBytes = ExplicitBufferSize(values, "send.buffer.bytes");
         MetadataMaxAge = values.GetMilliseconds("metadata.max.age.ms");
+        if (
+            values.FindMilliseconds(LibrdkafkaKeys.MetadataRefreshInterval) is { } interval
+            && (interval < MetadataMaxAge || !values.IsSet("metadata.max.age.ms"))
+        )
+            MetadataMaxAge = interval;
         MetadataRecovery = Enum.Parse<MetadataRecoveryStrategy>(values.GetString("metadata.recovery.strategy")!, ignoreCase: true);
         MetadataRebootstrapTrigger = values.GetMilliseconds("metadata.recovery.rebootstrap.trigger.ms");
         SecurityProtocol = SecurityProtocols.Parse(values.GetString("security.protocol")!);
@@ -90,8 +102,14 @@ public record ClientOptions
     /// <summary><c>socket.connection.setup.timeout.max.ms</c>: the maximum timeout of a connection attempt.</summary>
     public TimeSpan ConnectionSetupTimeoutMax { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary><c>connections.max.idle.ms</c>: idle connections are closed after this time. A negative value disables the limit.</summary>
-    public TimeSpan ConnectionsMaxIdle { get; init; } = TimeSpan.FromMinutes(9);
+    /// <summary>
+    /// <c>connections.max.idle.ms</c>: idle connections are closed after this time. A negative value disables the limit. If a bootstrap server has an Azure
+    /// host name, 230 seconds replace the default.
+    /// </summary>
+    public TimeSpan ConnectionsMaxIdle { get; init; } = IdleLimits.Default;
+
+    /// <summary><c>broker.address.family</c>, as in librdkafka: restricts connections to IPv4 or IPv6 addresses.</summary>
+    public IPFamily BrokerAddressFamily { get; init; }
 
     /// <summary><c>receive.buffer.bytes</c>: the socket receive buffer size (SO_RCVBUF). The default, null, lets the OS tune it.</summary>
     public int? ReceiveBufferBytes { get; init; }
@@ -147,6 +165,9 @@ public record ClientOptions
                 CorrectBinding(value);
         }
     }
+
+    /// <summary><c>api.version.request.timeout.ms</c>, as in librdkafka; null to use <see cref="RequestTimeout"/>.</summary>
+    internal TimeSpan? ApiVersionsTimeout { get; init; }
 
     /// <summary>The values that config providers supplied. They are tracked so that they can be redacted from messages.</summary>
     internal ResolvedValues Resolved { get; } = ResolvedValues.None;

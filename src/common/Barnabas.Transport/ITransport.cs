@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+
 namespace Barnabas.Transport;
 
 /// <summary>Connects to peers by host and port, over sockets or in memory. Implementations are thread-safe.</summary>
@@ -27,4 +29,7 @@ public interface ITransport
     /// <param name="receiveBytes">The size of receive buffers; null leaves it as it is.</param>
     /// <param name="sendBytes">The size of send buffers; null leaves it as it is.</param>
     ITransport WithBuffers(int? receiveBytes, int? sendBytes) => this;
+
+    /// <summary>Returns a transport that connects only to addresses of one family. A transport that resolves no names returns itself.</summary>
+    internal ITransport WithAddressFamily(AddressFamily family) => this;
 }

@@ -21,6 +21,9 @@ public interface ITransportConnection : IAsyncDisposable
     /// <summary>Whether the process was almost out of file descriptors when it accepted this connection.</summary>
     internal bool UsesReservedDescriptor => false;
 
+    /// <summary>Reports that a handshake over this connection failed, so that the next connection to the same name prefers another address.</summary>
+    internal void OnHandshakeFailed() { }
+
     /// <summary>
     /// Reads at least one byte into <paramref name="buffer"/>, or returns 0 at the end of the stream. With an empty buffer, waits for data or the end of the
     /// stream and returns 0, so that an idle connection needs no buffer.

@@ -72,6 +72,44 @@ public sealed class DeletedTopicTests
         Assert.Equal([Offset.Unset], Committed(consumer, Words));
     }
 
+    [Fact]
+    public async Task SendOffsetsToTransaction_omits_the_offsets_of_a_recreated_topic()
+    {
+        await using var broker = await OlderBroker.StartAsync();
+        Create(broker, Words, 1);
+        Create(broker, Other, 1);
+        using var consumer = Build(broker);
+        consumer.Assign([Words, Other]);
+        consumer.Consume(Token);
+        consumer.Consume(Token);
+        await DeleteAsync(consumer);
+        Create(broker, Words, 3);
+
+        var config = new ProducerConfig { BootstrapServers = broker.BootstrapServers, TransactionalId = "copier" };
+        using var producer = new ProducerBuilder<string, string>(config).SetLogHandler((_, _) => { }).Build();
+        producer.InitTransactions(CallTimeout);
+        producer.BeginTransaction();
+        producer.SendOffsetsToTransaction([new(Words, 1), new(Other, 1)], consumer.ConsumerGroupMetadata, CallTimeout);
+        producer.CommitTransaction(CallTimeout);
+        Assert.Equal([Offset.Unset, 1], Committed(consumer, Words, Other));
+    }
+
+    [Fact]
+    public async Task Consume_returns_no_buffered_messages_of_the_previous_subscription_and_skips_none()
+    {
+        await using var broker = await OlderBroker.StartAsync();
+        Create(broker, Words, 5);
+        Create(broker, Other, 5);
+        using var consumer = Build(broker);
+        consumer.Subscribe(Words.Topic);
+        Assert.Equal(new(Words, 0), consumer.Consume(Token).TopicPartitionOffset);
+        consumer.Subscribe(Other.Topic);
+        consumer.Subscribe(Words.Topic);
+        Assert.Equal(new(Words, 1), consumer.Consume(Token).TopicPartitionOffset);
+        consumer.Subscribe(Other.Topic);
+        Assert.Equal(new(Other, 0), consumer.Consume(Token).TopicPartitionOffset);
+    }
+
     private static void AssertDeleted(Action commit) => Assert.Equal(ErrorCode.UnknownTopicOrPart, Assert.Throws<KafkaException>(commit).Error.Code);
 
     private static Offset[] Committed(IConsumer<string, string> consumer, params TopicPartition[] partitions) =>

@@ -305,7 +305,7 @@ public sealed class ProducerTests
             new ProducerConfig
             {
                 BootstrapServers = "localhost:1",
-                SocketKeepaliveEnable = true,
+                SocketKeepaliveEnable = false,
                 LingerMs = 1,
             }
         ).SetLogHandler((_, message) => logged.Add(message.Message)).Build();

@@ -80,6 +80,48 @@ public sealed class HostNamesTests
         Assert.Equal("127.0.0.3", second.RemoteEndPoint.Address.ToString());
     }
 
+    [Fact]
+    public async Task A_client_moves_on_from_an_address_that_responds_but_fails_the_handshake()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Needs several loopback addresses");
+        var transport = TransportOf(new Resolver("127.0.0.2", "127.0.0.3"));
+        await using var broken = await transport.ListenAsync("127.0.0.2", 0);
+        await using var live = await transport.ListenAsync("127.0.0.3", broken.LocalEndPoint.Port);
+        await using var first = await transport.ConnectAsync("kafka", live.LocalEndPoint.Port, Cancellation);
+        var (failing, other) = first.RemoteEndPoint.Equals(broken.LocalEndPoint) ? (broken, live) : (live, broken);
+        await using var accepted = await failing.AcceptAsync(Cancellation);
+        await accepted.SendAsync([new byte[1]], Cancellation);
+        Assert.Equal(1, await first.ReceiveAsync(new byte[1], Cancellation));
+        first.OnHandshakeFailed();
+
+        // An attempt that is still in progress does not rank the other address last.
+        for (var i = 0; i < 2; i++)
+            Assert.Equal(other.LocalEndPoint, (await ConnectAsync()).RemoteEndPoint);
+
+        async Task<ITransportConnection> ConnectAsync()
+        {
+            await using var connection = await transport.ConnectAsync("kafka", live.LocalEndPoint.Port, Cancellation);
+            return connection;
+        }
+    }
+
+    [Fact]
+    public async Task An_address_family_restricts_the_addresses_of_a_name()
+    {
+        var names = new HostNames(new Resolver("::1", "127.0.0.1"));
+        Assert.Equal("127.0.0.1:1", $"{Assert.Single(await names.ConnectAddressesAsync("kafka", 1, AddressFamily.InterNetwork, Cancellation))}");
+        Assert.Equal("[::1]:1", $"{Assert.Single(await names.ConnectAddressesAsync("localhost", 1, AddressFamily.InterNetworkV6, Cancellation))}");
+    }
+
+    [Fact]
+    public async Task Outgoing_connections_send_keep_alive_probes_within_the_idle_limits_of_load_balancers()
+    {
+        await using var listener = await new SocketTransport().ListenAsync("127.0.0.1", 0);
+        using var socket = (await new SocketConnector(new()).ConnectAsync("127.0.0.1", listener.LocalEndPoint.Port, Cancellation)).Socket;
+        Assert.NotEqual(0, socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
+        Assert.Equal(60, socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));
+    }
+
     private static SocketTransport TransportOf(Resolver resolver) => new(new SocketOptions { Names = new HostNames(resolver) });
 
     private sealed class Resolver(params string[] addresses) : INameService

@@ -44,6 +44,9 @@ internal sealed class LocalNode : ITransport
     public ITransport WithBuffers(int? receiveBytes, int? sendBytes) =>
         new LocalNode(_context, _address, _sockets.WithBuffers(receiveBytes, sendBytes), _missing);
 
+    ITransport ITransport.WithAddressFamily(System.Net.Sockets.AddressFamily family) =>
+        new LocalNode(_context, _address, _sockets.WithAddressFamily(family), _missing);
+
     public async ValueTask<ITransportConnection> ConnectAsync(string host, int port, CancellationToken cancellationToken)
     {
         var startedAt = _context.Time.GetTimestamp();

@@ -13,7 +13,7 @@ public sealed record AdminClientOptions : ClientOptions
     /// <summary>Options with Kafka's defaults.</summary>
     public AdminClientOptions()
     {
-        ConnectionsMaxIdle = TimeSpan.FromMinutes(5);
+        ConnectionsMaxIdle = Networking.IdleLimits.AdminDefault;
     }
 
     /// <summary>Copies the connection and security settings of another kind of client.</summary>

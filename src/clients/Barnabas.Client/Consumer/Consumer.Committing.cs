@@ -87,6 +87,10 @@ public sealed partial class Consumer<TKey, TValue>
         return await _membership!.Committer.CommitAsync(commit, CommitKind.Verified, timeout ?? _options.ApiTimeout, cancellationToken);
     }
 
+    /// <inheritdoc cref="OffsetCommitter.FindDeletedAsync(IReadOnlyDictionary{TopicPartition, Uuid}, CancellationToken)"/>
+    internal Task<List<TopicPartition>> FindDeletedAsync(IReadOnlyDictionary<TopicPartition, Uuid> topicIds, CancellationToken cancellationToken) =>
+        _membership!.Committer.FindDeletedAsync(topicIds, cancellationToken);
+
     /// <summary>Starts a commit and returns. Later commits and disposal wait for it. <paramref name="completed"/> is called on another thread.</summary>
     /// <param name="offsets">The offsets to commit, or null for the positions of all assigned partitions.</param>
     /// <param name="completed">Receives the offsets and the error, if any.</param>

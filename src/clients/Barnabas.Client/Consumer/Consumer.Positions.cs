@@ -52,7 +52,7 @@ public sealed partial class Consumer<TKey, TValue>
         get
         {
             lock (_context.Subscription.Gate)
-                return [.. _context.Subscription.Assigned.Where(state => state.IsPaused).Select(state => state.Partition)];
+                return [.. _context.Subscription.Assigned.Where(state => state.IsPausedByApplication).Select(state => state.Partition)];
         }
     }
 
@@ -267,7 +267,7 @@ public sealed partial class Consumer<TKey, TValue>
         lock (_context.Subscription.Gate)
         {
             foreach (var partition in partitions)
-                _context.Subscription.Get(partition).IsPaused = isPaused;
+                _context.Subscription.Get(partition).IsPausedByApplication = isPaused;
         }
 
         _context.Signal.Set();

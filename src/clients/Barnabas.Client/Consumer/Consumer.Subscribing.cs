@@ -131,6 +131,13 @@ public sealed partial class Consumer<TKey, TValue>
         await LeaveAndForgetAsync(cancellationToken);
     }
 
+    /// <summary>The assigned partitions whose topics the subscription no longer includes.</summary>
+    internal List<TopicPartition> UnsubscribedPartitions()
+    {
+        lock (_context.Subscription.Gate)
+            return [.. _context.Subscription.Assigned.Where(state => state.IsUnsubscribed).Select(state => state.Partition)];
+    }
+
     private async Task LeaveAndForgetAsync(CancellationToken cancellationToken)
     {
         await EndLeavingAsync(cancellationToken);

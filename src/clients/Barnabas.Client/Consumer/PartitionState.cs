@@ -38,7 +38,13 @@ internal sealed class PartitionState(TopicPartition partition)
 
     public PositionPhase Phase { get; private set; }
 
-    public bool IsPaused { get; set; }
+    public bool IsPausedByApplication { get; set; }
+
+    /// <summary>Whether the subscription no longer includes the topic. The partition stays assigned until the group revokes it.</summary>
+    public bool IsUnsubscribed { get; set; }
+
+    /// <summary>Whether the partition's records are neither fetched nor returned.</summary>
+    public bool IsPaused => IsPausedByApplication || IsUnsubscribed;
 
     /// <summary>The pending reset policy, in <see cref="PositionPhase.NeedsReset"/>.</summary>
     public OffsetReset? Reset { get; private set; }

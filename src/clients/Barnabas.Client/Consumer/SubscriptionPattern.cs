@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Barnabas.Client.Consumer;
 
 /// <summary>
@@ -8,4 +10,21 @@ public sealed record SubscriptionPattern(string Pattern)
 {
     /// <inheritdoc/>
     public override string ToString() => Pattern;
+
+    /// <summary>Returns the equivalent .NET expression, or null if the pattern is invalid or uses syntax whose meaning may differ from RE2's.</summary>
+    internal Regex? ToRegex()
+    {
+        var plain = Pattern.Replace(@"\.", ".", StringComparison.Ordinal).Replace(@"\d", "0", StringComparison.Ordinal);
+        if (plain.AsSpan().ContainsAny('\\', ':') || plain.Contains("-[", StringComparison.Ordinal))
+            return null;
+        try
+        {
+            return new Regex($"^(?:{Pattern})$", RegexOptions.CultureInvariant);
+        }
+        catch (ArgumentException)
+        {
+            // The coordinator validates the pattern.
+            return null;
+        }
+    }
 }

@@ -8,6 +8,9 @@ internal sealed class SubscriptionState
 {
     private readonly Dictionary<TopicPartition, PartitionState> _assigned = [];
 
+    // The local equivalent of ServerPattern; null if it has none.
+    private Regex? _serverRegex;
+
     public Lock Gate { get; } = new();
 
     /// <summary>Topics subscribed to: by name, or those that match <see cref="Pattern"/>.</summary>
@@ -48,7 +51,9 @@ internal sealed class SubscriptionState
         Pattern = null;
         ServerPattern = null;
         Listener = listener;
-        return ChangeTopics(topics);
+        var hasChanged = ChangeTopics(topics);
+        MarkUnsubscribed();
+        return hasChanged;
     }
 
     public void Subscribe(Regex pattern, IRebalanceListener? listener)
@@ -58,6 +63,7 @@ internal sealed class SubscriptionState
         ServerPattern = null;
         Listener = listener;
         Topics = new HashSet<string>(StringComparer.Ordinal);
+        MarkUnsubscribed();
     }
 
     public void Subscribe(SubscriptionPattern pattern, IRebalanceListener? listener)
@@ -65,8 +71,10 @@ internal sealed class SubscriptionState
         RequireNotManual();
         Pattern = null;
         ServerPattern = pattern;
+        _serverRegex = pattern.ToRegex();
         Listener = listener;
         Topics = new HashSet<string>(StringComparer.Ordinal);
+        MarkUnsubscribed();
     }
 
     /// <summary>Sets the topics and returns true if they changed.</summary>
@@ -105,6 +113,18 @@ internal sealed class SubscriptionState
             _assigned.Remove(gone);
         foreach (var partition in wanted)
             _assigned.TryAdd(partition, new PartitionState(partition));
+        MarkUnsubscribed();
+    }
+
+    // With KIP-848, the assignment follows a new subscription only after one or more heartbeats.
+    private void MarkUnsubscribed()
+    {
+        foreach (var state in _assigned.Values)
+        {
+            var topic = state.Partition.Topic;
+            var isIncluded = ServerPattern is not null ? _serverRegex?.IsMatch(topic) ?? true : Pattern?.IsMatch(topic) ?? Topics.Contains(topic);
+            state.IsUnsubscribed = IsSubscribed && !isIncluded;
+        }
     }
 
     private void RequireNotManual()

@@ -11,28 +11,28 @@ public static partial class BootstrapAddresses
     internal static string ConfigName(bool useControllers) => useControllers ? "bootstrap.controllers" : "bootstrap.servers";
 
     /// <summary>
-    /// Parses addresses into nodes with ids -1, -2, and so on. Accepts <c>host:port</c>, <c>PROTOCOL://host:port</c>, <c>[v6]:port</c> and comma-separated
-    /// lists.
+    /// Parses addresses into nodes with ids -1, -2, and so on. Accepts <c>host:port</c>, <c>PROTOCOL://host:port/</c>, <c>[v6]:port</c> and lists that are
+    /// separated by commas or whitespace.
     /// </summary>
     /// <exception cref="ConfigException">An address is malformed, or the list is empty. The message matches Kafka's.</exception>
     public static IReadOnlyList<Node> Parse(string configName, IReadOnlyList<string> addresses)
     {
         var nodes = new List<Node>(addresses.Count);
-        foreach (var raw in addresses.SelectMany(static text => text.Split(',')))
+        foreach (var entry in addresses.SelectMany(static text => text.Split(',')))
         {
-            var text = raw.Trim();
-            if (text.Length == 0)
-                continue;
-            var match = HostAndPort().Match(text);
-            if (!match.Success || !int.TryParse(match.Groups["port"].ValueSpan, NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port > 65535)
-                throw new ConfigException($"Invalid url in {configName}: {text}");
-            nodes.Add(new Node(-1 - nodes.Count, match.Groups["host"].Value, port));
+            foreach (var text in entry.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
+            {
+                var match = HostAndPort().Match(text);
+                if (!match.Success || !ushort.TryParse(match.Groups["port"].ValueSpan, NumberStyles.None, CultureInfo.InvariantCulture, out var port))
+                    throw new ConfigException($"Invalid url in {configName}: {entry.Trim()}");
+                nodes.Add(new Node(-1 - nodes.Count, match.Groups["host"].Value, port));
+            }
         }
 
         return nodes.Count > 0 ? nodes : throw new ConfigException($"No resolvable bootstrap urls given in {configName}");
     }
 
     // Allows the same host characters as Kafka, so a semicolon-separated list is rejected.
-    [GeneratedRegex(@"^(?:[0-9a-zA-Z._%-]*://)?\[?(?<host>[0-9a-zA-Z._%:-]+)\]?:(?<port>[0-9]+)$", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"^(?:[0-9a-zA-Z._%+-]*://)?\[?(?<host>[0-9a-zA-Z._%:-]+)\]?:(?<port>[0-9]+)/?$", RegexOptions.CultureInvariant)]
     private static partial Regex HostAndPort();
 }

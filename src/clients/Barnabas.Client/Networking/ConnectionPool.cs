@@ -11,6 +11,9 @@ namespace Barnabas.Client.Networking;
 /// </summary>
 internal sealed class ConnectionPool : IAsyncDisposable
 {
+    private const int IdleChecksPerLimit = 8;
+    private const int MinIdleCheckMs = 50;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<(int NodeId, ConnectionRole Role), PooledNode> _nodes = [];
     private readonly CancellationTokenSource _stopping = new();
@@ -28,9 +31,10 @@ internal sealed class ConnectionPool : IAsyncDisposable
         _connector = new NodeConnector(options, environment, logger);
         if (environment.StallWarningDelay is { } delay && options is ConsumerOptions or ProducerOptions)
             _stallTimer = _time.CreateTimer(_ => WarnOfSilence(delay, logger), null, delay, delay / 8);
-        if (options.ConnectionsMaxIdle <= TimeSpan.Zero)
+        if (_connector.IdleLimit is not { } limit)
             return;
-        var period = Timeouts.Limit(options.ConnectionsMaxIdle / 2);
+        // The timer only releases sockets. It can fire late, so the limit is also checked before each use.
+        var period = Timeouts.Limit(TimeSpan.FromMilliseconds(Math.Max(MinIdleCheckMs, limit.TotalMilliseconds / IdleChecksPerLimit)));
         _idleTimer = _time.CreateTimer(static state => ((ConnectionPool)state!).CloseIdle(), this, period, period);
     }
 
@@ -103,7 +107,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         lock (_gate)
             nodes = [.. _nodes.Values];
         foreach (var node in nodes)
-            node.CloseIfIdle(_options.ConnectionsMaxIdle);
+            node.CloseIfExpired();
     }
 
     // A coordinator's response can take a whole rebalance, so its silence means nothing.

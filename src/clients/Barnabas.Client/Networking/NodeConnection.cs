@@ -6,16 +6,29 @@ namespace Barnabas.Client.Networking;
 /// <summary>A connection that has completed TLS, version negotiation and authentication. Thread-safe; owned by the pool.</summary>
 public sealed class NodeConnection
 {
+    // With a tiny limit, a new connection could expire before its first request, again and again.
+    private static readonly TimeSpan MinIdleLimit = TimeSpan.FromMilliseconds(500);
+
     private readonly TimeSpan _requestTimeout;
+    private readonly TimeSpan? _idleLimit;
     private readonly long? _renewalTimestamp;
     private readonly TimeProvider _time;
 
-    internal NodeConnection(Node node, RequestConnection requests, ApiVersionTable versions, TimeSpan requestTimeout, long? renewalTimestamp, TimeProvider time)
+    internal NodeConnection(
+        Node node,
+        RequestConnection requests,
+        ApiVersionTable versions,
+        TimeSpan requestTimeout,
+        TimeSpan? idleLimit,
+        long? renewalTimestamp,
+        TimeProvider time
+    )
     {
         Node = node;
         Requests = requests;
         Versions = versions;
         _requestTimeout = requestTimeout;
+        _idleLimit = idleLimit < MinIdleLimit ? MinIdleLimit : idleLimit;
         _renewalTimestamp = renewalTimestamp;
         _time = time;
     }
@@ -34,6 +47,9 @@ public sealed class NodeConnection
 
     /// <summary>Whether re-authentication is due (KIP-368). In-flight requests continue, but new requests must get a connection from the pool.</summary>
     public bool IsWornOut => _renewalTimestamp is { } at && _time.GetTimestamp() >= at;
+
+    /// <summary>Whether the connection has been idle for <c>connections.max.idle.ms</c>. A gateway may have dropped it, so it must not be used.</summary>
+    internal bool HasExpired => _idleLimit is { } limit && Requests.IdleTime >= limit;
 
     /// <summary>Sends a request using the highest version that both sides support.</summary>
     /// <exception cref="UnsupportedVersionException">No common version can represent the request.</exception>

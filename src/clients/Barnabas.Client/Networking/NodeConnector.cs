@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net.Sockets;
 using Barnabas.Client.Consumer;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Buffers;
@@ -13,6 +14,7 @@ namespace Barnabas.Client.Networking;
 internal sealed class NodeConnector(ClientOptions options, ClientEnvironment environment, ILogger logger)
 {
     private const int PersistentRejections = 3;
+    private const string NegotiationPhase = "the ApiVersions request";
 
     // A broker that has just started may be unable to validate logins for a moment.
     private static readonly TimeSpan PersistentDuration = TimeSpan.FromSeconds(10);
@@ -25,13 +27,19 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
         Frames = options is ConsumerOptions { HasSmallFetches: false } ? ArrayPool<byte>.Shared : ByteArrayPool.Instance,
     };
 
-    private readonly ITransport _transport = environment.Transport.WithBuffers(options.ReceiveBufferBytes, options.SendBufferBytes);
+    private readonly ITransport _transport = TransportOf(options, environment.Transport);
+
+    // The nodes of a cluster have no bootstrap servers. Their peers implement KIP-511, so a closed connection always means a failure.
+    private readonly ApiVersionsFallback? _fallback = options.BootstrapServers is [] ? null : new(environment.Time);
     private volatile KafkaException? _lastRejection;
     private volatile bool _isRejectionLasting;
     private long _firstRejectedAt;
     private int _rejectedLogins;
 
     public Random Random => environment.Random;
+
+    /// <summary>The time after which an idle connection is closed; null for no limit.</summary>
+    public TimeSpan? IdleLimit { get; } = IdleLimits.Of(options);
 
     /// <summary>The authentication error, if logins have kept failing for some time without a successful connection; otherwise null.</summary>
     public KafkaException? PersistentLoginFailure => Volatile.Read(ref _rejectedLogins) >= PersistentRejections && _isRejectionLasting ? _lastRejection : null;
@@ -41,36 +49,27 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
         var timeout = SetupTimeout(failures);
         using var deadline = new CancellationTokenSource(timeout, environment.Time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var phase = "name resolution or the TCP handshake";
-        using var stall = environment.WarnIfStalled(seconds => ClientLogMessages.ConnectStalled(logger, node, seconds, phase));
-        RequestConnection? requests = null;
-        var isUnderstood = false;
+        var attempt = new Attempt(node);
+        using var stall = environment.WarnIfStalled(seconds => ClientLogMessages.ConnectStalled(logger, node, seconds, attempt.Phase));
         try
         {
-            var connection = await _transport.ConnectAsync(node.Host, node.Port, linked.Token);
-            phase = "the TLS handshake";
-            if (environment.Security is not null)
-                connection = await environment.Security.SecureAsync(connection, node, linked.Token);
-            requests = new RequestConnection(connection, $"node {node}", _requestOptions, environment.Time, logger);
-            phase = "the ApiVersions request";
-            var versions = await NegotiateAsync(requests, linked.Token);
-            (isUnderstood, phase) = (true, "the SASL login");
+            var (requests, versions) = await OpenAndNegotiateAsync(attempt, linked.Token);
+            attempt.Phase = "the SASL login";
             var renewal = environment.Authenticator is null ? null : await environment.Authenticator.AuthenticateAsync(requests, versions, node, linked.Token);
             ClientLogMessages.Connected(logger, node);
             Volatile.Write(ref _rejectedLogins, 0);
-            return new NodeConnection(node, requests, versions, options.RequestTimeout, renewal, environment.Time);
+            return new NodeConnection(node, requests, versions, options.RequestTimeout, IdleLimit, renewal, environment.Time);
         }
         catch (Exception error)
         {
-            if (requests is not null)
-                await requests.DisposeAsync();
+            await attempt.CloseAsync(hasFailed: !cancellationToken.IsCancellationRequested);
             if (cancellationToken.IsCancellationRequested)
                 throw;
             if (error is not (TransportException or OperationCanceledException or KafkaException))
                 throw;
             var reason = error is OperationCanceledException ? $"no connection within {timeout.TotalMilliseconds:0} ms" : error.Message.TrimEnd('.');
             // A broker closes the connection silently if the client uses the wrong security protocol.
-            if (requests is not null && !isUnderstood && error is DisconnectedException && !reason.EndsWith(" in time", StringComparison.Ordinal))
+            if (attempt.Phase == NegotiationPhase && IsClosedByPeer(error))
                 reason += environment.Security is null ? " (does it expect TLS?)" : " (does it require a client certificate?)";
             // ClusterMetadata reports unresolvable bootstrap hosts.
             if (node.Id >= 0 || error is not TransportException { UnresolvedHost: not null })
@@ -98,7 +97,7 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
         try
         {
             var renewal = await environment.Authenticator!.AuthenticateAsync(requests, versions, node, linked.Token);
-            return new NodeConnection(node, requests, versions, options.RequestTimeout, renewal, environment.Time);
+            return new NodeConnection(node, requests, versions, options.RequestTimeout, IdleLimit, renewal, environment.Time);
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -112,16 +111,67 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
     private TimeSpan SetupTimeout(int failures) =>
         Timeouts.Limit(new Backoff(options.ConnectionSetupTimeout, options.ConnectionSetupTimeoutMax, environment.Random).After(failures + 1));
 
-    private static async Task<ApiVersionTable> NegotiateAsync(RequestConnection connection, CancellationToken cancellationToken)
+    private static bool IsClosedByPeer(Exception error) => error is DisconnectedException && !error.Message.EndsWith(" in time.", StringComparison.Ordinal);
+
+    private static ITransport TransportOf(ClientOptions options, ITransport transport)
     {
-        var ours = ApiCatalog.Get(ApiKey.ApiVersions);
-        var version = ours.LatestVersionUnstable ? (short)(ours.HighestVersion - 1) : ours.HighestVersion;
+        transport = transport.WithBuffers(options.ReceiveBufferBytes, options.SendBufferBytes);
+        return options.BrokerAddressFamily switch
+        {
+            IPFamily.V4 => transport.WithAddressFamily(AddressFamily.InterNetwork),
+            IPFamily.V6 => transport.WithAddressFamily(AddressFamily.InterNetworkV6),
+            _ => transport,
+        };
+    }
+
+    // If the peer closes the connection, an older version is tried immediately. After a timeout, the next attempt uses it.
+    private async Task<(RequestConnection, ApiVersionTable)> OpenAndNegotiateAsync(Attempt attempt, CancellationToken cancellationToken)
+    {
+        var node = attempt.Node;
+        var version = _fallback?.VersionFor(node) ?? ApiVersionsFallback.Newest;
+        for (var isRepeated = false; ; )
+        {
+            var requests = await OpenAsync(attempt, cancellationToken);
+            attempt.Phase = NegotiationPhase;
+            try
+            {
+                var versions = await NegotiateAsync(requests, version, cancellationToken);
+                if (_fallback is null || _fallback.OnResponse(node, version, versions) || isRepeated)
+                    return (requests, versions);
+                // A SASL listener accepts only one ApiVersions request per connection.
+                (version, isRepeated) = (ApiVersionsFallback.Newest, true);
+                await attempt.CloseAsync(hasFailed: false);
+            }
+            catch (Exception error) when (error is DisconnectedException or OperationCanceledException)
+            {
+                if (_fallback?.OnNoResponse(node, version) is not { } older || !IsClosedByPeer(error))
+                    throw;
+                ClientLogMessages.RetryingOlderApiVersions(logger, node, version, older);
+                version = older;
+                await attempt.CloseAsync(hasFailed: true);
+            }
+        }
+    }
+
+    private async Task<RequestConnection> OpenAsync(Attempt attempt, CancellationToken cancellationToken)
+    {
+        var node = attempt.Node;
+        attempt.Phase = "name resolution or the TCP handshake";
+        var connection = attempt.Socket = await _transport.ConnectAsync(node.Host, node.Port, cancellationToken);
+        attempt.Phase = "the TLS handshake";
+        if (environment.Security is not null)
+            connection = await environment.Security.SecureAsync(connection, node, cancellationToken);
+        return attempt.Requests = new RequestConnection(connection, $"node {node}", _requestOptions, environment.Time, logger);
+    }
+
+    private async Task<ApiVersionTable> NegotiateAsync(RequestConnection connection, short version, CancellationToken cancellationToken)
+    {
         while (true)
         {
             var request = new ApiVersionsRequest();
             if (version >= 3)
                 (request.ClientSoftwareName, request.ClientSoftwareVersion) = ("barnabas", ClientVersion.Text);
-            var response = await connection.SendAsync(request, version, cancellationToken);
+            var response = await connection.SendAsync(request, version, options.ApiVersionsTimeout ?? options.RequestTimeout, cancellationToken);
             if (response.ErrorCode == ErrorCode.None)
                 return new ApiVersionTable(response);
             if (response.ErrorCode != ErrorCode.UnsupportedVersion || version == 0)
@@ -136,6 +186,27 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
             }
 
             version = fallback < version ? fallback : (short)0;
+        }
+    }
+
+    /// <summary>The progress of one call to <see cref="ConnectAsync"/>, and the connection that it has opened.</summary>
+    private sealed class Attempt(Node node)
+    {
+        public Node Node => node;
+
+        public string Phase { get; set; } = "";
+
+        public ITransportConnection? Socket { get; set; }
+
+        public RequestConnection? Requests { get; set; }
+
+        public async ValueTask CloseAsync(bool hasFailed)
+        {
+            if (Requests is not null)
+                await Requests.DisposeAsync();
+            if (hasFailed)
+                Socket?.OnHandshakeFailed();
+            (Socket, Requests) = (null, null);
         }
     }
 }

@@ -26,6 +26,7 @@ internal sealed class PooledNode(ConnectionRole role, Backoff backoff, TimeProvi
     {
         lock (_gate)
         {
+            CloseIfExpired();
             var moved = _node is not null && (_node.Host != node.Host || _node.Port != node.Port);
             if (_opening is { IsCompleted: false } && !moved)
                 return _opening;
@@ -51,11 +52,11 @@ internal sealed class PooledNode(ConnectionRole role, Backoff backoff, TimeProvi
         }
     }
 
-    public void CloseIfIdle(TimeSpan limit)
+    public void CloseIfExpired()
     {
         lock (_gate)
         {
-            if (_opening is not { IsCompletedSuccessfully: true, Result: var connection } || connection.Requests.IdleTime < limit)
+            if (_opening is not { IsCompletedSuccessfully: true, Result: { HasExpired: true } connection })
                 return;
             _opening = null;
             _ = DropAsync(connection, "idle for connections.max.idle.ms");

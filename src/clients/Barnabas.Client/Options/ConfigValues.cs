@@ -23,12 +23,13 @@ public sealed class ConfigValues
         Resolved = ResolvedValues.In(values, out var resolved);
         foreach (var (name, value) in resolved)
         {
-            if (definition.TryGet(name, out var key))
+            if ((definition.TryGet(name, out var known) ? known : LibrdkafkaKeys.Find(name)) is { } key)
                 _parsed[name] = Resolved.Guard(() => key.Parse(value));
             else if (!name.StartsWith(ConfigVariables.Prefix, StringComparison.Ordinal))
                 unknown.Add(name);
         }
 
+        _read.UnionWith(LibrdkafkaKeys.AlwaysInEffect.Where(setting => Peek(setting.Name) == setting.Value).Select(setting => setting.Name));
         unknown.Sort(StringComparer.Ordinal);
         UnknownNames = unknown;
     }
@@ -99,6 +100,9 @@ public sealed class ConfigValues
 
     /// <summary>The text that was given for a name, or null. The name does not count as read.</summary>
     internal string? Peek(string name) => ConfigValue.ToText(_parsed.GetValueOrDefault(name));
+
+    /// <summary>Gets a duration that was given and is positive, or null.</summary>
+    internal TimeSpan? FindMilliseconds(string name) => IsSet(name) && GetMilliseconds(name) is { Ticks: > 0 } duration ? duration : null;
 
     /// <summary>Creates options from these values; errors show variables instead of the values that they resolved to.</summary>
     internal T Read<T>(Func<ConfigValues, T> create) => Resolved.Guard(() => create(this));

@@ -53,7 +53,7 @@ internal sealed partial class SectionReader
         new SectionReader(section, names, isPassedThrough: null, ignoresUnknownNames: true).Collect(section, kind);
 
     public static SettingNames NamesOf(ConfigDefinition definition, ConfigKey[] optionKeys) =>
-        new([.. definition.Keys, .. optionKeys, .. SecuritySettings.Keys]);
+        new([.. definition.Keys, .. optionKeys, .. SecuritySettings.Keys, .. LibrdkafkaKeys.All]);
 
     private Dictionary<string, string> Collect(IConfiguration section, string kind)
     {

@@ -48,6 +48,13 @@ internal sealed class SettingNames
         ("MessageMaxBytes", "max.request.size"),
         ("MessageSendMaxRetries", "retries"),
         ("MessageTimeoutMs", "delivery.timeout.ms"),
+        ("CompressionCodec", "compression.type"),
+        ("FetchMessageMaxBytes", "max.partition.fetch.bytes"),
+        ("MetadataBrokerList", "bootstrap.servers"),
+        ("QueueBufferingMaxMs", "linger.ms"),
+        ("RequestRequiredAcks", "acks"),
+        ("SocketReceiveBufferBytes", "receive.buffer.bytes"),
+        ("SocketSendBufferBytes", "send.buffer.bytes"),
     ];
 
     private static readonly Lazy<SettingNames> s_all = new(() =>
@@ -61,6 +68,7 @@ internal sealed class SettingNames
             OptionKeys.StopOnDeserializationError,
             OptionKeys.UseControllers,
             .. SecuritySettings.Keys,
+            .. LibrdkafkaKeys.All,
         ])
     );
 

@@ -67,6 +67,9 @@ internal static class SettingValues
             ("acks", "leader") => "1",
             ("auto.offset.reset", "error") => "none",
             ("partitioner.class", "roundrobin") => Producer.Partitioners.RoundRobinClass,
+            ("partitioner.class", "consistentrandom") => Producer.Partitioners.ConsistentRandom,
+            // librdkafka's name for Java's default partitioner.
+            ("partitioner.class", "murmur2random") => "",
             ("ssl.endpoint.identification.algorithm", "none") => "",
             ("ssl.endpoint.identification.algorithm", "https") => "https",
             _ when AllowedValues.TryGetValue(key, out var allowed) => string.Join(',', text.Split(',').Select(item => Match(allowed, item))),

@@ -38,6 +38,9 @@ internal sealed class PartitionQueue(TopicQueues topic, TopicPartition partition
     /// <summary>The number of batches awaiting a response. Sender loop only.</summary>
     public int OnWireCount { get; set; }
 
+    /// <summary>Whether the last batch that was sent may be too large for the topic, and would then be split and sent again. Sender loop only.</summary>
+    public bool MaySplitLastBatch { get; set; }
+
     /// <summary>The producer id that the partition's sequence numbers belong to. Sender loop only, like the epoch and next sequence below.</summary>
     public long ProducerId { get; set; } = RecordBatchLayout.NoProducerId;
 

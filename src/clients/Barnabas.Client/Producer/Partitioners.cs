@@ -8,6 +8,7 @@ namespace Barnabas.Client.Producer;
 public static class Partitioners
 {
     internal const string RoundRobinClass = "org.apache.kafka.clients.producer.RoundRobinPartitioner";
+    internal const string ConsistentRandom = "consistent_random";
 
     /// <summary>Each record goes to the next partition that has a leader, whatever its key.</summary>
     public static IPartitioner RoundRobin() => new RoundRobinPartitioner();
@@ -17,6 +18,7 @@ public static class Partitioners
         {
             null or "" => null,
             RoundRobinClass => new RoundRobinPartitioner(),
+            ConsistentRandom => new ConsistentRandomPartitioner(),
             _ => throw new ConfigException("partitioner.class", className, $"Class {className} could not be found."),
         };
 

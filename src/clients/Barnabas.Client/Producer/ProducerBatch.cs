@@ -180,6 +180,9 @@ internal sealed class ProducerBatch
     /// <summary>Prevents the buffer from returning to the pool, because a send may still be reading it.</summary>
     public void MarkSendEndUnknown() => _sendEndUnknown = true;
 
+    /// <summary>Counts the records whose result is still to be reported and is not <see cref="PendingDelivery.IsObserved"/>.</summary>
+    public int CountUnobserved(bool trustsTasks) => IsDone ? 0 : _deliveries.Take(RecordCount).Count(delivery => !delivery.IsObserved(trustsTasks));
+
     /// <summary>Reports the delivery result of every record. Only the first call has an effect.</summary>
     /// <param name="baseOffset">The first record's offset, -1 when unknown.</param>
     /// <param name="logAppendTime">The log append time, or -1 if the records keep their own timestamps.</param>

@@ -36,6 +36,16 @@ internal static partial class ProducerLogMessages
     )]
     public static partial void EndAtCloseFailed(ILogger logger, string transactionalId, string reason);
 
+    [LoggerMessage(140, LogLevel.Error, "Failed to deliver {Records} records to {Topic} ({Error}): {Reason}. No delivery handler received the error.")]
+    public static partial void DeliveryFailed(ILogger logger, long records, string topic, string error, string reason);
+
+    [LoggerMessage(
+        141,
+        LogLevel.Warning,
+        "The producer was closed with {Records} undelivered records, which may be lost. Flush the producer before closing it."
+    )]
+    public static partial void ClosedWithRecords(ILogger logger, long records);
+
     [LoggerMessage(137, LogLevel.Debug, "Node {NodeId} cannot be reached: {Reason}. Its records remain queued.")]
     public static partial void NodeUnreachable(ILogger logger, int nodeId, string reason);
 }

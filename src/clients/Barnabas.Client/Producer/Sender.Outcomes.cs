@@ -194,6 +194,7 @@ internal sealed partial class Sender
     private void Deliver(ProducerBatch batch, long baseOffset, long logAppendTime)
     {
         batch.Queue.HasAcknowledgedBatch |= batch.HasSequence;
+        batch.Queue.Topic.AcceptedBatchBytes = Math.Max(batch.Queue.Topic.AcceptedBatchBytes, batch.SizeInBytes);
         Complete(batch, baseOffset, logAppendTime, null, null);
         Forget(batch);
     }
@@ -241,6 +242,9 @@ internal sealed partial class Sender
     {
         var queue = batch.Queue;
         queue.Topic.CompressionRatio.Reset(batch.CompressionRatio);
+        // The topic's limit may have been lowered.
+        if (batch.SizeInBytes <= queue.Topic.AcceptedBatchBytes)
+            queue.Topic.AcceptedBatchBytes = 0;
         // Target at most half the size, so that splitting terminates regardless of the limits.
         var uncompressed = Math.Max(batch.SizeInBytes, (int)(batch.SizeInBytes / Math.Max(batch.CompressionRatio, 0.001)));
         var options = _accumulator.BatchOptionsFor(new RecordBatch(batch.Bytes).Compression);
@@ -263,6 +267,9 @@ internal sealed partial class Sender
     {
         if (!batch.IsDone)
             ClientTelemetry.CountSent(batch.Queue.Partition, batch.RecordCount, NowMs - batch.CreatedMs, error);
+        // A transaction reports its failed records when it is committed.
+        if (error is not null && _transactions is null && batch.CountUnobserved(trustsTasks: true) is > 0 and var count)
+            _unobserved.Add(batch.Queue.Partition.Topic, count, ErrorCodes.Name(error.ErrorCode), error.Message);
         batch.Complete(baseOffset, logAppendTime, errorOf, HandlerFailed);
     }
 

@@ -70,8 +70,8 @@ internal sealed partial class Sender
         }
         if (_options.SendsOneBatchPerPartition)
             return queue.OnWireCount == 0;
-        // A non-idempotent producer can preserve order only by sending one request at a time.
-        return _options.IsIdempotent || _options.MaxInFlightRequests > 1 || queue.OnWireCount == 0;
+        // Without sequence numbers, a later batch would overtake one that is retried or split.
+        return _options.IsIdempotent || queue.OnWireCount == 0 || (_options.MaxInFlightRequests > 1 && !queue.MaySplitLastBatch);
     }
 
     private NodeSender? IsReady(Node leader, long now, ref long wakeMs)
@@ -79,7 +79,7 @@ internal sealed partial class Sender
         if (!_nodes.TryGetValue(leader.Id, out var node))
             _nodes[leader.Id] = node = new NodeSender(leader.Id);
         var connection = node.ConnectionTo(leader);
-        if (connection is null or { IsWornOut: true })
+        if (connection is null or { IsWornOut: true } or { HasExpired: true })
         {
             // To preserve order, drain a connection that needs re-authentication before replacing it.
             if (!node.IsConnecting && (connection is null || node.InFlightCount == 0))
@@ -149,6 +149,7 @@ internal sealed partial class Sender
             AssignSequence(queue, batch);
         if (!queue.InFlight.Contains(batch))
             queue.InFlight.Add(batch);
+        queue.MaySplitLastBatch = batch.RecordCount > 1 && batch.SizeInBytes > queue.Topic.AcceptedBatchBytes;
         batch.IsOnWire = true;
         queue.OnWireCount++;
     }

@@ -19,6 +19,7 @@ internal sealed partial class Sender
     private readonly RecordAccumulator _accumulator;
     private readonly TransactionManager? _transactions;
     private readonly ILogger _logger;
+    private readonly UnobservedFailures _unobserved;
     private readonly ITimer _timer;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentQueue<ProduceOutcome> _outcomes = new();
@@ -39,6 +40,7 @@ internal sealed partial class Sender
         _accumulator = accumulator;
         _transactions = transactions;
         _logger = logger;
+        _unobserved = new UnobservedFailures(cluster.Time, logger);
         _startTimestamp = cluster.Time.GetTimestamp();
         _lingerMs = (long)options.Linger.TotalMilliseconds;
         _deliveryMs = (long)options.DeliveryTimeout.TotalMilliseconds;
@@ -71,6 +73,7 @@ internal sealed partial class Sender
         _accumulator.Signal.Set();
         await _stopping.CancelLaterAsync();
         await _loop;
+        _unobserved.Dispose();
         await _timer.DisposeAsync();
         _stopping.Dispose();
     }
@@ -152,7 +155,11 @@ internal sealed partial class Sender
 
     private void FailEverything(KafkaException reason)
     {
-        foreach (var batch in _accumulator.Incomplete())
+        var batches = _accumulator.Incomplete();
+        // The records of an open transaction are discarded anyway, and a fatal error has been logged.
+        if (_transactions is null && _fatal is null && batches.Sum(static batch => (long)batch.CountUnobserved(trustsTasks: false)) is > 0 and var lost)
+            ProducerLogMessages.ClosedWithRecords(_logger, lost);
+        foreach (var batch in batches)
         {
             batch.Queue.Remove(batch);
             if (batch.IsOnWire)

@@ -23,6 +23,9 @@ internal sealed class TopicQueues(string topic, RecordAccumulator accumulator, S
     /// <summary>Whether a broker has rejected the size or encoding of a forwarded batch, which ends forwarding to this topic. Set by the sender loop.</summary>
     public bool HasRejectedForwardedBatch { get; set; }
 
+    /// <summary>The size of the largest batch that a broker has accepted for this topic. Sender loop only.</summary>
+    public int AcceptedBatchBytes { get; set; }
+
     public StickyPartition Sticky { get; } = sticky;
 
     public int Length(int partition)

@@ -14,6 +14,9 @@ internal sealed class TracedDelivery : IDeliveryHandler
 
     private TracedDelivery(Activity activity, IDeliveryHandler? inner, object? state) => (_activity, _inner, _state) = (activity, inner, state);
 
+    /// <summary>The application's handler and its state.</summary>
+    public (IDeliveryHandler? Handler, object? State) Inner => (_inner, _state);
+
     /// <summary>Starts a span if there is a listener, and adds its context to the record's headers.</summary>
     public static TracedDelivery? Start<TKey, TValue>(ref ProducerRecord<TKey, TValue> record, IDeliveryHandler? handler, object? state, string clientId)
     {

@@ -89,10 +89,7 @@ public partial class ClientConfig : Config
         set => SetObject("topic.metadata.refresh.interval.ms", value);
     }
 
-    /// <summary>
-    /// <c>metadata.max.age.ms</c>: Metadata cache lifetime. Cached metadata is kept until the next refresh; see topic.metadata.refresh.interval.ms. This
-    /// property is ignored.
-    /// </summary>
+    /// <summary><c>metadata.max.age.ms</c>: If set, metadata is refreshed at least this often, in milliseconds.</summary>
     public int? MetadataMaxAgeMs
     {
         get => GetInt("metadata.max.age.ms");
@@ -161,9 +158,7 @@ public partial class ClientConfig : Config
         set => SetObject("socket.receive.buffer.bytes", value);
     }
 
-    /// <summary>
-    /// <c>socket.keepalive.enable</c>: Enables TCP keep-alives. The client detects dead connections through request timeouts. This property is ignored.
-    /// </summary>
+    /// <summary><c>socket.keepalive.enable</c>: Enables TCP keep-alive. It is always enabled, so false is ignored.</summary>
     public bool? SocketKeepaliveEnable
     {
         get => GetBool("socket.keepalive.enable");
@@ -195,9 +190,7 @@ public partial class ClientConfig : Config
         set => SetObject("broker.address.ttl", value);
     }
 
-    /// <summary>
-    /// <c>broker.address.family</c>: Allowed IP address families. Specify addresses of the required family instead. Non-default values are rejected.
-    /// </summary>
+    /// <summary><c>broker.address.family</c>: Allowed IP address families. Default: any.</summary>
     public BrokerAddressFamily? BrokerAddressFamily
     {
         get => (BrokerAddressFamily?)GetEnum(typeof(BrokerAddressFamily), "broker.address.family");
@@ -212,7 +205,8 @@ public partial class ClientConfig : Config
     }
 
     /// <summary>
-    /// <c>connections.max.idle.ms</c>: Idle connections are closed after this many milliseconds; 0 disables the client-side limit. Default: 0.
+    /// <c>connections.max.idle.ms</c>: Idle connections are closed after this many milliseconds; 0 disables the client-side limit. Default: 0, or 230000
+    /// for Azure host names.
     /// </summary>
     public int? ConnectionsMaxIdleMs
     {
@@ -289,9 +283,7 @@ public partial class ClientConfig : Config
         set => SetObject("api.version.request", value);
     }
 
-    /// <summary>
-    /// <c>api.version.request.timeout.ms</c>: ApiVersions request timeout. Covered by socket.connection.setup.timeout.ms. This property is ignored.
-    /// </summary>
+    /// <summary><c>api.version.request.timeout.ms</c>: ApiVersions request timeout in milliseconds. Default: 10000.</summary>
     public int? ApiVersionRequestTimeoutMs
     {
         get => GetInt("api.version.request.timeout.ms");

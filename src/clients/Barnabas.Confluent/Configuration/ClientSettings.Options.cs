@@ -3,6 +3,8 @@ using System.Globalization;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Networking;
+using Barnabas.Client.Options;
 using Barnabas.Client.Producer;
 using Barnabas.Protocol.Compression;
 
@@ -117,11 +119,15 @@ internal sealed partial class ClientSettings
             ReconnectBackoff = Time("reconnect.backoff.ms"),
             ReconnectBackoffMax = Time("reconnect.backoff.max.ms"),
             ConnectionSetupTimeout = Time("socket.connection.setup.timeout.ms"),
-            ConnectionSetupTimeoutMax = Time("socket.connection.setup.timeout.ms"),
-            ConnectionsMaxIdle = Time("connections.max.idle.ms") is { Ticks: > 0 } idle ? idle : TimeSpan.FromMilliseconds(-1),
+            ConnectionSetupTimeoutMax = Time(
+                IsSet("socket.connection.setup.timeout.max.ms") ? "socket.connection.setup.timeout.max.ms" : "socket.connection.setup.timeout.ms"
+            ),
+            ApiVersionsTimeout = Time(LibrdkafkaKeys.ApiVersionsTimeout),
+            BrokerAddressFamily = LibrdkafkaKeys.ParseAddressFamily(this[LibrdkafkaKeys.AddressFamily]),
+            ConnectionsMaxIdle = IdleLimit(options.BootstrapServers),
             ReceiveBufferBytes = Int("socket.receive.buffer.bytes") is > 0 and var received ? received : null,
             SendBufferBytes = Int("socket.send.buffer.bytes") is > 0 and var sent ? sent : null,
-            MetadataMaxAge = Time("topic.metadata.refresh.interval.ms") is { Ticks: > 0 } age ? age : Deadline.Longest,
+            MetadataMaxAge = MetadataRefreshInterval(),
             MetadataRecovery = this["metadata.recovery.strategy"]!.Equals("none", StringComparison.OrdinalIgnoreCase)
                 ? Barnabas.Client.MetadataRecoveryStrategy.None
                 : Barnabas.Client.MetadataRecoveryStrategy.Rebootstrap,
@@ -131,11 +137,30 @@ internal sealed partial class ClientSettings
             Sasl = SaslOptions(),
         };
 
-    /// <summary>Splits a list of brokers. As in librdkafka, the port defaults to 9092.</summary>
+    /// <summary>Splits a list of brokers into addresses of the form <c>host:port</c>.</summary>
     public static string[] ParseAddresses(string list) =>
-        Array.ConvertAll(list.Split([',', ' '], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries), address =>
-            address.Contains(':', StringComparison.Ordinal) ? address : address + ":9092"
-        );
+        Array.ConvertAll(list.Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries), CompleteAddress);
+
+    // As in librdkafka, the path of a URL is ignored, and the host and port default to localhost and 9092.
+    private static string CompleteAddress(string address)
+    {
+        address = address.Split("://", 2) is [_, var rest] ? rest.Split('/')[0] : address.TrimEnd('/');
+        return address.EndsWith(']') || !address.Contains(':', StringComparison.Ordinal) ? address + ":9092"
+            : address.LastIndexOf(':') == 0 ? "localhost" + address
+            : address;
+    }
+
+    private TimeSpan IdleLimit(IReadOnlyList<string> addresses) =>
+        !IsSet("connections.max.idle.ms") && IdleLimits.IsAzure(addresses) ? IdleLimits.Azure
+        : Time("connections.max.idle.ms") is { Ticks: > 0 } limit ? limit
+        : Timeout.InfiniteTimeSpan;
+
+    // The underlying client has one interval for refreshing and expiring metadata.
+    private TimeSpan MetadataRefreshInterval()
+    {
+        var interval = Time("topic.metadata.refresh.interval.ms") is { Ticks: > 0 } periodic ? periodic : Deadline.Longest;
+        return IsSet("metadata.max.age.ms") ? Min(interval, Time("metadata.max.age.ms")) : interval;
+    }
 
     // librdkafka creates a client without any address, which cannot connect until AddBrokers is called.
     private string[] Addresses()

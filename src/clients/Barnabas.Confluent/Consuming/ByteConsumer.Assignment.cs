@@ -169,6 +169,12 @@ internal sealed partial class ByteConsumer
             );
         else
             _client.Subscribe(topics, listener);
+        // Rewind, because the application may subscribe to a topic again before its partitions are revoked.
+        foreach (var partition in _client.UnsubscribedPartitions())
+        {
+            if (_fetched.Drop(partition) is { } next)
+                _client.Seek(partition, next);
+        }
         var isMember = _subscription.Count > 0;
         _subscription = topics;
         if (!isMember)

@@ -15,6 +15,11 @@ internal abstract class Delivery(int sizeInBytes) : ICallback, ITimestampTypeRec
     /// <summary>The owning producer, which is notified after the result is reported.</summary>
     public SharedProducer? Owner { get; set; }
 
+    public string Topic { get; set; } = "";
+
+    /// <summary>Whether the message failed because the producer was disposed, which logs all such messages together.</summary>
+    public bool IsDropped { get; set; }
+
     public DeliveryOutcome Outcome { get; set; }
 
     /// <summary>Whether reporting runs no application code and can therefore run on the sender loop.</summary>
@@ -48,10 +53,14 @@ internal abstract class Delivery(int sizeInBytes) : ICallback, ITimestampTypeRec
     protected abstract void ReportOutcome(DeliveryOutcome outcome);
 }
 
-/// <summary>A fire-and-forget message.</summary>
+/// <summary>A fire-and-forget message. Its failure is logged, which runs the application's log handler.</summary>
 internal sealed class SilentDelivery(int sizeInBytes) : Delivery(sizeInBytes)
 {
-    public override bool CanRunInline => true;
+    public override bool CanRunInline => !Outcome.Error.IsError;
 
-    protected override void ReportOutcome(DeliveryOutcome outcome) { }
+    protected override void ReportOutcome(DeliveryOutcome outcome)
+    {
+        if (outcome.Error.IsError && !IsDropped)
+            Owner!.OnUnobservedFailure(Topic, outcome.Error);
+    }
 }

@@ -42,7 +42,16 @@ internal sealed partial class SharedProducer
     {
         var known = group as GroupMember ?? throw new ArgumentException("The group metadata must come from a consumer.", nameof(group));
         var next = offsets.ToCommit();
-        Transact(timeout, token => _client.SendOffsetsToTransactionAsync(next, known.Metadata, token));
+        Transact(timeout, async token =>
+        {
+            // The transaction continues without these offsets: an abort would discard the results of messages that cannot be read again.
+            foreach (var partition in await known.Consumer.FindDeletedAsync(next.Keys, token))
+            {
+                next.Remove(partition);
+                Events.Log(SyslogLevel.Warning, "COMMITFAIL", $"The offset of {partition} was not added to the transaction, because its topic was deleted.");
+            }
+            await _client.SendOffsetsToTransactionAsync(next, known.Metadata, token);
+        });
     }
 
     private static KafkaRetriableException TimedOut(TimeSpan timeout) =>
@@ -100,5 +109,5 @@ internal sealed partial class SharedProducer
     }
 }
 
-/// <summary>Wraps the underlying consumer's group metadata.</summary>
-internal sealed record GroupMember(Barnabas.Client.Consumer.ConsumerGroupMetadata Metadata) : IConsumerGroupMetadata;
+/// <summary>The group metadata of a consumer, and the consumer, which knows the topic IDs of its offsets.</summary>
+internal sealed record GroupMember(Barnabas.Client.Consumer.ConsumerGroupMetadata Metadata, ByteConsumer Consumer) : IConsumerGroupMetadata;

@@ -20,6 +20,7 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
 
     private readonly Barnabas.Client.Producer.Producer<byte[]?, byte[]?> _client;
     private readonly PendingMessages _pending;
+    private readonly UnobservedFailures _unobserved;
     private readonly long _maxMessages;
     private readonly long _maxBytes;
     private readonly int _maxMessageBytes;
@@ -31,6 +32,7 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
     private TaskCompletionSource? _emptied;
     private long _messages;
     private long _bytes;
+    private long _dropped;
     private long _sentMessages;
     private long _sentBytes;
     private long _servedSincePoll;
@@ -46,6 +48,7 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
     {
         Settings = settings;
         Events = events;
+        _unobserved = new UnobservedFailures(TimeProvider.System, events);
         _maxMessages = settings.Int("queue.buffering.max.messages") is > 0 and var most ? most : long.MaxValue;
         _maxBytes = settings.Int("queue.buffering.max.kbytes") * 1024L;
         _maxMessageBytes = settings.Int("message.max.bytes");
@@ -117,7 +120,7 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
             ReleaseMessage(delivery);
             return ErrorCode.Local_QueueFull;
         }
-        delivery.Owner = this;
+        (delivery.Owner, delivery.Topic) = (this, record.Topic);
         try
         {
             if (_pending.Contains(record.Topic) || !TryEnqueue(record, delivery))
@@ -146,6 +149,13 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
 
     /// <summary>Releases a message after its delivery report.</summary>
     public void OnReported(Delivery delivery) => ReleaseMessage(delivery);
+
+    /// <summary>Logs the failure of a message without a delivery handler, unless the application has aborted its transaction.</summary>
+    public void OnUnobservedFailure(string topic, Error error)
+    {
+        if (error.Code != ErrorCode.Local_PurgeQueue)
+            _unobserved.Add(topic, 1, error.Code.ToString(), error.Reason);
+    }
 
     /// <summary>Calls handlers, or waits until the background thread has served events.</summary>
     /// <returns>The number of events served since the last call.</returns>
@@ -202,6 +212,9 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
             return;
         _pending.Purge();
         Blocking.Run(() => _client.CloseAsync(TimeSpan.Zero));
+        _unobserved.Dispose();
+        if (Interlocked.Read(ref _dropped) is > 0 and var undelivered)
+            Events.Log(SyslogLevel.Warning, "TERMINATE", $"The producer was disposed with {undelivered} undelivered messages. Call Flush before Dispose.");
         Events.Dispose();
         Events.Callbacks.Wake();
         Library.Closed();
@@ -318,6 +331,11 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
         {
             Interlocked.Increment(ref _sentMessages);
             Interlocked.Add(ref _sentBytes, delivery.SizeInBytes);
+        }
+        else if (_isDisposed != 0)
+        {
+            Interlocked.Increment(ref _dropped);
+            delivery.IsDropped = true;
         }
         if (delivery.CanRunInline && !_isManual)
         {

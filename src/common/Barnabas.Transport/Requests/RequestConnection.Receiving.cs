@@ -41,10 +41,16 @@ public sealed partial class RequestConnection
 
                 var length = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start));
                 var correlationId = BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(start + sizeof(int)));
-                var pending = Match(length, correlationId);
-                if (pending is null)
+                if (!TryMatch(length, correlationId, out var pending))
                     return;
                 start += sizeof(int);
+                if (pending is null)
+                {
+                    var buffered = Math.Min(length, end - start);
+                    start += buffered;
+                    await SkipAsync(length - buffered, buffer);
+                    continue;
+                }
 
                 var frame = pending.WantsPooledFrame ? _options.Frames.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
                 var filled = Math.Min(length, end - start);
@@ -80,27 +86,47 @@ public sealed partial class RequestConnection
         }
     }
 
-    private PendingRequest? Match(int length, int correlationId)
+    private async ValueTask SkipAsync(int count, byte[] scratch)
     {
+        while (count > 0)
+        {
+            var received = await _connection.ReceiveAsync(scratch.AsMemory(0, Math.Min(count, scratch.Length)), _stopping.Token);
+            count -= received > 0 ? received : throw new TransportException("the peer closed the connection");
+        }
+    }
+
+    // Returns false after closing the connection. The request is null if the response is to be discarded.
+    private bool TryMatch(int length, int correlationId, out PendingRequest? pending)
+    {
+        pending = null;
         if (length < sizeof(int) || length > _options.MaxResponseBytes)
         {
             Close($"a response claims a size of {length} bytes, but the maximum is {_options.MaxResponseBytes}");
-            return null;
+            return false;
         }
 
         string problem;
         lock (_gate)
         {
-            if (_inFlight.TryPeek(out var pending) && pending.CorrelationId == correlationId)
-                return pending;
+            if (_inFlight.TryPeek(out pending) && pending.CorrelationId == correlationId)
+                return true;
+            // Some hosted services respond to produce requests with acks=0.
+            if (_hasSentOneWay && !IsInFlight(correlationId))
+            {
+                pending = null;
+                return true;
+            }
+
             problem = pending is null
                 ? $"received a response with correlation id {correlationId}, but no request is in flight"
                 : $"received a response with correlation id {correlationId}, but expected {pending.CorrelationId}";
         }
 
         Close(problem);
-        return null;
+        return false;
     }
+
+    private bool IsInFlight(int correlationId) => _inFlight.Any(request => request.CorrelationId == correlationId);
 
     private void Complete(PendingRequest pending, byte[] frame, int length)
     {

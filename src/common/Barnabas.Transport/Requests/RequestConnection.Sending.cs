@@ -23,6 +23,7 @@ public sealed partial class RequestConnection
                     throw Disconnected(pending.Api);
                 Volatile.Write(ref _lastUsedTimestamp, _time.GetTimestamp());
                 _outgoing.Add(pending);
+                _hasSentOneWay |= !pending.ExpectsResponse;
                 if (pending.ExpectsResponse)
                 {
                     pending.DeadlineTimestamp = _lastUsedTimestamp + (long)(timeout.TotalSeconds * _time.TimestampFrequency);

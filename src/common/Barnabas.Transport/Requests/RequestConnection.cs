@@ -22,6 +22,7 @@ public sealed partial class RequestConnection : IAsyncDisposable
     private readonly Queue<PendingRequest> _inFlight = new();
     private List<PendingRequest> _outgoing = [];
     private bool _writing;
+    private bool _hasSentOneWay;
     private string? _closeReason;
     private Exception? _closeCause;
     private int _nextCorrelationId;

@@ -9,8 +9,8 @@ internal sealed class HostNames(INameService names)
 {
     private const int MaxUnresponsive = 1024;
 
-    // The addresses that have sent nothing since the last attempt, with the number of that attempt.
-    private readonly ConcurrentDictionary<IPEndPoint, long> _unresponsive = new();
+    // The addresses that have sent nothing since their last attempt or failed handshake, in the order in which they are tried.
+    private readonly ConcurrentDictionary<IPEndPoint, (bool HasFailed, long Attempt)> _unresponsive = new();
     private long _attempts;
 
     public static HostNames OfSystem { get; } = new(SystemNameService.Instance);
@@ -49,20 +49,25 @@ internal sealed class HostNames(INameService names)
     }
 
     /// <summary>Returns the addresses to connect to. Those that have not responded come last, and take turns.</summary>
-    /// <exception cref="TransportException">The name cannot be resolved.</exception>
-    public async ValueTask<IPEndPoint[]> ConnectAddressesAsync(string host, int port, CancellationToken cancellationToken)
+    /// <exception cref="TransportException">The name cannot be resolved, or has no address of the given family.</exception>
+    public async ValueTask<IPEndPoint[]> ConnectAddressesAsync(string host, int port, AddressFamily? family, CancellationToken cancellationToken)
     {
-        var endpoints = Array.ConvertAll(await ResolveAsync(host, cancellationToken), address => new IPEndPoint(address, port));
+        var addresses = Array.FindAll(await ResolveAsync(host, cancellationToken), address => family is null || address.AddressFamily == family);
+        if (addresses.Length == 0)
+        {
+            var name = family == AddressFamily.InterNetwork ? "IPv4" : "IPv6";
+            throw new TransportException($"Cannot resolve {host}: it has no {name} address, which broker.address.family requires") { UnresolvedHost = host };
+        }
+
+        var endpoints = Array.ConvertAll(addresses, address => new IPEndPoint(address, port));
         return endpoints.Length == 1 || _unresponsive.IsEmpty ? endpoints : [.. endpoints.OrderBy(endpoint => _unresponsive.GetValueOrDefault(endpoint))];
     }
 
     /// <summary>Ranks an address last until <see cref="OnResponse"/> is called. A frozen process still accepts connections, so that is no proof.</summary>
-    public void OnAttempt(IPEndPoint endpoint)
-    {
-        if (_unresponsive.Count >= MaxUnresponsive)
-            _unresponsive.Clear();
-        _unresponsive[endpoint] = Interlocked.Increment(ref _attempts);
-    }
+    public void OnAttempt(IPEndPoint endpoint) => Demote(endpoint, _unresponsive.GetValueOrDefault(endpoint).HasFailed);
+
+    /// <summary>Ranks an address last although it may have responded: a load balancer can complete the TLS handshake without reaching a broker.</summary>
+    public void OnFailure(IPEndPoint endpoint) => Demote(endpoint, hasFailed: true);
 
     public void OnResponse(IPEndPoint endpoint) => _unresponsive.TryRemove(endpoint, out _);
 
@@ -87,6 +92,13 @@ internal sealed class HostNames(INameService names)
     }
 
     public static bool IsLocalhost(string host) => host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+
+    private void Demote(IPEndPoint endpoint, bool hasFailed)
+    {
+        if (_unresponsive.Count >= MaxUnresponsive)
+            _unresponsive.Clear();
+        _unresponsive[endpoint] = (hasFailed, Interlocked.Increment(ref _attempts));
+    }
 
     // As in Java.
     private static IPAddress PreferIPv4(IPAddress[] addresses) => Array.Find(addresses, a => a.AddressFamily == AddressFamily.InterNetwork) ?? addresses[0];

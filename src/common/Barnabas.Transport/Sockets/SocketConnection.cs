@@ -47,6 +47,11 @@ internal sealed class SocketConnection : ITransportConnection
     /// <summary>Called once, when the first bytes arrive.</summary>
     public Action? OnResponse { get; set; }
 
+    /// <summary>Called if a handshake over this connection fails.</summary>
+    public Action? OnFailure { get; init; }
+
+    void ITransportConnection.OnHandshakeFailed() => OnFailure?.Invoke();
+
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         try

@@ -6,6 +6,10 @@ namespace Barnabas.Transport.Sockets;
 /// <summary>Connects to one address of a name. An address that does not respond delays the next one only briefly (RFC 8305). Thread-safe.</summary>
 internal sealed class SocketConnector(SocketOptions options)
 {
+    // Load balancers silently drop connections after a few idle minutes, but operating systems send the first probe only after two hours.
+    private const int KeepAliveIdleSeconds = 60;
+    private const int KeepAliveIntervalSeconds = 30;
+
     private static readonly TimeSpan AttemptDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A callback for <see cref="SocketsHttpHandler.ConnectCallback"/>, whose default tries the addresses under one timeout.</summary>
@@ -13,8 +17,9 @@ internal sealed class SocketConnector(SocketOptions options)
     {
         try
         {
-            var (socket, onResponse) = await new SocketConnector(new()).ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellationToken);
-            onResponse?.Invoke();
+            var (socket, chosen) = await new SocketConnector(new()).ConnectAsync(context.DnsEndPoint.Host, context.DnsEndPoint.Port, cancellationToken);
+            if (chosen is not null)
+                HostNames.OfSystem.OnResponse(chosen);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch (TransportException error) when (error.InnerException is SocketException cause)
@@ -24,11 +29,11 @@ internal sealed class SocketConnector(SocketOptions options)
         }
     }
 
-    /// <returns>The socket, and an action to call when the peer first responds; null if the name has one address.</returns>
+    /// <returns>The socket, and its address if that was chosen among several. The caller reports to <see cref="HostNames"/> whether it responds.</returns>
     /// <exception cref="TransportException">The connection fails.</exception>
-    public async ValueTask<(Socket Socket, Action? OnResponse)> ConnectAsync(string host, int port, CancellationToken cancellationToken)
+    public async ValueTask<(Socket Socket, IPEndPoint? Chosen)> ConnectAsync(string host, int port, CancellationToken cancellationToken)
     {
-        var endpoints = await options.Names.ConnectAddressesAsync(host, port, cancellationToken);
+        var endpoints = await options.Names.ConnectAddressesAsync(host, port, options.ConnectFamily, cancellationToken);
         try
         {
             // localhost keeps its order: the client's address matters to ACLs, and a loopback address refuses immediately.
@@ -45,6 +50,20 @@ internal sealed class SocketConnector(SocketOptions options)
     // An address family without a route fails too, and must not hide that the port is closed.
     private static SocketException MoreSpecific(SocketException? earlier, SocketException error) =>
         earlier?.SocketErrorCode == SocketError.ConnectionRefused ? earlier : error;
+
+    private static void EnableKeepAlive(Socket socket)
+    {
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveIdleSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveIntervalSeconds);
+        }
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.ProtocolOption or SocketError.OperationNotSupported or SocketError.InvalidArgument)
+        {
+            // Some sandboxes and emulators lack these options. The system's intervals apply there.
+        }
+    }
 
     private static async Task CloseAsync(Task<Socket> attempt)
     {
@@ -71,7 +90,7 @@ internal sealed class SocketConnector(SocketOptions options)
         throw failure!;
     }
 
-    private async Task<(Socket, Action?)> RaceAsync(IPEndPoint[] endpoints, CancellationToken cancellationToken)
+    private async Task<(Socket, IPEndPoint?)> RaceAsync(IPEndPoint[] endpoints, CancellationToken cancellationToken)
     {
         using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Dictionary<Task<Socket>, IPEndPoint> attempts = [];
@@ -92,7 +111,7 @@ internal sealed class SocketConnector(SocketOptions options)
                     continue;
                 try
                 {
-                    return (await finished, () => options.Names.OnResponse(endpoint));
+                    return (await finished, endpoint);
                 }
                 catch (SocketException e)
                 {
@@ -115,6 +134,7 @@ internal sealed class SocketConnector(SocketOptions options)
         try
         {
             socket.NoDelay = true;
+            EnableKeepAlive(socket);
             await socket.ConnectAsync(endpoint, cancellationToken);
             return socket;
         }

@@ -30,6 +30,9 @@ public sealed record SocketOptions
     /// <summary>Whether <c>0.0.0.0</c> also accepts IPv6 connections, as in Java.</summary>
     internal bool IsWildcardDualStack { get; init; }
 
+    /// <summary>The only address family that outgoing connections use; null for any.</summary>
+    internal AddressFamily? ConnectFamily { get; init; }
+
     internal HostNames Names { get; init; } = HostNames.OfSystem;
 
     internal Socket CreateSocket(AddressFamily family)

@@ -20,10 +20,12 @@ public sealed class SocketTransport(SocketOptions? options = null) : ITransport
     /// <inheritdoc/>
     public async ValueTask<ITransportConnection> ConnectAsync(string host, int port, CancellationToken cancellationToken)
     {
-        var (socket, onResponse) = await new SocketConnector(_options).ConnectAsync(host, port, cancellationToken);
+        var (socket, chosen) = await new SocketConnector(_options).ConnectAsync(host, port, cancellationToken);
         try
         {
-            return new SocketConnection(socket) { OnResponse = onResponse };
+            return chosen is null
+                ? new SocketConnection(socket)
+                : new SocketConnection(socket) { OnResponse = () => _options.Names.OnResponse(chosen), OnFailure = () => _options.Names.OnFailure(chosen) };
         }
         catch (SocketException e)
         {
@@ -41,6 +43,8 @@ public sealed class SocketTransport(SocketOptions? options = null) : ITransport
                 SendBufferBytes = sendBytes ?? _options.SendBufferBytes,
             }
         );
+
+    ITransport ITransport.WithAddressFamily(AddressFamily family) => new SocketTransport(_options with { ConnectFamily = family });
 
     private async ValueTask<ITransportListener> BindAsync(string host, int port, bool listens)
     {

@@ -20,6 +20,8 @@ public sealed class TlsTransport(ITransport inner, TlsContext context, ILogger l
     /// <inheritdoc/>
     public ITransport WithBuffers(int? receiveBytes, int? sendBytes) => new TlsTransport(inner.WithBuffers(receiveBytes, sendBytes), context, logger);
 
+    ITransport ITransport.WithAddressFamily(System.Net.Sockets.AddressFamily family) => new TlsTransport(inner.WithAddressFamily(family), context, logger);
+
     private sealed class TlsListener(ITransportListener inner, TlsContext context, ILogger logger) : ITransportListener
     {
         private readonly CpuGate _handshakes = new();

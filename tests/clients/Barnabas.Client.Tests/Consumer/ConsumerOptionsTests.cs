@@ -122,11 +122,17 @@ public sealed class ConsumerOptionsTests
     [InlineData("localhost:9092", "localhost", 9092)]
     [InlineData("PLAINTEXT://example.com:1234", "example.com", 1234)]
     [InlineData("[::1]:9092", "::1", 9092)]
+    [InlineData("plaintext://127.0.0.1:32768/", "127.0.0.1", 32768)]
+    [InlineData(" Sasl_Ssl://[fe80::1%eth0]:9093/ ,\n", "fe80::1%eth0", 9093)]
     public void All_bootstrap_address_formats_are_parsed(string text, string host, int port)
     {
         var node = Assert.Single(BootstrapAddresses.Parse("bootstrap.servers", [text]));
         Assert.Equal((host, port, -1), (node.Host, node.Port, node.Id));
     }
+
+    [Fact]
+    public void Bootstrap_addresses_are_separated_by_commas_or_whitespace() =>
+        Assert.Equal([1, 2, 3, 4], BootstrapAddresses.Parse("bootstrap.servers", ["a:1 b:2/, c:3\n\td:4"]).Select(node => node.Port));
 
     [Fact]
     public void Admin_client_accepts_bootstrap_controllers_or_bootstrap_servers_but_not_both()

@@ -3,7 +3,7 @@ namespace Barnabas.Client.Consumer.Membership;
 /// <summary>Determines how a commit handles deleted and re-created topics.</summary>
 internal enum CommitKind
 {
-    /// <summary>Checks topic IDs only if the coordinator supports OffsetCommit v10, because manual commits can be frequent.</summary>
+    /// <summary>Checks topic IDs only with OffsetCommit v10 or if the cached metadata differs, because manual commits can be frequent.</summary>
     Manual,
 
     /// <summary>Like <see cref="Manual"/>, but omits unknown partitions without a retry, which would delay later commits.</summary>

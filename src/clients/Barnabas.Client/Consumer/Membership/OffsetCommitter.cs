@@ -42,10 +42,24 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         {
             var omitted = await AtCoordinatorAsync(connection => CommitExistingAsync(connection, commit, kind, token), token);
             if (omitted.Count > 0 && kind != CommitKind.Background)
-                await ConfirmDeletionAsync(omitted, commit, token);
+                await ConfirmDeletionAsync(omitted, commit.TopicIds, token);
             return omitted;
         }
     }
+
+    /// <summary>Returns the partitions whose topics no longer exist with the given IDs, for offsets that are committed by name.</summary>
+    public Task<List<TopicPartition>> FindDeletedAsync(IReadOnlyDictionary<TopicPartition, Uuid> topicIds, CancellationToken cancellationToken) =>
+        _retrier.RunAsync(
+            "describeTopics",
+            context.Options.ApiTimeout,
+            async token =>
+            {
+                var deleted = await AtCoordinatorAsync(connection => FindDeletedAsync(connection, topicIds, token), token);
+                await ConfirmDeletionAsync(deleted, topicIds, token);
+                return deleted;
+            },
+            cancellationToken
+        );
 
     public static KafkaException UnknownPartition(TopicPartition partition) =>
         ErrorCode.UnknownTopicOrPartition.ToException(
@@ -63,30 +77,44 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         var supportsIds = OffsetRequests.CanCommitByTopicId(connection);
         if (supportsIds && !topicIds.ContainsValue(Uuid.Zero))
             return await CommitOnceAsync(connection, offsets, topicIds, kind, cancellationToken);
-        if ((!supportsIds && kind != CommitKind.Verified) || topicIds.Values.All(id => id == Uuid.Zero))
+        if ((!supportsIds && kind != CommitKind.Verified && !topicIds.Any(IsContradictedByMetadata)) || topicIds.Values.All(id => id == Uuid.Zero))
             return await CommitOnceAsync(connection, offsets, topicIds: null, kind, cancellationToken);
 
         // The request cannot carry the IDs. The cached metadata does not suffice, because paused partitions never update it
         // and it omits the topics of the previous subscription.
-        var existing = await TopicIdsAsync(connection, offsets.Keys, cancellationToken);
-        var current = offsets
-            .Where(offset =>
-                existing.TryGetValue(offset.Key.Topic, out var id) && (id == Uuid.Zero || topicIds[offset.Key] == Uuid.Zero || topicIds[offset.Key] == id)
-            )
-            .ToDictionary();
-        var omitted = offsets.Keys.Except(current.Keys).ToList();
+        var omitted = await FindDeletedAsync(connection, topicIds, cancellationToken);
+        var current = offsets.ExceptBy(omitted, offset => offset.Key).ToDictionary();
         if (current.Count > 0)
             omitted.AddRange(await CommitOnceAsync(connection, current, topicIds: null, kind, cancellationToken));
         return omitted;
     }
 
+    private bool IsContradictedByMetadata(KeyValuePair<TopicPartition, Uuid> topicId) =>
+        topicId.Value != Uuid.Zero && context.Cluster.Metadata.Current.Topics.GetValueOrDefault(topicId.Key.Topic)?.TopicId != topicId.Value;
+
+    private static async Task<List<TopicPartition>> FindDeletedAsync(
+        NodeConnection connection,
+        IReadOnlyDictionary<TopicPartition, Uuid> topicIds,
+        CancellationToken cancellationToken
+    )
+    {
+        var existing = await TopicIdsAsync(connection, topicIds.Keys, cancellationToken);
+        return [.. topicIds.Where(entry => !Exists(entry.Key.Topic, entry.Value)).Select(entry => entry.Key)];
+
+        bool Exists(string topic, Uuid topicId) => existing.TryGetValue(topic, out var id) && (id == Uuid.Zero || topicId == Uuid.Zero || topicId == id);
+    }
+
     // The coordinator's metadata may not include a new topic yet. Throws a retriable error if the partition leader still has the topic.
-    private async Task ConfirmDeletionAsync(List<TopicPartition> omitted, CommitOffsets commit, CancellationToken cancellationToken)
+    private async Task ConfirmDeletionAsync(
+        List<TopicPartition> omitted,
+        IReadOnlyDictionary<TopicPartition, Uuid> topicIds,
+        CancellationToken cancellationToken
+    )
     {
         var metadata = context.Cluster.Metadata.Current;
-        foreach (var partition in omitted.DistinctBy(partition => (partition.Topic, commit.TopicIds[partition])))
+        foreach (var partition in omitted.DistinctBy(partition => (partition.Topic, topicIds[partition])))
         {
-            var topicId = commit.TopicIds[partition];
+            var topicId = topicIds[partition];
             if (metadata.Topics.GetValueOrDefault(partition.Topic)?.TopicId != topicId || metadata.LeaderOf(partition) is not { } leader)
                 continue;
             var connection = await context.Cluster.ConnectAsync(leader, ConnectionRole.Regular, cancellationToken);
