@@ -59,6 +59,30 @@ public sealed class CommitTopicIdTests
         }
     }
 
+    [Fact]
+    public Task A_manual_commit_omits_the_offset_of_a_recreated_topic_without_OffsetCommit_v10()
+    {
+        var versions = ApiCatalog.All.ToDictionary(api => api.Key, api => api.Key == ApiKey.OffsetCommit ? (short)9 : api.HighestVersion);
+        return GatewayScenario.RunAsync(new() { Versions = versions }, async scenario =>
+        {
+            await using var producer = scenario.NewProducer();
+            await using var admin = scenario.NewAdmin();
+            await using var consumer = scenario.NewConsumer(scenario.ConsumerOptions with { EnableAutoCommit = false });
+            await producer.ProduceAsync(new(Orders.Topic, null, "old"));
+            consumer.Assign([Orders]);
+            var record = Assert.Single(await consumer.PollAsync(TimeSpan.FromMinutes(1)));
+            await consumer.CommitAsync(record);
+            Assert.Equal(1, (await consumer.CommittedAsync([Orders]))[Orders]?.Offset);
+
+            await admin.DeleteTopicsAsync([Orders.Topic]);
+            await admin.CreateTopicsAsync([new NewTopic { Name = Orders.Topic }]);
+            await scenario.WaitAsync(1);
+            await consumer.CommitAsync(record);
+            await consumer.CommitAsync();
+            Assert.Null((await consumer.CommittedAsync([Orders]))[Orders]);
+        });
+    }
+
     private async Task<Consumer<object?, string?>> StartAsync(MockBroker mock, bool autoCommit, Func<ErrorCode> nextError)
     {
         mock.WithTopic(Orders.Topic, 1).WithTopic(Other.Topic, 1);

@@ -3,7 +3,7 @@ namespace Barnabas.Client.Consumer.Membership;
 /// <summary>Determines how a commit handles deleted and re-created topics.</summary>
 internal enum CommitKind
 {
-    /// <summary>Checks topic IDs only with OffsetCommit v10 or if the cached metadata differs, because manual commits can be frequent.</summary>
+    /// <summary>Without OffsetCommit v10, relies on a check of the topic IDs from the last second, because manual commits can be frequent.</summary>
     Manual,
 
     /// <summary>Like <see cref="Manual"/>, but omits unknown partitions without a retry, which would delay later commits.</summary>

@@ -13,8 +13,11 @@ namespace Barnabas.Client.Consumer.Membership;
 /// <param name="identifiesMember">Whether OffsetFetch identifies the member, as in KIP-848 groups.</param>
 internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> generation, Action<ErrorCode> outOfGroup, bool identifiesMember = false)
 {
+    private static readonly TimeSpan CheckLifetime = TimeSpan.FromSeconds(1);
+
     private readonly string _group = context.Options.GroupId!;
     private readonly Retrier _retrier = new(context.Cluster);
+    private volatile TopicCheck? _lastCheck;
 
     public BackgroundCommits Background => LazyInitializer.EnsureInitialized(ref field, () => new(context, this));
 
@@ -77,7 +80,7 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         var supportsIds = OffsetRequests.CanCommitByTopicId(connection);
         if (supportsIds && !topicIds.ContainsValue(Uuid.Zero))
             return await CommitOnceAsync(connection, offsets, topicIds, kind, cancellationToken);
-        if ((!supportsIds && kind != CommitKind.Verified && !topicIds.Any(IsContradictedByMetadata)) || topicIds.Values.All(id => id == Uuid.Zero))
+        if ((!supportsIds && kind != CommitKind.Verified && WereCheckedRecently(topicIds.Values)) || topicIds.Values.All(id => id == Uuid.Zero))
             return await CommitOnceAsync(connection, offsets, topicIds: null, kind, cancellationToken);
 
         // The request cannot carry the IDs. The cached metadata does not suffice, because paused partitions never update it
@@ -89,16 +92,18 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
         return omitted;
     }
 
-    private bool IsContradictedByMetadata(KeyValuePair<TopicPartition, Uuid> topicId) =>
-        topicId.Value != Uuid.Zero && context.Cluster.Metadata.Current.Topics.GetValueOrDefault(topicId.Key.Topic)?.TopicId != topicId.Value;
+    private bool WereCheckedRecently(IEnumerable<Uuid> topicIds) =>
+        _lastCheck is { } check && context.Time.GetElapsedTime(check.Timestamp) < CheckLifetime && topicIds.All(check.TopicIds.Contains);
 
-    private static async Task<List<TopicPartition>> FindDeletedAsync(
+    private async Task<List<TopicPartition>> FindDeletedAsync(
         NodeConnection connection,
         IReadOnlyDictionary<TopicPartition, Uuid> topicIds,
         CancellationToken cancellationToken
     )
     {
+        var start = context.Time.GetTimestamp();
         var existing = await TopicIdsAsync(connection, topicIds.Keys, cancellationToken);
+        _lastCheck = new(start, [Uuid.Zero, .. existing.Values]);
         return [.. topicIds.Where(entry => !Exists(entry.Key.Topic, entry.Value)).Select(entry => entry.Key)];
 
         bool Exists(string topic, Uuid topicId) => existing.TryGetValue(topic, out var id) && (id == Uuid.Zero || topicId == Uuid.Zero || topicId == id);
@@ -257,4 +262,7 @@ internal sealed class OffsetCommitter(ConsumerContext context, Func<Generation> 
             throw;
         }
     }
+
+    /// <summary>The topic IDs that the coordinator reported, and the time of the request.</summary>
+    private sealed record TopicCheck(long Timestamp, HashSet<Uuid> TopicIds);
 }
