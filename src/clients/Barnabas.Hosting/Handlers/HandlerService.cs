@@ -35,6 +35,12 @@ internal sealed class HandlerService(HandlerDefinition handler, ClusterSettings 
             );
         }
 
+        // The consumers would never see a retried record that was written to another cluster.
+        if (handler.Options.RetryDelays.Count > 0 && !Cluster!.Producer(Services).BootstrapServers.Order().SequenceEqual(options.BootstrapServers.Order()))
+            throw new InvalidOperationException(
+                $"The handler of {handler.Name} has RetryDelays, so the producer and consumer settings need the same BootstrapServers."
+            );
+
         var environment = ClusterSettings.EnvironmentOf(Services);
         var memory = Services.GetRequiredService<HostMemory>();
         var limited = handler with { Options = memory.Limit(handler.Options) };
