@@ -3,6 +3,7 @@ using Barnabas.Aspire.Hosting;
 using Barnabas.Client.Admin;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Aspire.Hosting;
@@ -31,7 +32,7 @@ public static class BarnabasResourceExtensions
             return builder.CreateResourceBuilder(resource);
         }
 
-        builder.Services.TryAddSingleton(services => new Workspace(Path.Combine(services.GetRequiredService<IAspireStore>().BasePath, "barnabas")));
+        builder.Services.TryAddSingleton(CreateWorkspace);
         builder.Services.TryAddSingleton(services => ExecutableLocator.OfProcess(services.GetRequiredService<Workspace>()));
         var healthCheck = $"{name}_ready";
         builder.Services.AddHealthChecks().AddCheck(healthCheck, new ReadinessCheck(resource, TimeProvider.System));
@@ -90,6 +91,14 @@ public static class BarnabasResourceExtensions
         var topic = new NewTopic { Name = name, PartitionCount = partitions };
         builder.Resource.Topics.Add(configs is null ? topic : topic with { Configs = configs });
         return builder;
+    }
+
+    // DistributedApplication.Run does not dispose the services.
+    private static Workspace CreateWorkspace(IServiceProvider services)
+    {
+        var workspace = new Workspace(Path.Combine(services.GetRequiredService<IAspireStore>().BasePath, "barnabas"));
+        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopped.Register(workspace.Dispose);
+        return workspace;
     }
 
     private static void AddArguments(BarnabasResource resource, CommandLineArgsCallbackContext context)

@@ -55,7 +55,7 @@ public sealed class AppHostProcessTests : IDisposable
         Assert.DoesNotContain(host.Log, entry => entry.Level >= LogLevel.Warning && entry.Text.Contains("kafka", StringComparison.Ordinal));
         Assert.Single(Directory.GetFiles(_directory, "meta.properties", SearchOption.AllDirectories));
 
-        await host.DisposeAsync();
+        await host.Application.StopAsync(Token);
         Assert.Empty(ListenersOn(ports));
         Assert.Empty(Directory.GetFiles(_directory, "meta.properties", SearchOption.AllDirectories));
     }
