@@ -62,6 +62,7 @@ internal static class RowCatalog
         }
         yield return new StreamsRestoreRow();
         yield return new StreamsLargeStateRow();
+        yield return new OutboxRow();
         yield return new JdbcSinkRow();
         yield return new JdbcSourceRow();
         yield return new ParquetRow();

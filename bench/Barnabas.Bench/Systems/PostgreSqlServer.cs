@@ -27,7 +27,7 @@ internal sealed class PostgreSqlServer : IAsyncDisposable
     /// <summary>The value for the connectors' connection.url.</summary>
     public string JdbcUrl => string.Create(CultureInfo.InvariantCulture, $"jdbc:postgresql://localhost:{Port}/postgres");
 
-    private string ConnectionString =>
+    public string ConnectionString =>
         string.Create(CultureInfo.InvariantCulture, $"Host=localhost;Port={Port};Username=postgres;Database=postgres;Pooling=false;Command Timeout=300");
 
     public static async Task<PostgreSqlServer> StartAsync(string workFolder, CancellationToken cancellationToken)

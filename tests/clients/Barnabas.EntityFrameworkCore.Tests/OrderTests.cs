@@ -65,10 +65,12 @@ public sealed class OrderTests(PostgreSql server)
         await using var shop = await CreateAsync(provider, server);
         var options = Fast with { LeaseDuration = TimeSpan.FromHours(1) };
         using var pause = new PausingPartitioner();
-        var paused = shop.Build(kafka =>
-            kafka
-                .AddOutbox<ShopContext>(options)
-                .ConfigureClients(client => client is ProducerOptions producer ? producer with { Partitioner = pause } : client)
+        var paused = shop.Build(
+            kafka =>
+                kafka
+                    .AddOutbox<ShopContext>(options)
+                    .ConfigureClients(client => client is ProducerOptions producer ? producer with { Partitioner = pause } : client),
+            "Producer:RequestTimeout=110000"
         );
         await CommitAsync(paused, "a1", "a2");
         await paused.StartAsync();

@@ -147,17 +147,17 @@ public sealed class RelayFailureTests(PostgreSql server)
         var connectionString = await shop.QueryAsync(static context => Task.FromResult(context.Database.GetConnectionString()));
         var host = await shop.StartAsync(kafka =>
             kafka
-                .AddOutbox<ShopContext>(Fast)
+                .AddOutbox<ShopContext>(Fast with { MaxBatchSize = 1, LeaseDuration = TimeSpan.FromMinutes(5) })
                 .Services.AddDbContext<ShopContext>(options => options.UseNpgsql($"{connectionString};Application Name=relay").AddInterceptors(commands))
         );
         await UntilHealthAsync(host, HealthStatus.Degraded);
         Assert.Contains("\"OutboxMessage\" does not exist", (await HealthAsync(host)).Description, StringComparison.Ordinal);
 
         await shop.QueryAsync(static context => context.Database.EnsureCreatedAsync());
-        await CommitAsync(host, "a1", "a2");
+        await CommitAsync(host, "a1", "a2", "a3");
         await shop.UntilBacklogAsync(0);
         Assert.True(deletes >= 3);
-        Assert.Equal(["a1", "a2"], await shop.ValuesAsync());
+        Assert.Equal(["a1", "a2", "a3"], await shop.ValuesAsync());
         await UntilHealthAsync(host, HealthStatus.Healthy);
     }
 

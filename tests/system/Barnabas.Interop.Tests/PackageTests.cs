@@ -84,6 +84,7 @@ public sealed class PackageTests
 
     [Theory]
     [InlineData("Barnabas.Client", "Barnabas.Client.Producer.ProducerOptions", "")]
+    [InlineData("Barnabas.EntityFrameworkCore", "Barnabas.EntityFrameworkCore.OutboxOptions", "Client Hosting")]
     [InlineData("Barnabas.Testing", "Barnabas.Testing.TestCluster", "Client SchemaRegistry Streams Web")]
     [InlineData("Barnabas.Connect.Sdk", "Barnabas.Connect.Sdk.SourceConnector", "Client Web")]
     public async Task A_NuGet_package_restores_from_a_local_feed_that_contains_only_the_package_and_its_dependencies(

@@ -37,7 +37,7 @@ internal sealed class OutboxRelay<TContext> : WorkerService
     private readonly OutboxTable<TContext> _table;
     private readonly RelayLease<TContext> _lease;
     private readonly BlockedRows _blocked = new();
-    private List<OutboxMessage> _undeleted = [];
+    private readonly AcknowledgedRows<TContext> _acknowledged;
     private int _failures;
     private volatile string? _outage;
     private volatile RowFailure[] _rowFailures = [];
@@ -52,6 +52,7 @@ internal sealed class OutboxRelay<TContext> : WorkerService
         _logger = _environment.LoggerFactory.CreateLogger(LogMessages.Category);
         _commits = services.GetRequiredService<CommitSignal<TContext>>();
         _table = new(_options, services);
+        _acknowledged = new(_table);
         _lease = new(options.LeaseDuration, Time, services);
     }
 
@@ -85,7 +86,7 @@ internal sealed class OutboxRelay<TContext> : WorkerService
         {
             try
             {
-                await DeleteAcknowledgedAsync(stoppingToken);
+                await _acknowledged.FlushAsync(stoppingToken);
                 var hasRows = await _table.HasRowsAsync(stoppingToken);
                 if (hasRows && await _lease.TryAcquireAsync(stoppingToken))
                 {
@@ -122,6 +123,7 @@ internal sealed class OutboxRelay<TContext> : WorkerService
         try
         {
             await SendUntilIdleAsync(sender, stoppingToken, abort.Token);
+            await _acknowledged.FlushAsync(abort.Token);
         }
         catch (Exception error) when (term.IsCancellationRequested && error is not OutOfMemoryException)
         {
@@ -129,6 +131,7 @@ internal sealed class OutboxRelay<TContext> : WorkerService
         }
         finally
         {
+            await _acknowledged.SettleAsync();
             await term.CancelAsync();
             await renewing;
             await ReleaseLeaseAsync();
@@ -141,15 +144,16 @@ internal sealed class OutboxRelay<TContext> : WorkerService
         {
             var readAt = Now;
             var (topics, keys) = _blocked.Exclusions(readAt);
-            var batch = await _table.ReadAsync(topics, keys, abort);
+            var batch = await _table.ReadAsync(topics, keys, _acknowledged.Deleting, abort);
             // After a pause of the process, this loop can resume before the term's timer fires.
             if (_lease.Remaining == TimeSpan.Zero)
                 return;
             var result = batch.Rows.Count == 0 ? new([], [], []) : await sender.SendAsync(batch.Rows, abort);
             foreach (var failure in _blocked.Apply(batch.LastId, result, readAt, Now))
                 LogMessages.RowFailed(_logger, failure.RowId, Name, failure.Topic, failure.Reason, failure.Scope);
-            _undeleted = result.Acknowledged;
-            await DeleteAcknowledgedAsync(abort);
+            await _acknowledged.AddAsync(result.Acknowledged, abort);
+            if (batch.LastId == long.MaxValue)
+                await _acknowledged.FlushAsync(abort);
             ReportProgress();
 
             if (batch.Rows.Count > 0)
@@ -161,14 +165,6 @@ internal sealed class OutboxRelay<TContext> : WorkerService
             if (emptyPolls <= MaxEmptyPolls || !_blocked.IsEmpty)
                 await _commits.WaitAsync(Min(delay, _blocked.UntilNextRetry(readAt)), Time, stoppingToken);
         }
-    }
-
-    // The rows are kept until the statement succeeds, so that a database that rejects it does not cause a stream of duplicates.
-    private async Task DeleteAcknowledgedAsync(CancellationToken cancellationToken)
-    {
-        if (_undeleted.Count > 0)
-            await _table.DeleteAsync(_undeleted, cancellationToken);
-        _undeleted = [];
     }
 
     private async Task RenewAsync(CancellationTokenSource term)

@@ -8,6 +8,16 @@ namespace Barnabas.EntityFrameworkCore.Outbox;
 /// <param name="LastId">The highest ID that the batch covers; <see cref="long.MaxValue"/> if no row was left out for lack of space.</param>
 internal sealed record OutboxBatch(List<OutboxMessage> Rows, long LastId);
 
+/// <summary>
+/// Identifies rows without holding their bytes. The ID range uses the primary key. IDs alone could match unsent rows, because a table that has been emptied or
+/// re-created may reuse them.
+/// </summary>
+internal sealed record RowSet(long FirstId, long LastId, Guid[] MessageIds)
+{
+    /// <param name="rows">At least one row, in order.</param>
+    public static RowSet Of(List<OutboxMessage> rows) => new(rows[0].Id, rows[^1].Id, [.. rows.Select(static row => row.MessageId)]);
+}
+
 /// <summary>The relay's queries. It keeps no cursor, because IDs become visible out of order: each batch starts at the lowest ID.</summary>
 internal sealed class OutboxTable<TContext>(OutboxOptions options, IServiceProvider services)
     where TContext : DbContext
@@ -16,10 +26,12 @@ internal sealed class OutboxTable<TContext>(OutboxOptions options, IServiceProvi
 
     public Task<long> CountAsync(CancellationToken cancellationToken) => RunAsync(rows => rows.LongCountAsync(cancellationToken));
 
-    public Task<OutboxBatch> ReadAsync(string[] blockedTopics, long[] blockedKeys, CancellationToken cancellationToken) =>
+    public Task<OutboxBatch> ReadAsync(string[] blockedTopics, long[] blockedKeys, RowSet? acknowledged, CancellationToken cancellationToken) =>
         RunAsync(async table =>
         {
             var query = table;
+            if (acknowledged is not null)
+                query = query.Where(row => row.Id > acknowledged.LastId || !acknowledged.MessageIds.Contains(row.MessageId));
             if (blockedTopics.Length > 0)
                 query = query.Where(row => !blockedTopics.Contains(row.Topic));
             if (blockedKeys.Length > 0)
@@ -50,25 +62,17 @@ internal sealed class OutboxTable<TContext>(OutboxOptions options, IServiceProvi
             var lastId = rows.Count == found.Count && found.Count < options.MaxBatchSize ? long.MaxValue : rows[^1].Id;
             if (rows.FindAll(row => row.Size > smallBytes) is { Count: > 0 } large)
             {
-                var loaded = await Matching(table, large).ToDictionaryAsync(static row => (row.Id, row.MessageId), cancellationToken);
+                var loaded = await Matching(table, RowSet.Of(large)).ToDictionaryAsync(static row => (row.Id, row.MessageId), cancellationToken);
                 // A row that has disappeared was sent by another relay, or deleted by an operator.
                 rows = [.. rows.Select(row => row.Size > smallBytes ? loaded.GetValueOrDefault((row.Id, row.MessageId)) : row).OfType<OutboxMessage>()];
             }
             return new OutboxBatch(rows, lastId);
         });
 
-    /// <param name="rows">At least one row, in order.</param>
-    /// <param name="cancellationToken">Cancels the statement.</param>
-    public Task DeleteAsync(List<OutboxMessage> rows, CancellationToken cancellationToken) =>
-        RunAsync(table => Matching(table, rows).ExecuteDeleteAsync(cancellationToken));
+    public Task DeleteAsync(RowSet rows, CancellationToken cancellationToken) => RunAsync(table => Matching(table, rows).ExecuteDeleteAsync(cancellationToken));
 
-    // The ID range uses the primary key. IDs alone could match unsent rows, because a table that has been emptied or re-created may reuse them.
-    private static IQueryable<OutboxMessage> Matching(IQueryable<OutboxMessage> table, List<OutboxMessage> rows)
-    {
-        var (first, last) = (rows[0].Id, rows[^1].Id);
-        var messageIds = rows.Select(static row => row.MessageId).ToArray();
-        return table.Where(row => row.Id >= first && row.Id <= last && messageIds.Contains(row.MessageId));
-    }
+    private static IQueryable<OutboxMessage> Matching(IQueryable<OutboxMessage> table, RowSet rows) =>
+        table.Where(row => row.Id >= rows.FirstId && row.Id <= rows.LastId && rows.MessageIds.Contains(row.MessageId));
 
     private Task<T> RunAsync<T>(Func<IQueryable<OutboxMessage>, Task<T>> query) =>
         ContextScope.RunAsync<TContext, T>(services, context => query(context.Set<OutboxMessage>().AsNoTracking().IgnoreQueryFilters()));
