@@ -30,5 +30,11 @@ public sealed class RegistryCredentials
     public static RegistryCredentials Bearer(Func<CancellationToken, ValueTask<string>> token) =>
         new(async cancellationToken => new AuthenticationHeaderValue("Bearer", await token(cancellationToken)));
 
+    /// <summary>Reports a token that the registry rejected, so that the next request uses another. Null if tokens cannot be replaced.</summary>
+    internal Action<string>? RejectToken { get; private init; }
+
+    internal static RegistryCredentials Renewable(Func<CancellationToken, ValueTask<string>> token, Action<string>? reject) =>
+        new(Bearer(token)._header) { RejectToken = reject };
+
     internal ValueTask<AuthenticationHeaderValue> HeaderAsync(CancellationToken cancellationToken) => _header(cancellationToken);
 }

@@ -10,6 +10,8 @@ namespace Barnabas.SchemaRegistry;
 /// <summary>Reads the connection properties of Confluent's registry clients. Each key may have the prefix <c>schema.registry.</c>.</summary>
 internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> properties)
 {
+    public const string UrlKey = Prefix + "url";
+
     private const string Prefix = "schema.registry.";
     private const string HostVerificationKey = "ssl.endpoint.identification.algorithm";
 
@@ -53,8 +55,11 @@ internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> pro
         "ssl.truststore.type",
     ];
 
+    /// <summary>The keys other than <see cref="UrlKey"/>, without a prefix.</summary>
+    public static IReadOnlyList<string> Keys => s_keys;
+
     /// <summary>Whether <see cref="Parse"/> reads the key.</summary>
-    public static bool IsKnown(string key) => key == Prefix + "url" || s_keys.Contains(WithoutPrefix(key));
+    public static bool IsKnown(string key) => key == UrlKey || s_keys.Contains(WithoutPrefix(key));
 
     /// <exception cref="ArgumentException">A property is missing or invalid. The message contains no secret.</exception>
     public static SchemaRegistryOptions Parse(IReadOnlyDictionary<string, string> properties) => new RegistryProperties(properties).ToOptions();
@@ -65,7 +70,7 @@ internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> pro
 
     private SchemaRegistryOptions ToOptions()
     {
-        var defaults = new SchemaRegistryOptions { Url = Require(Prefix + "url") };
+        var defaults = new SchemaRegistryOptions { Url = Require(UrlKey) };
         var (basic, (bearer, tokenEndpoint)) = (ReadBasic(), ReadBearer());
         if (basic is not null && (bearer is not null || tokenEndpoint is not null))
             throw new ArgumentException("Set either basic.auth.* or bearer.auth.*, not both.");
@@ -74,11 +79,7 @@ internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> pro
         {
             Credentials = basic ?? bearer,
             TokenEndpoint = tokenEndpoint,
-            Headers =
-            [
-                .. ReadHeader("target-sr-cluster", "bearer.auth.logical.cluster"),
-                .. ReadHeader("Confluent-Identity-Pool-Id", "bearer.auth.identity.pool.id"),
-            ],
+            Headers = ReadHeader("target-sr-cluster", "bearer.auth.logical.cluster").Concat(ReadHeader("Confluent-Identity-Pool-Id", "bearer.auth.identity.pool.id")).ToDictionary(),
             RequestTimeout = FindTimeout("http.read.timeout.ms") ?? defaults.RequestTimeout,
             MaxRetries = FindNumber("max.retries", 0) ?? defaults.MaxRetries,
             MaxCachedSchemas = FindNumber("max.schemas.per.subject", 1) ?? defaults.MaxCachedSchemas,

@@ -1,20 +1,22 @@
 using System.Collections.Concurrent;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.SchemaRegistry;
 
 /// <summary>
-/// Deserializes records in the Confluent wire format. Null data yields the type's default value. Only the first record of each schema blocks the consuming
-/// thread for a registry lookup; call <see cref="PrepareAsync"/> first to avoid that.
+/// Deserializes records in the Confluent wire format. Null data yields the type's default value. The first record of each schema waits for the
+/// registry. Consumers wait asynchronously; <see cref="Deserialize"/> blocks its thread unless <see cref="PrepareAsync"/> has fetched the schema.
 /// </summary>
 /// <typeparam name="T">The type of the records.</typeparam>
-public sealed class SchemaDeserializer<T> : IDeserializer<T>
+public sealed class SchemaDeserializer<T> : IAsynchronousDeserializer<T>, IRegistryDeserializer
 {
-    private readonly ConcurrentDictionary<(int Id, SerializationContext Context), IDeserializer<T>> _readers = new();
+    private readonly ConcurrentDictionary<Source, IDeserializer<T>> _readers = new();
     private readonly SchemaRegistryClient _registry;
     private readonly SchemaType _type;
     private readonly Func<SchemaDefinition, Task<IDeserializer<T>>> _open;
+    private readonly SharedLookups<Source, IDeserializer<T>> _lookups;
 
     /// <param name="registry">The registry client.</param>
     /// <param name="type">The expected schema type.</param>
@@ -23,6 +25,7 @@ public sealed class SchemaDeserializer<T> : IDeserializer<T>
     {
         ArgumentNullException.ThrowIfNull(registry);
         (_registry, _type, _open) = (registry, type, open);
+        _lookups = new(OpenAsync);
     }
 
     /// <inheritdoc/>
@@ -31,11 +34,32 @@ public sealed class SchemaDeserializer<T> : IDeserializer<T>
     {
         if (isNull)
             return default!;
-        var id = WireFormat.ReadSchemaId(data, context);
-        if (!_readers.TryGetValue((id, context), out var reader))
-            reader = WaitFor(id, context);
-        return Framed.Read(reader, data[WireFormat.HeaderBytes..], context);
+        var source = SourceOf(ref data, context);
+        if (!_readers.TryGetValue(source, out var reader))
+            reader = WaitFor(source);
+        return Framed.Read(reader, data, context);
     }
+
+    /// <inheritdoc/>
+    /// <exception cref="SchemaRegistryException">The schema was not found, or the registry did not respond.</exception>
+    public ValueTask<T> DeserializeAsync(ReadOnlyMemory<byte> data, bool isNull, SerializationContext context, CancellationToken cancellationToken = default)
+    {
+        if (isNull)
+            return new(default(T)!);
+        var payload = data.Span;
+        var source = SourceOf(ref payload, context);
+        return _readers.TryGetValue(source, out var reader)
+            ? new(Framed.Read(reader, payload, context))
+            : ReadLaterAsync(source, payload.ToArray(), cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    async ValueTask<object?> IRegistryDeserializer.DeserializeObjectAsync(
+        ReadOnlyMemory<byte> data,
+        bool isNull,
+        SerializationContext context,
+        CancellationToken cancellationToken
+    ) => await DeserializeAsync(data, isNull, context, cancellationToken);
 
     /// <summary>Prefetches the latest schema of the subject <c>TOPIC-value</c> or <c>TOPIC-key</c>. Does nothing if the subject does not exist.</summary>
     /// <param name="topic">The topic.</param>
@@ -48,7 +72,7 @@ public sealed class SchemaDeserializer<T> : IDeserializer<T>
         try
         {
             var latest = await _registry.GetLatestAsync(SchemaSerializerOptions.TopicSubject(new(topic, isKey)), cancellationToken);
-            await DetachedTask.Start(() => OpenAsync(latest.Id, new(topic, isKey))).WaitAsync(cancellationToken);
+            await _lookups.GetAsync(new(new(latest.Id), new(topic, isKey))).WaitAsync(cancellationToken);
         }
         catch (SchemaRegistryException e) when (e.Status == System.Net.HttpStatusCode.NotFound)
         {
@@ -57,19 +81,35 @@ public sealed class SchemaDeserializer<T> : IDeserializer<T>
         }
     }
 
-    private IDeserializer<T> WaitFor(int id, SerializationContext context) => DetachedTask.Wait(() => OpenAsync(id, context));
+    private static Source SourceOf(ref ReadOnlySpan<byte> data, SerializationContext context) =>
+        new(WireFormat.ReadSchemaId(ref data, context), context with { Headers = null });
 
-    private async Task<IDeserializer<T>> OpenAsync(int id, SerializationContext context)
+    private IDeserializer<T> WaitFor(Source source) => DetachedTask.Wait(() => _lookups.GetAsync(source));
+
+    private async ValueTask<T> ReadLaterAsync(Source source, byte[] payload, CancellationToken cancellationToken)
     {
-        var schema = await (context.Topic is null ? _registry.GetSchemaAsync(id) : _registry.GetSchemaAsync(SchemaSerializerOptions.TopicSubject(context), id));
+        OneThread.LeaveCallersContext();
+        return Framed.Read(await _lookups.GetAsync(source).WaitAsync(cancellationToken), payload, source.Context);
+    }
+
+    private async Task<IDeserializer<T>> OpenAsync(Source source)
+    {
+        var (id, context) = source;
+        var schema = await (
+            id.Guid is { } guid ? _registry.GetSchemaAsync(guid, CancellationToken.None)
+            : context.Topic is null ? _registry.GetSchemaAsync(id.Id)
+            : _registry.GetSchemaAsync(SchemaSerializerOptions.TopicSubject(context), id.Id)
+        );
         if (schema.Type != _type)
             throw new SerializationException($"Schema {id} is {schema.Type}, but this deserializer reads {_type}.");
         var reader = await Framed.UseAsync(() => _open(schema), $"Schema {id}");
         if (_readers.Count >= _registry.Options.MaxCachedSchemas)
             _readers.Clear();
-        _readers[(id, context)] = reader;
+        _readers[source] = reader;
         return reader;
     }
+
+    private readonly record struct Source(SchemaIdentifier Id, SerializationContext Context);
 }
 
 /// <summary>Deserializes self-describing payloads in the Confluent wire format, ignoring the schema id.</summary>
@@ -79,8 +119,8 @@ internal sealed class FramedDeserializer<T>(IDeserializer<T> reader) : IDeserial
     {
         if (isNull)
             return default!;
-        WireFormat.ReadSchemaId(data, context);
-        return Framed.Read(reader, data[WireFormat.HeaderBytes..], context);
+        WireFormat.ReadSchemaId(ref data, context);
+        return Framed.Read(reader, data, context);
     }
 }
 

@@ -18,7 +18,7 @@ public sealed class SchemaRegistryClient : IDisposable
     private readonly RegistryResponseCache<(int Id, string? Subject), SchemaDefinition> _schemas;
 
     /// <summary>Creates a client. Connections are opened on demand.</summary>
-    /// <exception cref="ArgumentException">The URL is invalid.</exception>
+    /// <exception cref="ArgumentException">The URL or a header is invalid.</exception>
     public SchemaRegistryClient(SchemaRegistryOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -125,6 +125,9 @@ public sealed class SchemaRegistryClient : IDisposable
             return (response.Id ?? throw Incomplete("id"), HasRules(response));
         }
     }
+
+    /// <inheritdoc cref="RegistryConnection.FindProblemAsync"/>
+    internal Task<string?> FindProblemAsync(CancellationToken cancellationToken) => _connection.FindProblemAsync(cancellationToken);
 
     /// <summary>Gets a schema by GUID. The result is not cached.</summary>
     internal async Task<SchemaDefinition> GetSchemaAsync(Guid guid, CancellationToken cancellationToken) =>

@@ -1,10 +1,11 @@
 using System.Net;
+using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 
 namespace Barnabas.SchemaRegistry;
 
 /// <summary>The registry rejected a request or did not respond. <see cref="KafkaException.IsRetriable"/> is true if a retry may succeed.</summary>
-public sealed class SchemaRegistryException : KafkaException
+public sealed class SchemaRegistryException : KafkaException, IRegistryError
 {
     private const int MaxQuotedCharacters = 500;
 
@@ -22,4 +23,7 @@ public sealed class SchemaRegistryException : KafkaException
 
     /// <summary>The registry's error code, such as 40401 for an unknown subject, or 0 if absent.</summary>
     public int RegistryErrorCode { get; }
+
+    // A 404 without the registry's own error code can come from a proxy or a wrong URL.
+    bool IRegistryError.IsSchemaNotFound => RegistryErrorCode == 40403;
 }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Barnabas.Transport.Sasl.OAuth;
 
 namespace Barnabas.SchemaRegistry;
@@ -17,7 +18,9 @@ public sealed record SchemaRegistryOptions
     /// <summary><c>schema.registry.request.timeout.ms</c>: the timeout of a request to one URL.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary><c>schema.registry.max.retries</c>: the number of times to retry all URLs if none responds.</summary>
+    /// <summary>
+    /// <c>schema.registry.max.retries</c>: the number of times to retry all URLs if none responds. A retry waits for a <c>Retry-After</c> of up to a minute.
+    /// </summary>
     public int MaxRetries { get; init; } = 3;
 
     /// <summary><c>schema.registry.max.cached.schemas</c>: the maximum number of entries per cache. A full cache is cleared.</summary>
@@ -32,11 +35,11 @@ public sealed record SchemaRegistryOptions
     /// <summary>Configures the default handler, which the client owns.</summary>
     internal Action<SocketsHttpHandler>? ConfigureHandler { get; init; }
 
-    /// <summary>The source of OAuth bearer tokens. It takes precedence over <see cref="Credentials"/>.</summary>
-    internal TokenEndpointOptions? TokenEndpoint { get; init; }
+    /// <summary><c>bearer.auth.issuer.endpoint.url</c>: the source of OAuth tokens. It takes precedence over <see cref="Credentials"/>.</summary>
+    public TokenEndpointOptions? TokenEndpoint { get; init; }
 
-    /// <summary>Additional headers for every request.</summary>
-    internal IReadOnlyList<(string Name, string Value)> Headers { get; init; } = [];
+    /// <summary>Additional headers for every request, such as Confluent Cloud's <c>target-sr-cluster</c> and <c>Confluent-Identity-Pool-Id</c>.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>Returns only the type name, because <see cref="Url"/> may contain a password.</summary>
     public override string ToString() => nameof(SchemaRegistryOptions);

@@ -2,25 +2,28 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Barnabas.Client.Serialization;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.SchemaRegistry;
 
 /// <summary>
-/// Serializes records in the Confluent wire format, preserving null. Only the first record of each topic blocks the producing thread for a registry request;
-/// call <see cref="PrepareAsync"/> first to avoid that.
+/// Serializes records in the Confluent wire format, preserving null. The first record of each topic waits for the registry. Producers wait
+/// asynchronously; <see cref="Serialize"/> blocks its thread unless <see cref="PrepareAsync"/> was called.
 /// </summary>
 /// <typeparam name="T">The type of the records.</typeparam>
-public sealed class SchemaSerializer<T> : ISerializer<T>
+public sealed class SchemaSerializer<T> : IAsynchronousSerializer<T>
 {
     private readonly ConcurrentDictionary<Target, RecordWriter<T>> _writers = new();
     private readonly SchemaRegistryClient _registry;
     private readonly SchemaSerializerOptions _options;
     private readonly SchemaFormat<T> _format;
+    private readonly SharedLookups<Target, RecordWriter<T>> _lookups;
 
     internal SchemaSerializer(SchemaRegistryClient registry, SchemaSerializerOptions? options, SchemaFormat<T> format)
     {
         ArgumentNullException.ThrowIfNull(registry);
         (_registry, _options, _format) = (registry, options ?? new(), format);
+        _lookups = new(OpenAsync);
     }
 
     /// <inheritdoc/>
@@ -30,22 +33,28 @@ public sealed class SchemaSerializer<T> : ISerializer<T>
         ArgumentNullException.ThrowIfNull(output);
         if (data is null)
             return false;
-        var target = new Target(context, _format.SchemaOf(data));
+        var target = TargetOf(data, context);
         if (!_writers.TryGetValue(target, out var writer))
             writer = WaitFor(target);
         output.Write(writer.Prefix);
-        try
-        {
-            return writer.Data.Serialize(data, output, context);
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            // The format libraries throw arbitrary exception types.
-            throw new SerializationException($"The {WireFormat.DescribeData(context)} cannot be written: {Framed.Reason(e)}", e);
-        }
+        return Write(writer.Data, data, output, context);
     }
 
-    /// <summary>Registers or looks up the schema in advance, so that the topic's first record does not block.</summary>
+    /// <inheritdoc/>
+    /// <exception cref="SchemaRegistryException">The registry rejected the schema or did not respond.</exception>
+    public ValueTask<bool> SerializeAsync(T data, IBufferWriter<byte> output, SerializationContext context, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(output);
+        if (data is null)
+            return new(false);
+        var target = TargetOf(data, context);
+        if (!_writers.TryGetValue(target, out var writer))
+            return WriteLaterAsync(target, data, output, cancellationToken);
+        output.Write(writer.Prefix);
+        return new(Write(writer.Data, data, output, context));
+    }
+
+    /// <summary>Registers or looks up the schema in advance, so that the topic's first record does not wait.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="isKey">Whether this serializer writes the keys.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -61,7 +70,52 @@ public sealed class SchemaSerializer<T> : ISerializer<T>
         return DetachedTask.Start(() => OpenAsync(new(new(topic, isKey), schema))).WaitAsync(cancellationToken);
     }
 
-    private RecordWriter<T> WaitFor(Target target) => DetachedTask.Wait(() => OpenAsync(target));
+    private static bool Write(ISerializer<T> serializer, T data, IBufferWriter<byte> output, SerializationContext context)
+    {
+        try
+        {
+            return serializer.Serialize(data, output, context);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw NotWritten(e, context);
+        }
+    }
+
+    // The format libraries throw arbitrary exception types.
+    private static SerializationException NotWritten(Exception e, SerializationContext context) =>
+        new($"The {WireFormat.DescribeData(context)} cannot be written: {Framed.Reason(e)}", e);
+
+    private Target TargetOf(T data, SerializationContext context)
+    {
+        WireFormat.RemoveSchemaIdHeaders(context);
+        return new(context with { Headers = null }, _format.SchemaOf(data));
+    }
+
+    private RecordWriter<T> WaitFor(Target target) => DetachedTask.Wait(() => _lookups.GetAsync(target));
+
+    private async ValueTask<bool> WriteLaterAsync(Target target, T data, IBufferWriter<byte> output, CancellationToken cancellationToken)
+    {
+        OneThread.LeaveCallersContext();
+
+        // The application may change the object as soon as its send returns.
+        var captured = new ArrayBufferWriter<byte>();
+        Write(_format.CapturerOf(target.Schema), data, captured, target.Context);
+        var writer = await _lookups.GetAsync(target).WaitAsync(cancellationToken);
+        output.Write(writer.Prefix);
+        try
+        {
+            if (writer.Convert is { } convert)
+                convert(captured.WrittenSpan, output);
+            else
+                output.Write(captured.WrittenSpan);
+            return true;
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            throw NotWritten(e, target.Context);
+        }
+    }
 
     private async Task<RecordWriter<T>> OpenAsync(Target target)
     {
@@ -79,12 +133,15 @@ public sealed class SchemaSerializer<T> : ISerializer<T>
         }
         else
         {
-            var schema = await _format.DefineAsync(target.Schema, PlaceAsync);
-            (id, var hasRules) = await RegisterOrFindAsync(subject, schema);
+            var registration = new SchemaRegistration(_registry, _options);
+            var schema = await _format.DefineAsync(target.Schema, registration.PlaceAsync);
+            (var used, id, var hasRules) = await registration.ResolveAsync(subject, schema, _format.FormerSchema, target.Context.IsKey);
             if (hasRules && !_options.IgnoreDataRules)
                 throw new SerializationException($"Schema {id} of subject {subject} has data rules, which this serializer does not support.");
             if (_format.NeedsRegisteredSchema)
                 registered = await _registry.GetSchemaAsync(subject, id);
+            else if (!ReferenceEquals(used, schema))
+                registered = used;
         }
         var writer = await Framed.UseAsync(() => _format.OpenAsync(target.Schema, registered, _registry), $"Schema {id}");
         writer = writer with { Prefix = [.. WireFormat.CreateHeader(id), .. writer.Prefix] };
@@ -92,21 +149,6 @@ public sealed class SchemaSerializer<T> : ISerializer<T>
             _writers.Clear();
         _writers[target] = writer;
         return writer;
-    }
-
-    private async Task<(int Id, bool HasRules)> RegisterOrFindAsync(string subject, SchemaDefinition schema)
-    {
-        if (_options.AutoRegisterSchemas)
-            return await _registry.RegisterCoreAsync(subject, schema, _options.NormalizeSchemas, CancellationToken.None);
-        var found = await _registry.FindAsync(subject, schema, _options.NormalizeSchemas);
-        return (found.Id, found.Schema.HasRules);
-    }
-
-    private async Task<RegisteredSchema> PlaceAsync(string subject, SchemaDefinition schema)
-    {
-        if (_options.AutoRegisterSchemas)
-            await _registry.RegisterAsync(subject, schema, _options.NormalizeSchemas);
-        return await _registry.FindAsync(subject, schema, _options.NormalizeSchemas);
     }
 
     // Compare schemas by reference. Avro's structural equality is too slow to run per record.

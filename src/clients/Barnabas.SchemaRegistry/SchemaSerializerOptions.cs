@@ -2,7 +2,7 @@ using Barnabas.Client.Serialization;
 
 namespace Barnabas.SchemaRegistry;
 
-/// <summary>Options for schema serializers. The defaults match Confluent's, and each member documents the corresponding property.</summary>
+/// <summary>Options for schema serializers. Each member documents the corresponding property of Confluent's serializers.</summary>
 public sealed record SchemaSerializerOptions
 {
     /// <summary><c>auto.register.schemas</c>: whether to register new schemas. If false, an unregistered schema is rejected.</summary>
@@ -21,7 +21,10 @@ public sealed record SchemaSerializerOptions
     /// <summary><c>normalize.schemas</c>: whether schemas that differ only in formatting are considered equal.</summary>
     public bool NormalizeSchemas { get; init; }
 
-    /// <summary><c>json.fail.invalid.schema</c>: whether to reject JSON records that do not match their schema.</summary>
+    /// <summary>
+    /// <c>json.fail.invalid.schema</c>: whether to reject JSON records that do not match their schema. The default is false, as in Java. Confluent's .NET
+    /// serializer validates by default.
+    /// </summary>
     public bool ValidateJson { get; init; }
 
     /// <summary><c>key.subject.name.strategy</c> and <c>value.subject.name.strategy</c>.</summary>

@@ -112,18 +112,30 @@ public sealed class ProtobufTests
         Assert.Throws<SerializationException>(() => Bytes.Read(SchemaDeserializers.Protobuf<Order>(client), bytes));
     }
 
-    // Order.Note is at [1, 1] in both schemas. Those are also the indexes of Order.Line in the other numbering.
+    // [1, 0] is the numbering of Barnabas and Java. Confluent's .NET serializer writes [1, 1], at which these texts have Order.Note.
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Deserialization_fails_if_the_message_index_refers_to_a_sibling_type_declared_after_a_map(bool isText)
+    [InlineData("map<string, string> labels = 4; message Line { } message Note { }")]
+    [InlineData("message Line { } message Note { } map<string, string> labels = 4;")]
+    public async Task Both_numberings_are_read_if_the_schema_has_map_syntax(string members)
     {
         await using var registry = await TestRegistry.StartAsync();
         using var client = registry.Client();
-        const string Text = "message Refund { } message Order { map<string, string> labels = 4; message Line { } message Note { } }";
+        await client.RegisterAsync("orders-value", new($"message Refund {{ }} message Order {{ {members} }}", SchemaType.Protobuf));
+        var deserializer = SchemaDeserializers.Protobuf<Order.Types.Line>(client);
+        Assert.Equal(Tea.Lines[0], Bytes.Read(deserializer, Convert.FromHexString("00000000010402000A037465611002")));
+        Assert.Equal(Tea.Lines[0], Bytes.Read(deserializer, Convert.FromHexString("00000000010402020A037465611002")));
+        Assert.Throws<SerializationException>(() => Bytes.Read(deserializer, Convert.FromHexString("0000000001000A037465611002")));
+    }
+
+    // Order.Note is at [1, 1]. All serializers agree on the indexes of a schema with explicit entry types.
+    [Fact]
+    public async Task Deserialization_fails_if_the_message_index_refers_to_a_sibling_type_declared_after_a_map()
+    {
+        await using var registry = await TestRegistry.StartAsync();
+        using var client = registry.Client();
         var descriptor = OrderReflection.Descriptor.ToProto();
         descriptor.MessageType[1].NestedType.Insert(1, new() { Name = "Note" });
-        await client.RegisterAsync("orders-value", new(isText ? Text : descriptor.ToByteString().ToBase64(), SchemaType.Protobuf));
+        await client.RegisterAsync("orders-value", new(descriptor.ToByteString().ToBase64(), SchemaType.Protobuf));
         var bytes = Convert.FromHexString("00000000010402020A037465611002");
         var rejected = Assert.Throws<SerializationException>(() => Bytes.Read(SchemaDeserializers.Protobuf<Order.Types.Line>(client), bytes));
         Assert.EndsWith(

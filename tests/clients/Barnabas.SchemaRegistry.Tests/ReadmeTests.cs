@@ -33,7 +33,7 @@ public sealed class ReadmeTests
         var fromProtobuf = SchemaDeserializers.Protobuf<Order>(registry);
 
         // JSON: a type with its JsonSerializerContext.
-        var json = SchemaSerializers.Json(registry, ReadingJson.Default.Reading);
+        var json = SchemaSerializers.Json(registry, ReadingJson.Default.Reading, new SchemaSerializerOptions { ValidateJson = true });
         var fromJson = SchemaDeserializers.Json(ReadingJson.Default.Reading);
 
         await using var producer = new Producer<string?, Reading>(
@@ -42,7 +42,6 @@ public sealed class ReadmeTests
             avro,
             ClientEnvironment.ForProgram()
         );
-        await avro.PrepareAsync("readings"); // Otherwise the first record waits for the registry.
         await producer.ProduceAsync(new("readings", "hall", new Reading { Sensor = "hall", Value = 21.5 }));
     }
 }

@@ -37,7 +37,7 @@ internal sealed record SaslClients(string Mechanism, Func<string, ISaslClient> N
                 var (name, secret) = (Required(plain, "username"), Required(plain, "password"));
                 return new(mechanism, _ => new PlainClient(name, secret));
             case SaslMechanisms.OAuthBearer:
-                var oauth = options[JaasKey] is null ? new JaasEntry(LoginModules.ModuleOf(mechanism), new Dictionary<string, string>()) : LoginOf(options);
+                var oauth = OAuthLoginOf(options);
                 var (tokenOf, reject) = TokenSourceOf(options, oauth, environment);
                 var extensions = oauth
                     .Options.Where(option => option.Key.StartsWith(ExtensionPrefix, StringComparison.Ordinal))
@@ -51,6 +51,21 @@ internal sealed record SaslClients(string Mechanism, Func<string, ISaslClient> N
                 throw new ConfigException("sasl.mechanism", mechanism, "unsupported SASL mechanism");
         }
     }
+
+    /// <summary>Returns the credentials of a PLAIN or SCRAM login, or null for another mechanism.</summary>
+    /// <exception cref="ConfigException">The login is missing or malformed.</exception>
+    public static (string User, string Password)? FindUser(SaslOptions options) =>
+        options.Mechanism == SaslMechanisms.Plain || ScramMechanism.Find(options.Mechanism) is not null
+            ? (Required(LoginOf(options), "username"), Required(LoginOf(options), "password"))
+            : null;
+
+    /// <summary>Creates a token source for an OAUTHBEARER login, or returns null for another mechanism.</summary>
+    /// <exception cref="ConfigException">The login is missing or malformed.</exception>
+    public static (Func<CancellationToken, ValueTask<string>> Get, Action<string>? Reject)? FindTokenSource(SaslOptions options, ClientEnvironment environment) =>
+        options.Mechanism == SaslMechanisms.OAuthBearer ? TokenSourceOf(options, OAuthLoginOf(options), environment) : null;
+
+    private static JaasEntry OAuthLoginOf(SaslOptions options) =>
+        options[JaasKey] is null ? new JaasEntry(LoginModules.ModuleOf(options.Mechanism), new Dictionary<string, string>()) : LoginOf(options);
 
     /// <summary>
     /// Selects the source of OAuth tokens. In order of preference: the token provider, the token endpoint, or unsigned tokens if the login specifies them.

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Avro;
 using Avro.Generic;
 using Avro.Specific;
@@ -14,6 +15,8 @@ internal sealed class AvroFormat<T>(Schema? schema, bool prefixesBytes) : Schema
 {
     internal const string Reason = "Apache.Avro looks up a schema's classes by name.";
 
+    private readonly ConditionalWeakTable<Schema, AvroWriter<T>> _ownWriters = [];
+
     public override SchemaType Type => SchemaType.Avro;
 
     public override object? Schema { get; } = schema ?? AvroTypes.SchemaOf<T>();
@@ -27,6 +30,8 @@ internal sealed class AvroFormat<T>(Schema? schema, bool prefixesBytes) : Schema
             _ => throw new SerializationException($"{data!.GetType()} has no Avro schema."),
         };
 
+    public override ISerializer<T> CapturerOf(object schema) => _ownWriters.GetValue((Schema)schema, static own => new(own));
+
     public override string NameOf(object schema) => ((Schema)schema).Fullname;
 
     public override Task<SchemaDefinition> DefineAsync(object schema, Func<string, SchemaDefinition, Task<RegisteredSchema>> place) =>
@@ -37,8 +42,14 @@ internal sealed class AvroFormat<T>(Schema? schema, bool prefixesBytes) : Schema
         var own = (Schema)schema;
         var target = registered is null ? own : await AvroSchemas.ParseAsync(registered, registry);
         if (!prefixesBytes && AvroTypes.IsRawBytes<T>(target))
-            return new([], (ISerializer<T>)Serializers.ByteArray);
-        return new([], target.Equals(own) ? new AvroWriter<T>(own) : new AvroResolvingWriter<T>(own, target));
+        {
+            var reader = new AvroReader<byte[]>(own, own);
+            return new([], (ISerializer<T>)Serializers.ByteArray, (captured, output) => output.Write(reader.Deserialize(captured, isNull: false, default)));
+        }
+        if (target.Equals(own))
+            return new([], CapturerOf(own));
+        var resolving = new AvroResolvingWriter<T>(own, target);
+        return new([], resolving, resolving.Resolve);
     }
 }
 
@@ -79,7 +90,7 @@ internal static class AvroTypes
 [RequiresUnreferencedCode(AvroFormat<object>.Reason)]
 internal sealed class AvroWriter<T>(Schema schema) : ISerializer<T>
 {
-    private readonly DatumWriter<T> _writer = AvroTypes.IsSpecific<T>() ? new SpecificDatumWriter<T>(schema) : new GenericDatumWriter<T>(schema);
+    private readonly DatumWriter<T> _writer = AvroTypes.IsSpecific<T>() ? new SpecificAvroWriter<T>(schema) : new GenericDatumWriter<T>(schema);
 
     public bool Serialize(T data, IBufferWriter<byte> output, SerializationContext context)
     {
@@ -90,6 +101,7 @@ internal sealed class AvroWriter<T>(Schema schema) : ISerializer<T>
 
 /// <summary>Writes records with a different schema, using Avro schema resolution to fill missing fields with defaults.</summary>
 [RequiresUnreferencedCode(AvroFormat<object>.Reason)]
+[RequiresDynamicCode(AvroFormat<object>.Reason)]
 internal sealed class AvroResolvingWriter<T>(Schema own, Schema target) : ISerializer<T>
 {
     private readonly AvroWriter<T> _writer = new(own);
@@ -100,12 +112,17 @@ internal sealed class AvroResolvingWriter<T>(Schema own, Schema target) : ISeria
     {
         var bytes = new ArrayBufferWriter<byte>();
         _writer.Serialize(data, bytes, context);
-        return _resolved.Serialize(_resolver.Deserialize(bytes.WrittenSpan, isNull: false, context), output, context);
+        Resolve(bytes.WrittenSpan, output);
+        return true;
     }
+
+    public void Resolve(ReadOnlySpan<byte> bytes, IBufferWriter<byte> output) =>
+        _resolved.Serialize(_resolver.Deserialize(bytes, isNull: false, default), output, default);
 }
 
 /// <summary>Reads records, resolving the writer schema to the reader schema.</summary>
 [RequiresUnreferencedCode(AvroFormat<object>.Reason)]
+[RequiresDynamicCode(AvroFormat<object>.Reason)]
 internal sealed class AvroReader<T>(Schema writer, Schema reader) : IDeserializer<T>
 {
     private readonly DatumReader<T> _reader = Create(writer, reader);
@@ -114,6 +131,9 @@ internal sealed class AvroReader<T>(Schema writer, Schema reader) : IDeserialize
 
     private static DatumReader<T> Create(Schema writer, Schema reader)
     {
+        if (AvroTypes.IsSpecific<T>() && reader is RecordSchema record && new AvroClasses(typeof(T), record) is { IsMapped: true } classes)
+            return new SpecificReader<T>(new MappedAvroReader(writer, reader, classes));
+
         // The preresolving readers do not terminate if they have to skip a recursive type.
         var isSlow = AvroSchemas.IsRecursive(writer) && !writer.Equals(reader);
         return AvroTypes.IsSpecific<T>()
@@ -128,6 +148,7 @@ internal sealed class AvroReader<T>(Schema writer, Schema reader) : IDeserialize
 
 /// <summary>Reads bytes with Avro's length prefix, and rejects a record whose prefix is not its length.</summary>
 [RequiresUnreferencedCode(AvroFormat<object>.Reason)]
+[RequiresDynamicCode(AvroFormat<object>.Reason)]
 internal sealed class PrefixedBytesReader(Schema writer) : IDeserializer<byte[]?>
 {
     private readonly AvroReader<byte[]> _reader = new(writer, writer);

@@ -64,7 +64,7 @@ internal static class AvroSchemas
         }
     }
 
-    private static IEnumerable<Schema> PartsOf(Schema schema) =>
+    public static IEnumerable<Schema> PartsOf(Schema schema) =>
         schema switch
         {
             RecordSchema record => record.Fields.Select(field => field.Schema),

@@ -10,13 +10,16 @@ namespace Barnabas.SchemaRegistry.Formats;
 /// <remarks>
 /// A descriptor has a nested entry type for each map field, and a text with <c>map&lt;,&gt;</c> does not, so the indexes of later nested messages differ.
 /// As in Confluent's Java deserializer, indexes refer to the schema in the form that the registry returns. Confluent's .NET serializer always counts entry
-/// types, so the other numbering is a fallback for indexes at which the schema has no message.
+/// types, so readers also accept the other numbering.
 /// </remarks>
 internal sealed class MessageTable
 {
     private readonly Dictionary<string, (int[] Indexes, int[] Fallback)> _messages = [];
 
     private MessageTable() { }
+
+    /// <summary>Whether the schema is a text with <c>map&lt;,&gt;</c>, for which Confluent's Java and .NET serializers write different indexes.</summary>
+    public bool HasMapSyntax { get; private set; }
 
     /// <exception cref="InvalidDataException">The schema is invalid.</exception>
     public static MessageTable Of(SchemaDefinition schema)
@@ -26,7 +29,7 @@ internal sealed class MessageTable
         if (Convert.TryFromBase64String(schema.Text, bytes, out var count))
             table.AddAll(Parse(bytes.AsSpan(0, count)).MessageType, "", [], []);
         else
-            new ProtoText(schema.Text).ReadMessages(table.Add);
+            table.HasMapSyntax = new ProtoText(schema.Text).ReadMessages(table.Add);
         return table;
     }
 

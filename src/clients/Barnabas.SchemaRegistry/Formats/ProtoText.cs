@@ -13,8 +13,10 @@ internal sealed class ProtoText(string text)
     /// Reports each message, in the order of the text, with two index paths: one that counts only messages, and one that also counts the entry types that
     /// protoc generates for map fields.
     /// </summary>
-    public void ReadMessages(Action<string, int[], int[]> found)
+    /// <returns>Whether the text has a map field.</returns>
+    public bool ReadMessages(Action<string, int[], int[]> found)
     {
+        var hasMaps = false;
         var open = new Stack<Scope>([new("", [], [])]);
         var statement = new List<string>();
         while (Next() is { Length: > 0 } token)
@@ -22,6 +24,7 @@ internal sealed class ProtoText(string text)
             if (token == "<" && statement is ["map"])
             {
                 open.Peek().Maps++;
+                hasMaps = true;
             }
             else if (token == "{")
             {
@@ -52,6 +55,7 @@ internal sealed class ProtoText(string text)
             else if (statement.Count < 3)
                 statement.Add(token);
         }
+        return hasMaps;
     }
 
     private string Next()

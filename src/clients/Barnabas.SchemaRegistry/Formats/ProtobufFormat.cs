@@ -21,6 +21,8 @@ internal sealed class ProtobufFormat<T> : SchemaFormat<T>, ISerializer<T>
     // The indexes of such a message depend on whether the registry's form of the schema has map entry types; see MessageTable.
     public override bool NeedsRegisteredSchema => _message.FollowsMapEntry();
 
+    public override ISerializer<T> CapturerOf(object schema) => this;
+
     public override string NameOf(object schema) => _message.FullName;
 
     public override Task<SchemaDefinition> DefineAsync(object schema, Func<string, SchemaDefinition, Task<RegisteredSchema>> place) =>
@@ -61,6 +63,7 @@ internal sealed class ProtobufReader<T>(MessageTable? messages) : IDeserializer<
 {
     private readonly MessageParser<T> _parser = new(() => new T());
     private readonly string _name = new T().Descriptor.NameInFile();
+    private readonly int[] _indexesAfterMap = new T().Descriptor is var type && type.FollowsMapEntry() ? type.Indexes() : [];
 
     // The expected message indexes for this type.
     private readonly byte[] _prefix = messages?.Find(new T().Descriptor.NameInFile()) is { } indexes ? MessageIndexes.Write(indexes) : [0];
@@ -70,7 +73,7 @@ internal sealed class ProtobufReader<T>(MessageTable? messages) : IDeserializer<
         if (messages?.Find(_name) is not null && data.StartsWith(_prefix))
             return _parser.ParseFrom(data[_prefix.Length..]);
         var indexes = MessageIndexes.Read(ref data);
-        if (messages is null)
+        if (messages is null || IsCountedWithMapEntries(messages, indexes))
             return _parser.ParseFrom(data);
         var found = messages.NameAt(indexes) ?? throw new InvalidDataException("the message indexes match no message in the schema");
         if (found == _name)
@@ -78,6 +81,13 @@ internal sealed class ProtobufReader<T>(MessageTable? messages) : IDeserializer<
         var advice = messages.FallbackNameAt(indexes) == _name ? ". If its producer counts map entry types differently, deserialize without a registry" : "";
         throw new InvalidDataException($"the message type is {found}, not {_name}{advice}");
     }
+
+    // Confluent's .NET serializer writes the indexes of its generated class, even if the registered schema has no entry types.
+    private bool IsCountedWithMapEntries(MessageTable table, int[] indexes) =>
+        table.HasMapSyntax
+        && table.Find(_name) is [var outermost, ..]
+        && outermost == indexes[0]
+        && (table.FallbackNameAt(indexes) == _name || indexes.AsSpan().SequenceEqual(_indexesAfterMap));
 }
 
 internal static class MessageDescriptors

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
+using Barnabas.Transport.Requests;
 using Barnabas.Transport.Sasl;
 using Barnabas.Transport.Sasl.OAuth;
 using Barnabas.Transport.Sockets;
@@ -22,6 +23,8 @@ internal sealed class RegistryConnection : IDisposable
     private const int MaxResponseBytes = 16 << 20;
     private static readonly MediaTypeHeaderValue s_contentType = new("application/vnd.schemaregistry.v1+json");
     private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_maxRetryAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(3);
 
     private readonly SchemaRegistryOptions _options;
     private readonly RegistryAddress[] _addresses;
@@ -35,8 +38,10 @@ internal sealed class RegistryConnection : IDisposable
         var urls = options.Url.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (urls.Length == 0)
             throw new ArgumentException("Url must contain at least one schema registry URL.", nameof(options));
-        _addresses = [.. urls.Select(url => new RegistryAddress(url, options.Credentials))];
+        RequireValidHeaders(options.Headers);
         _tokens = options.TokenEndpoint is { } endpoint ? new(endpoint, options.Time, NullLogger.Instance) : null;
+        var credentials = _tokens is null ? options.Credentials : RegistryCredentials.Renewable(_tokens.GetAsync, _tokens.Reject);
+        _addresses = [.. urls.Select(url => new RegistryAddress(url, credentials))];
         var handler = options.Handler ?? CreateHandler(options);
         _http = new HttpClient(handler, options.Handler is null) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MaxResponseBytes };
     }
@@ -68,6 +73,7 @@ internal sealed class RegistryConnection : IDisposable
         {
             var failures = new List<string>();
             Exception? cause = null;
+            var backoff = ExponentialBackoff.After(round + 1, s_firstPause, s_firstPause * 64);
             var first = Volatile.Read(ref _last);
             for (var turn = 0; turn < _addresses.Length; turn++)
             {
@@ -83,6 +89,8 @@ internal sealed class RegistryConnection : IDisposable
                         return Read(response, responseBody, type, $"Cannot {purpose}: {address}");
                     }
                     failures.Add($"{address} returned {DescribeError(response, responseBody).Text}");
+                    if (RetryAfterOf(response) is { } requested && requested > backoff)
+                        backoff = requested < s_maxRetryAfter ? requested : s_maxRetryAfter;
                 }
                 catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
                 {
@@ -99,6 +107,11 @@ internal sealed class RegistryConnection : IDisposable
                     var code = e.IsTokenDenied ? ErrorCode.SaslAuthenticationFailed : ErrorCode.NetworkException;
                     throw new SchemaRegistryException($"Cannot {purpose}: {e.Message}", e, code);
                 }
+                catch (DisconnectedException e)
+                {
+                    // The cluster's token provider failed.
+                    throw new SchemaRegistryException($"Cannot {purpose}: {e.Message}", e);
+                }
                 catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
                 {
                     failures.Add($"{address} did not respond within {_options.RequestTimeout.TotalSeconds:0.###} s");
@@ -107,7 +120,37 @@ internal sealed class RegistryConnection : IDisposable
             }
             if (round >= _options.MaxRetries)
                 throw new SchemaRegistryException($"Cannot {purpose}: {string.Join("; ", failures)}.", cause);
-            await Task.Delay(ExponentialBackoff.After(round + 1, s_firstPause, s_firstPause * 64), _options.Time, cancellationToken);
+            await Task.Delay(backoff, _options.Time, cancellationToken);
+        }
+    }
+
+    /// <summary>Sends one request to every URL. Returns null if any registry responds and accepts the credentials, and otherwise the reasons.</summary>
+    public async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new CancellationTokenSource(s_probeTimeout, _options.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
+        var problems = await Task.WhenAll(_addresses.Select(ProbeAsync));
+        cancellationToken.ThrowIfCancellationRequested();
+        return problems.Contains(null) ? null : string.Join("; ", problems);
+
+        async Task<string?> ProbeAsync(RegistryAddress address)
+        {
+            try
+            {
+                using var response = await SendAsync(address, HttpMethod.Get, "/schemas/types", null, either.Token);
+                return IsTransient(response.StatusCode) || response.StatusCode == HttpStatusCode.Unauthorized
+                    ? $"{address} returned {(int)response.StatusCode}"
+                    : null;
+            }
+            catch (OperationCanceledException)
+            {
+                return $"{address} did not respond in time";
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                // A credentials callback can throw any exception.
+                return $"{address} cannot be reached ({(e is HttpRequestException failure ? DescribeFailure(failure) : e.Message)})";
+            }
         }
     }
 
@@ -116,6 +159,20 @@ internal sealed class RegistryConnection : IDisposable
         _http.Dispose();
         _tokens?.Dispose();
     }
+
+    private static void RequireValidHeaders(IReadOnlyDictionary<string, string> headers)
+    {
+        using var request = new HttpRequestMessage();
+        foreach (var (name, value) in headers)
+        {
+            if (value.AsSpan().ContainsAnyExceptInRange(' ', '~') || !request.Headers.TryAddWithoutValidation(name, value))
+                throw new ArgumentException($"The header '{name}' is not a valid request header, or its value is not printable ASCII.", nameof(headers));
+        }
+    }
+
+    // A date is relative to the registry's clock, if the response has one.
+    private TimeSpan? RetryAfterOf(HttpResponseMessage response) =>
+        response.Headers.RetryAfter is { } after ? after.Delta ?? after.Date - (response.Headers.Date ?? _options.Time.GetUtcNow()) : null;
 
     private static SocketsHttpHandler CreateHandler(SchemaRegistryOptions options)
     {
@@ -142,24 +199,23 @@ internal sealed class RegistryConnection : IDisposable
     {
         using var timeout = new CancellationTokenSource(_options.RequestTimeout, _options.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-        if (_tokens is null)
-            return await SendWithAsync(address.Credentials is { } credentials ? await credentials.HeaderAsync(either.Token) : null);
-
-        var token = await _tokens.GetAsync(either.Token);
-        var response = await SendWithAsync(new("Bearer", token));
-        if (response.StatusCode != HttpStatusCode.Unauthorized)
+        if (address.Credentials is not { } credentials)
+            return await SendWithAsync(null);
+        var header = await credentials.HeaderAsync(either.Token);
+        var response = await SendWithAsync(header);
+        if (response.StatusCode != HttpStatusCode.Unauthorized || credentials.RejectToken is not { } reject)
             return response;
 
-        // The token may have been revoked. The endpoint limits how often it is replaced.
+        // The token may have been revoked.
         response.Dispose();
-        _tokens.Reject(token);
-        return await SendWithAsync(new("Bearer", await _tokens.GetAsync(either.Token)));
+        reject(header.Parameter!);
+        return await SendWithAsync(await credentials.HeaderAsync(either.Token));
 
         async Task<HttpResponseMessage> SendWithAsync(AuthenticationHeaderValue? authorization)
         {
             using var request = new HttpRequestMessage(method, address.Root + path);
             foreach (var (name, value) in _options.Headers)
-                request.Headers.Add(name, value);
+                request.Headers.TryAddWithoutValidation(name, value);
             if (authorization is not null)
                 request.Headers.Authorization = authorization;
             if (content is not null)
