@@ -60,7 +60,7 @@ internal sealed partial class ByteConsumer : IDisposable
 
     /// <exception cref="ArgumentException">A property is missing or not valid.</exception>
     /// <exception cref="InvalidOperationException">Properties conflict.</exception>
-    public ByteConsumer(ClientSettings settings, ClientEvents events, PartitionHandlers handlers)
+    public ByteConsumer(ClientSettings settings, ClientEvents events, PartitionHandlers handlers, PollDeserializers? deserializers)
     {
         Settings = settings;
         Events = events;
@@ -73,7 +73,14 @@ internal sealed partial class ByteConsumer : IDisposable
         var environment = events.CreateEnvironment(retriesLogin: true);
         try
         {
-            _client = Blocking.Start(() => new Barnabas.Client.Consumer.Consumer<MessageBytes, MessageBytes>(options, _fetched, _fetched, environment));
+            _client = Blocking.Start(() =>
+                new Barnabas.Client.Consumer.Consumer<MessageBytes, MessageBytes>(
+                    options,
+                    deserializers?.Keys ?? _fetched,
+                    deserializers?.Values ?? _fetched,
+                    environment
+                )
+            );
         }
         catch (Barnabas.Configuration.ConfigException error)
         {

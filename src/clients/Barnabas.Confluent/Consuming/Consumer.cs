@@ -1,4 +1,5 @@
 #nullable enable
+using System.Runtime.ExceptionServices;
 using Barnabas.Protocol.Records;
 
 namespace Confluent.Kafka;
@@ -106,18 +107,14 @@ internal sealed class Consumer<TKey, TValue>(ByteConsumer bytes, IDeserializer<T
         if (next.End is { } end)
             return new ConsumeResult<TKey, TValue> { TopicPartitionOffset = end, IsPartitionEOF = true };
         var message = next.Message;
-        var headers = _fields.Headers ? HeadersOf(message.Headers) : null;
+        var headers = _fields.Headers ? NativeHeaders.ToHeaders(message.Headers) : null;
         var timestamp = _fields.Timestamp ? new Timestamp(message.Timestamp, TypeOf(message.TimestampType)) : default;
         var part = ErrorCode.Local_KeyDeserialization;
         try
         {
-            var key = keys.Deserialize(message.Key.Bytes.Span, message.Key.IsNull, new SerializationContext(MessageComponentType.Key, message.Topic, headers));
+            var key = Deserialize(keys, message.Key, new(MessageComponentType.Key, message.Topic, headers), message.Headers);
             part = ErrorCode.Local_ValueDeserialization;
-            var value = values.Deserialize(
-                message.Value.Bytes.Span,
-                message.Value.IsNull,
-                new SerializationContext(MessageComponentType.Value, message.Topic, headers)
-            );
+            var value = Deserialize(values, message.Value, new(MessageComponentType.Value, message.Topic, headers), message.Headers);
             return Place(
                 new Message<TKey, TValue>
                 {
@@ -153,12 +150,17 @@ internal sealed class Consumer<TKey, TValue>(ByteConsumer bytes, IDeserializer<T
             Message = message,
         };
 
-    private static Headers HeadersOf(IReadOnlyList<RecordHeader> stored)
+    private static T Deserialize<T>(IDeserializer<T> deserializer, in MessageBytes data, SerializationContext context, IReadOnlyList<RecordHeader> stored)
     {
-        var headers = new Headers();
-        for (var i = 0; i < stored.Count; i++)
-            headers.Add(stored[i].Key, stored[i].Value?.ToArray());
-        return headers;
+        if (data.Result is { } result)
+        {
+            if (result.Error is not null)
+                ExceptionDispatchInfo.Throw(result.Error);
+            return (T)result.Value!;
+        }
+        return deserializer is DeserializerAdapter<T> adapter
+            ? adapter.Deserialize(data.Bytes.Span, data.IsNull, context, (RecordHeader[])stored)
+            : deserializer.Deserialize(data.Bytes.Span, data.IsNull, context);
     }
 
     private static TimestampType TypeOf(Barnabas.Protocol.Records.TimestampType type) =>

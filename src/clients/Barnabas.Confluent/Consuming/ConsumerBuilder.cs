@@ -183,7 +183,8 @@ public class ConsumerBuilder<TKey, TValue>
                 Choosing(PartitionsRevokedHandler),
                 Choosing(PartitionsLostHandler),
                 Bound(OffsetsCommittedHandler)
-            )
+            ),
+            PollDeserializers.For(keys, values)
         );
         consumer = new Consumer<TKey, TValue>(bytes, keys, values);
         events.Start(Bound(StatisticsHandler), bytes.Statistics);

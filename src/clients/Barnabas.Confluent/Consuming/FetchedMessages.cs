@@ -6,6 +6,9 @@ namespace Confluent.Kafka;
 /// <summary>The raw bytes of a key or value. Valid until the next fetch.</summary>
 internal readonly record struct MessageBytes(ReadOnlyMemory<byte> Bytes, bool IsNull)
 {
+    /// <summary>The result of an asynchronous deserializer, or null if the bytes have yet to be deserialized.</summary>
+    public Deserialized? Result { get; init; }
+
     public byte[]? ToArray() => IsNull ? null : Bytes.ToArray();
 }
 

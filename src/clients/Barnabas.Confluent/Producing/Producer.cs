@@ -1,12 +1,16 @@
 #nullable enable
 using Barnabas.Client.Producer;
-using Barnabas.Protocol.Records;
+using Barnabas.Client.Serialization;
 
 namespace Confluent.Kafka;
 
 /// <summary>Serializes messages and creates typed delivery reports on top of a <see cref="SharedProducer"/>. Thread-safe.</summary>
-internal sealed class Producer<TKey, TValue>(SharedProducer shared, bool ownsShared, ConfiguredSerializer<TKey> keys, ConfiguredSerializer<TValue> values)
-    : IProducer<TKey, TValue>
+internal sealed partial class Producer<TKey, TValue>(
+    SharedProducer shared,
+    bool ownsShared,
+    ConfiguredSerializer<TKey> keys,
+    ConfiguredSerializer<TValue> values
+) : IProducer<TKey, TValue>
 {
     private readonly ReportFields _fields = ReportFields.Of(shared.Settings["dotnet.producer.delivery.report.fields"]);
 
@@ -46,6 +50,8 @@ internal sealed class Producer<TKey, TValue>(SharedProducer shared, bool ownsSha
         var value = values.Async is null
             ? Serialize(values, message.Value, topicPartition, message, headers, MessageComponentType.Value)
             : await SerializeAsync(values.Async, message.Value, topicPartition, message, headers, MessageComponentType.Value);
+        if (MayWait)
+            return await DeliverAfterSerializersAsync(topicPartition, message, headers, (key, value)).WaitAsync(cancellationToken);
         var size = SizeOf(key, value, headers);
         if (!shared.DeliveryReportsEnabled)
         {
@@ -76,6 +82,11 @@ internal sealed class Producer<TKey, TValue>(SharedProducer shared, bool ownsSha
         var headers = HeadersOf(message);
         var key = Serialize(keys, message.Key, topicPartition, message, headers, MessageComponentType.Key);
         var value = Serialize(values, message.Value, topicPartition, message, headers, MessageComponentType.Value);
+        if (MayWait)
+        {
+            ProduceAfterSerializers(topicPartition, message, headers, (key, value), deliveryHandler);
+            return;
+        }
         var size = SizeOf(key, value, headers);
         Delivery delivery = deliveryHandler is null
             ? new SilentDelivery(size)
@@ -121,15 +132,11 @@ internal sealed class Producer<TKey, TValue>(SharedProducer shared, bool ownsSha
         {
             Partition = partition.Partition == Partition.Any ? null : partition.Partition.Value,
             Timestamp = message.Timestamp.Type == TimestampType.NotAvailable ? null : message.Timestamp.UnixTimestampMs,
-            Headers = headers is null or { Count: 0 } ? null : [.. headers.Select(ToRecordHeader)],
+            Headers = headers is null or { Count: 0 } ? null : NativeHeaders.Of(headers),
         };
         if (shared.Send(record, delivery) is { } error)
             throw new ProduceException<TKey, TValue>(error, Failed(partition, message));
     }
-
-    // "condition ? bytes : null" would convert null to an empty value.
-    private static RecordHeader ToRecordHeader(IHeader header) =>
-        header.GetValueBytes() is { } bytes ? new RecordHeader(header.Key, bytes) : new RecordHeader(header.Key, default(ReadOnlyMemory<byte>?));
 
     private static int SizeOf(byte[]? key, byte[]? value, Headers? headers)
     {
@@ -153,7 +160,7 @@ internal sealed class Producer<TKey, TValue>(SharedProducer shared, bool ownsSha
     {
         try
         {
-            return by.Sync!.Serialize(data, new SerializationContext(part, partition.Topic, headers));
+            return by.Waiting is null ? by.Sync!.Serialize(data, new SerializationContext(part, partition.Topic, headers)) : null;
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
@@ -244,7 +251,13 @@ internal sealed class Producer<TKey, TValue>(SharedProducer shared, bool ownsSha
 internal readonly record struct ConfiguredSerializer<T>(ISerializer<T>? Sync, IAsyncSerializer<T>? Async)
 {
     /// <summary>Whether the application supplied the serializer.</summary>
-    public bool IsCustom { get; } = Sync?.GetType().Assembly != typeof(Serializers).Assembly;
+    public bool IsCustom { get; } =
+        Sync is SerializerAdapter<T> adapter
+            ? adapter.Serializer.GetType().Assembly != typeof(ProducerOptions).Assembly && adapter.Serializer is not IAsynchronousSerializer<T>
+            : Sync?.GetType().Assembly != typeof(Serializers).Assembly;
+
+    /// <summary>The serializer, if it is an asynchronous one of Barnabas.Client. It runs after the others.</summary>
+    public Barnabas.Client.Serialization.ISerializer<T>? Waiting { get; } = (Sync as SerializerAdapter<T>)?.Serializer as IAsynchronousSerializer<T>;
 
     /// <summary>Returns the configured serializer, or the default for the type.</summary>
     /// <exception cref="ArgumentNullException">No serializer is available.</exception>

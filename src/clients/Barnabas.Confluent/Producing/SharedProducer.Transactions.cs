@@ -22,6 +22,7 @@ internal sealed partial class SharedProducer
     {
         RequireTransactionalId();
         var deadline = new Deadline(timeout);
+        Interlocked.Increment(ref _commitCalls);
         // Pending messages belong to the transaction, and delivery handlers run before the commit, as in librdkafka.
         if (!TryFlush(deadline))
             throw TimedOut(timeout);
@@ -33,6 +34,7 @@ internal sealed partial class SharedProducer
     public void AbortTransaction(TimeSpan timeout)
     {
         RequireTransactionalId();
+        PurgeSerializing();
         _pending.Purge();
         Transact(timeout, token => _client.AbortTransactionAsync(token));
         _transactionError = null;

@@ -115,7 +115,7 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
         if (_pending.IsMissing(record.Topic))
             return ErrorCode.Local_UnknownTopic;
         var messages = Interlocked.Increment(ref _messages);
-        if (Interlocked.Add(ref _bytes, delivery.SizeInBytes) > _maxBytes || messages > _maxMessages)
+        if (Interlocked.Add(ref _bytes, delivery.SizeInBytes) > _maxBytes || messages - _countedTwice > _maxMessages)
         {
             ReleaseMessage(delivery);
             return ErrorCode.Local_QueueFull;
@@ -210,6 +210,7 @@ internal sealed partial class SharedProducer : IDeliveryHandler, IDisposable
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) != 0)
             return;
+        PurgeSerializing();
         _pending.Purge();
         Blocking.Run(() => _client.CloseAsync(TimeSpan.Zero));
         _unobserved.Dispose();

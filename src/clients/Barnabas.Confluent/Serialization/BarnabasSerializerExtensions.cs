@@ -1,4 +1,3 @@
-using Barnabas.Client.Producer;
 using Native = Barnabas.Client.Serialization;
 
 namespace Confluent.Kafka;
@@ -41,31 +40,4 @@ public static class BarnabasSerializerExtensions
         this ConsumerBuilder<TKey, TValue> builder,
         Native.IDeserializer<TValue> deserializer
     ) => builder.SetValueDeserializer(new DeserializerAdapter<TValue>(deserializer));
-
-    private static Native.SerializationContext ToNative(SerializationContext context) => new(context.Topic, context.Component == MessageComponentType.Key);
-
-    private sealed class SerializerAdapter<T>(Native.ISerializer<T> serializer) : ISerializer<T>
-    {
-        private readonly Native.ISerializer<T> _serializer = serializer ?? throw new ArgumentNullException(nameof(serializer));
-
-        public byte[] Serialize(T data, SerializationContext context)
-        {
-            var scratch = SerializationScratch.Take();
-            try
-            {
-                return _serializer.Serialize(data, scratch.Value, ToNative(context)) ? scratch.Value.WrittenSpan.ToArray() : null;
-            }
-            finally
-            {
-                scratch.Return();
-            }
-        }
-    }
-
-    private sealed class DeserializerAdapter<T>(Native.IDeserializer<T> deserializer) : IDeserializer<T>
-    {
-        private readonly Native.IDeserializer<T> _deserializer = deserializer ?? throw new ArgumentNullException(nameof(deserializer));
-
-        public T Deserialize(ReadOnlySpan<byte> data, bool isNull, SerializationContext context) => _deserializer.Deserialize(data, isNull, ToNative(context));
-    }
 }
