@@ -10,7 +10,6 @@ public sealed partial class Consumer<TKey, TValue>
 {
     // The fetched data that holds ReadAllAsync's current record.
     private Fetching.FetchedPartition? _currentFetch;
-    private Task _lastCommitCallback = Task.CompletedTask;
 
     /// <summary>Commits a record and all earlier records in its partition, so the group resumes at the next one. Waits for the coordinator.</summary>
     /// <exception cref="CommitFailedException">The group rebalanced and this consumer is no longer a member.</exception>
@@ -62,8 +61,7 @@ public sealed partial class Consumer<TKey, TValue>
         ThrowIfDisposed();
         RequireGroup();
         var remaining = Networking.Timeouts.Limit(timeout ?? _options.ApiTimeout);
-        if (_membership!.Committer.Background.Last is { IsCompleted: false } earlier)
-            remaining = await AwaitEarlierCommitAsync(earlier, remaining, cancellationToken);
+        remaining = await _membership!.Committer.Background.WaitAsync(remaining, cancellationToken);
         // A topic's deletion causes a rebalance, so a listener's topic IDs are checked even if that takes a metadata request.
         await _membership.Committer.CommitAsync(commit, _inListener.Value ? CommitKind.Verified : CommitKind.Manual, remaining, cancellationToken);
     }
@@ -101,7 +99,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ThrowIfDisposed();
         RequireGroup();
-        _ = CommitWithCallbackAsync(offsets is null ? PositionsToCommit() : CommitOffsets.ByName(offsets), completed);
+        _ = _membership!.Committer.Background.AddWithCallbackAsync(offsets is null ? PositionsToCommit() : CommitOffsets.ByName(offsets), completed);
     }
 
     /// <summary>Gets the group's committed offsets. A partition without one maps to null.</summary>
@@ -139,47 +137,4 @@ public sealed partial class Consumer<TKey, TValue>
     }
 
     private CommitOffsets PositionsToCommit() => _revokedPositions.Value?.Value ?? _membership!.AutoCommitter.Consumed();
-
-    // Returns what remains of the timeout.
-    private async Task<TimeSpan> AwaitEarlierCommitAsync(Task earlier, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        var start = _context.Time.GetTimestamp();
-        await earlier.WaitAsync(timeout, _context.Time, cancellationToken).Ended();
-        cancellationToken.ThrowIfCancellationRequested();
-        var remaining = timeout - _context.Time.GetElapsedTime(start);
-        return earlier.IsCompleted && remaining > TimeSpan.Zero
-            ? remaining
-            : throw new KafkaTimeoutException($"An earlier background commit did not complete within {timeout.TotalMilliseconds:0} ms.");
-    }
-
-    private async Task CommitWithCallbackAsync(CommitOffsets commit, Action<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>, Exception?>? completed)
-    {
-        var callback = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var previous = completed is null ? Task.CompletedTask : Interlocked.Exchange(ref _lastCommitCallback, callback.Task);
-        Exception? failure = null;
-        try
-        {
-            await _membership!.Committer.Background.AddAsync(commit);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            failure = error;
-            ConsumerLogMessages.CommitFailed(_context.Logger, _options.GroupId!, error.Message);
-        }
-
-        try
-        {
-            await previous;
-            completed?.Invoke(commit.Offsets, failure);
-        }
-        catch (Exception error) when (error is not OutOfMemoryException)
-        {
-            // The callback runs on a background thread, so the exception can only be logged.
-            ConsumerLogMessages.CommitCallbackFailed(_context.Logger, error);
-        }
-        finally
-        {
-            callback.SetResult();
-        }
-    }
 }

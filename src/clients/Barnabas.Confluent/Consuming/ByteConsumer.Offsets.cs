@@ -15,17 +15,7 @@ internal sealed partial class ByteConsumer
 
     public string MemberId => Open(_client.MemberId);
 
-    public IConsumerGroupMetadata GroupMetadata => Open(new GroupMember(_client.GroupMetadata, this));
-
-    /// <summary>Returns the partitions whose topics were deleted after this consumer last read them.</summary>
-    public async Task<List<BarnabasPartition>> FindDeletedAsync(IEnumerable<BarnabasPartition> partitions, CancellationToken cancellationToken)
-    {
-        var topicIds = partitions
-            .Select(partition => KeyValuePair.Create(partition, _progress.Of(partition, progress => OrLastRead(TopicId.Zero, progress))))
-            .Where(entry => entry.Value != TopicId.Zero)
-            .ToDictionary();
-        return topicIds.Count == 0 || _isClosed ? [] : await _client.FindDeletedAsync(topicIds, cancellationToken);
-    }
+    public IConsumerGroupMetadata GroupMetadata => Open(new GroupMember(_client, _progress, () => _isClosed));
 
     /// <summary>Stores an offset for the topic with the given topic ID. If the ID is zero, uses the ID of the topic that was last read.</summary>
     /// <exception cref="KafkaException">Offsets are stored automatically, or the partition is not assigned.</exception>

@@ -47,7 +47,7 @@ internal sealed partial class SharedProducer
         Transact(timeout, async token =>
         {
             // The transaction continues without these offsets: an abort would discard the results of messages that cannot be read again.
-            foreach (var partition in await known.Consumer.FindDeletedAsync(next.Keys, token))
+            foreach (var partition in await known.FindDeletedAsync(next.Keys, token))
             {
                 next.Remove(partition);
                 Events.Log(SyslogLevel.Warning, "COMMITFAIL", $"The offset of {partition} was not added to the transaction, because its topic was deleted.");
@@ -110,6 +110,3 @@ internal sealed partial class SharedProducer
         }
     }
 }
-
-/// <summary>The group metadata of a consumer, and the consumer, which knows the topic IDs of its offsets.</summary>
-internal sealed record GroupMember(Barnabas.Client.Consumer.ConsumerGroupMetadata Metadata, ByteConsumer Consumer) : IConsumerGroupMetadata;

@@ -1,3 +1,4 @@
+using Barnabas.Client.Admin;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 
@@ -13,6 +14,7 @@ internal sealed class BackgroundCommits(ConsumerContext context, OffsetCommitter
 
     private readonly Lock _gate = new();
     private CommitOffsets? _next;
+    private Task _lastCallback = Task.CompletedTask;
     private volatile Task<List<TopicPartition>> _last = Task.FromResult<List<TopicPartition>>([]);
 
     /// <summary>The task of the latest commit request. All earlier requests complete before this task does.</summary>
@@ -36,6 +38,53 @@ internal sealed class BackgroundCommits(ConsumerContext context, OffsetCommitter
         }
         if ((await request).FindAll(commit.Offsets.ContainsKey) is [var unknown, ..])
             throw OffsetCommitter.UnknownPartition(unknown);
+    }
+
+    /// <summary>Waits for the pending commits, and returns what remains of the timeout.</summary>
+    /// <exception cref="KafkaTimeoutException">They did not complete in time.</exception>
+    public async ValueTask<TimeSpan> WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        if (_last is not { IsCompleted: false } earlier)
+            return timeout;
+        var start = context.Time.GetTimestamp();
+        await earlier.WaitAsync(timeout, context.Time, cancellationToken).Ended();
+        cancellationToken.ThrowIfCancellationRequested();
+        var remaining = timeout - context.Time.GetElapsedTime(start);
+        return earlier.IsCompleted && remaining > TimeSpan.Zero
+            ? remaining
+            : throw new KafkaTimeoutException($"An earlier background commit did not complete within {timeout.TotalMilliseconds:0} ms.");
+    }
+
+    /// <summary>Like <see cref="AddAsync"/>, but logs a failure and reports the result to a callback. Callbacks run in the order of their commits.</summary>
+    public async Task AddWithCallbackAsync(CommitOffsets commit, Action<IReadOnlyDictionary<TopicPartition, OffsetAndMetadata>, Exception?>? completed)
+    {
+        var callback = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var previous = completed is null ? Task.CompletedTask : Interlocked.Exchange(ref _lastCallback, callback.Task);
+        Exception? failure = null;
+        try
+        {
+            await AddAsync(commit);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            failure = error;
+            ConsumerLogMessages.CommitFailed(context.Logger, context.Options.GroupId!, error.Message);
+        }
+
+        try
+        {
+            await previous;
+            completed?.Invoke(commit.Offsets, failure);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // The callback runs on a background thread, so the exception can only be logged.
+            ConsumerLogMessages.CommitCallbackFailed(context.Logger, error);
+        }
+        finally
+        {
+            callback.SetResult();
+        }
     }
 
     /// <summary>Waits briefly for the pending commits, because the coordinator would reject them after the member rejoins or leaves. Never throws.</summary>
