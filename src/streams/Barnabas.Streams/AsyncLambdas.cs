@@ -46,16 +46,43 @@ internal static class AsyncLambdas
             || type.GetMethod(nameof(Task.GetAwaiter), BindingFlags.Instance | BindingFlags.Public, Type.EmptyTypes) is not null;
     }
 
-    /// <summary>
-    /// Throws if an action is null or is an async void method. Detecting async void needs reflection, so only the null check runs under Native AOT.
-    /// </summary>
+    /// <summary>Throws if an action is null or async void. That check needs reflection, so under Native AOT each call is checked instead.</summary>
+    /// <returns>The action to call.</returns>
     /// <exception cref="TopologyException">It is an async void method or lambda.</exception>
-    public static void RejectAsyncVoid(Delegate action, string place, [CallerArgumentExpression(nameof(action))] string? parameter = null)
+    public static Action<T> RejectAsyncVoid<T>(Action<T> action, string place, [CallerArgumentExpression(nameof(action))] string? parameter = null) =>
+        TryCheck(action, place, parameter) ? action : CheckEachCall(action, place);
+
+    /// <inheritdoc cref="RejectAsyncVoid{T}"/>
+    public static Action<TKey, TValue> RejectAsyncVoid<TKey, TValue>(
+        Action<TKey, TValue> action,
+        string place,
+        [CallerArgumentExpression(nameof(action))] string? parameter = null
+    )
+    {
+        if (TryCheck(action, place, parameter))
+            return action;
+        var check = CheckEachCall(((TKey Key, TValue Value) record) => action(record.Key, record.Value), place);
+        return (key, value) => check((key, value));
+    }
+
+    /// <summary>Wraps an action so that it throws if it leaves an async void function running. <c>OnFailedRecord</c> cannot skip that failure.</summary>
+    public static Action<T> CheckEachCall<T>(Action<T> action, string place) =>
+        argument =>
+        {
+            if (!AsyncVoidDetector.RunsToCompletion(action, argument))
+                throw AsyncVoid(place);
+        };
+
+    private static bool TryCheck(Delegate action, string place, string? parameter)
     {
         ArgumentNullException.ThrowIfNull(action, parameter);
         if (RuntimeFeature.IsDynamicCodeSupported && action.Method.IsDefined(typeof(AsyncStateMachineAttribute), inherit: false))
-            throw new TopologyException($"{place} is synchronous, and cannot await an async void function. {Advice}");
+            throw AsyncVoid(place);
+        return RuntimeFeature.IsDynamicCodeSupported;
     }
+
+    private static TopologyException AsyncVoid(string place) =>
+        new($"{place} is synchronous, and cannot await an async void function. {Advice}") { IsFatal = true };
 
     private static Type? FindAwaitable(Type type) =>
         IsAwaitable(type) ? type

@@ -81,10 +81,11 @@ internal sealed class FailedRecordHandler(StreamsOptions options, ILogger logger
     public bool AreHandled => options.OnFailedRecord is not null || options.DeadLetterTopic is not null;
 
     /// <summary>
-    /// Whether an exception or its cause is an out-of-memory error or a state store failure. Skipping the current record would only hide such a failure.
+    /// Whether an exception or its cause is an out-of-memory error, a state store failure or an async void function. Skipping the current record would
+    /// only hide such a failure.
     /// </summary>
     public static bool IsFatal(Exception error) =>
-        error is StateStoreException or OutOfMemoryException
+        error is StateStoreException or OutOfMemoryException or TopologyException { IsFatal: true }
         || (error is AggregateException all ? all.InnerExceptions.Any(IsFatal) : error.InnerException is { } cause && IsFatal(cause));
 
     /// <returns>True to skip the record and continue.</returns>

@@ -167,7 +167,7 @@ public sealed partial class KStream<TKey, TValue>
     /// <summary>Passes each record to an action, and forwards the record.</summary>
     public KStream<TKey, TValue> Peek(Action<TKey, TValue> action, string? name = null)
     {
-        AsyncLambdas.RejectAsyncVoid(action, nameof(Peek));
+        action = AsyncLambdas.RejectAsyncVoid(action, nameof(Peek));
         return Then<TKey, TValue>(
             "KSTREAM-PEEK-",
             name,
@@ -186,7 +186,7 @@ public sealed partial class KStream<TKey, TValue>
     /// <summary>Passes each record to an action. This is a terminal operator.</summary>
     public void ForEach(Action<TKey, TValue> action, string? name = null)
     {
-        AsyncLambdas.RejectAsyncVoid(action, nameof(ForEach));
+        action = AsyncLambdas.RejectAsyncVoid(action, nameof(ForEach));
         Then<TKey, TValue>(
             "KSTREAM-FOREACH-",
             name,

@@ -297,46 +297,6 @@ public sealed class KTable<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(other);
         ArgumentNullException.ThrowIfNull(join);
-        var store = materialized is null ? null : _builder.NewStore(materialized, "KTABLE-MERGE-", materialized.Keys ?? Keys, null);
-        var merge = _builder.NameOr(name, "KTABLE-MERGE-");
-        if (!needsOther)
-            Rows.EnableSendingOldValues(must: true);
-        if (!needsOwn)
-            other.Rows.EnableSendingOldValues(must: true);
-        var joinThis = _builder.NameOr(name is null ? null : name + "-join-this", "KTABLE-JOINTHIS-");
-        var joinOther = _builder.NameOr(name is null ? null : name + "-join-other", "KTABLE-JOINOTHER-");
-        var (ownStores, otherStores) = (Rows.Materialize(), other.Rows.Materialize());
-        _builder.Topology.Copartition(Name, other.Name);
-        var stored = store is null ? null : new StoredRows<TKey, TResult>(store, keep: null);
-        var rows = new JoinedRows<TKey, TValue, TOther, TResult>(Rows, other.Rows, join, needsOwn, needsOther, stored);
-        _builder.Add(NodeKind.Processor, joinThis, Name, _ => new TableJoinNode<TKey, TValue, TOther, TResult>(
-            joinThis,
-            other.Rows,
-            rows,
-            join,
-            needsOwn,
-            needsOther
-        ));
-        _builder.Add(NodeKind.Processor, joinOther, other.Name, _ => new TableJoinNode<TKey, TOther, TValue, TResult>(
-            joinOther,
-            Rows,
-            rows,
-            (value, own) => join(own, value),
-            needsOther,
-            needsOwn
-        ));
-        _builder.Topology.Add(
-            new NodeDefinition(NodeKind.Processor, merge, [joinThis, joinOther], _ => new MergeNode<TKey, TResult>(merge, stored))
-            {
-                Origins = [Name, other.Name],
-            }
-        );
-        foreach (var one in otherStores)
-            _builder.Topology.Connect(joinThis, one);
-        foreach (var one in ownStores)
-            _builder.Topology.Connect(joinOther, one);
-        if (store is not null)
-            _builder.AttachStore(merge, store);
-        return new KTable<TKey, TResult>(_builder, merge, materialized?.Keys ?? Keys, materialized?.Values, rows);
+        return TableJoins.Join(_builder, this, other, join, name, materialized, needsOwn, needsOther);
     }
 }

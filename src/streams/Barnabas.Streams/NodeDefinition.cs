@@ -43,6 +43,9 @@ internal sealed record NodeDefinition(NodeKind Kind, string Name, IReadOnlyList<
     /// <summary>Whether the node is a join that produces results for records with a null key.</summary>
     public bool TakesNullKeys { get; init; }
 
+    /// <summary>Whether the node emits the results of a <see cref="DeferredJoin{TKey, TLeft, TRight, TResult}"/>.</summary>
+    public bool IsDeferredJoin { get; init; }
+
     /// <summary>How the node changes records, which determines whether a downstream repartition topic can be optimized.</summary>
     public NodeEffect Effect { get; init; }
 

@@ -352,6 +352,26 @@ public sealed class Topology
         ];
     }
 
+    /// <summary>Returns the groups of co-partitioned topics, with all joins that share a topic in one group.</summary>
+    internal IReadOnlyList<IReadOnlyList<string>> ConnectedTopicGroups(string applicationId)
+    {
+        var groups = new List<SortedSet<string>>();
+        foreach (var meeting in _copartitionedSources)
+        {
+            var topics = new SortedSet<string>(
+                meeting.SelectMany(source => _nodes[source].Topics).Select(topic => NameOf(topic, applicationId)),
+                StringComparer.Ordinal
+            );
+            foreach (var overlapping in groups.FindAll(topics.Overlaps))
+            {
+                topics.UnionWith(overlapping);
+                groups.Remove(overlapping);
+            }
+            groups.Add(topics);
+        }
+        return groups.ConvertAll(group => group.ToList());
+    }
+
     /// <summary>The stores that a sub-topology uses.</summary>
     internal IEnumerable<StoreDefinition> StoresOf(Subtopology part) =>
         part.Nodes.SelectMany(node => node.Stores).Distinct(StringComparer.Ordinal).Select(store => Stores[store]);

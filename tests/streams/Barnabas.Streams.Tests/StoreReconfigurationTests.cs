@@ -80,7 +80,6 @@ public sealed class StoreReconfigurationTests
         {
             MarkCopyAsInterrupted(cluster);
             await cluster.AddTopicsAsync(("app-counts-changelog", 1));
-            await cluster.WriteAsync("app-counts-changelog", ("a", "replaced"));
         }
         var logged = await StartAsync(cluster, builder => Count(builder, isLogged: true), options => options with { ProcessingGuarantee = guarantee });
         await logged.DisposeAsync();
@@ -103,6 +102,23 @@ public sealed class StoreReconfigurationTests
         await using var streams = await StartAsync(cluster, builder => Count(builder, isLogged: true));
         Assert.Equal([KeyValuePair.Create("a", 2L)], streams.Store<string, long>("counts").All());
         Assert.Single(Directory.GetDirectories(Path.Combine(cluster.Folder, "app", "set-aside"), "0_0-counts-*"));
+    }
+
+    [Fact]
+    public async Task An_interrupted_copy_to_the_changelog_keeps_changes_that_were_made_without_input_records()
+    {
+        await using var cluster = await TestBed.StartAsync(("in", 1), ("out", 1), ("app-counts-changelog", 1));
+        await cluster.WriteAsync("in", ("changed", "old"), ("deleted", "old"), ("kept", "old"));
+        await using (await StartAsync(cluster, builder => Store(builder, isLogged: false)))
+            await cluster.ReadUntilAsync("out", ("kept", "old"));
+        MarkCopyAsInterrupted(cluster, "in=3");
+        await cluster.WriteAsync("app-counts-changelog", ("changed", "old"), ("changed", "new"), ("deleted", null!));
+
+        await using var streams = await StartAsync(cluster, builder => Store(builder, isLogged: true));
+        Assert.Equal([KeyValuePair.Create("changed", "new"), KeyValuePair.Create("kept", "old")], streams.Store<string, string>("counts").All());
+
+        static void Store(StreamsBuilder builder, bool isLogged) =>
+            builder.Table<string, string>("in", materialized: new() { Name = "counts", IsLogged = isLogged }).ToStream().To("out");
     }
 
     [Fact]
@@ -192,8 +208,9 @@ public sealed class StoreReconfigurationTests
                 bytes =>
                     Encoding.UTF8.GetString(bytes) switch
                     {
+                        _ when outages.TryDequeue(out var outage) => throw outage,
                         "corrupt" => throw new EndOfStreamException(),
-                        var value => outages.TryDequeue(out var outage) ? throw outage : value,
+                        var value => value,
                     }
             );
             await world.ProduceAsync([("a", "row"), ("b", "corrupt")]);
@@ -226,10 +243,55 @@ public sealed class StoreReconfigurationTests
             }
         });
 
-    private static void MarkCopyAsInterrupted(TestBed cluster)
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Restoring_a_table_from_its_source_topic_never_skips_a_record_that_was_processed_before(bool extractsTimestamps) =>
+        Simulation.RunAsync(1, Simulated.OneNode, async world =>
+        {
+            var isUnauthorized = false;
+            var values = Serdes.From<string>(
+                value => Encoding.UTF8.GetBytes(value),
+                bytes => isUnauthorized || bytes[0] == '!' ? throw new InvalidOperationException("Rejected.") : Encoding.UTF8.GetString(bytes)
+            );
+            await world.ProduceAsync([("a", "row"), ("a", "!"), ("b", "!"), ("c", "row")]);
+            await using (await StartAsync())
+                await world.ReadUntilAsync<string>(read => read.Contains(("c", "row")));
+
+            isUnauthorized = true;
+            await using var restored = await StartAsync();
+            while (restored.State != KafkaStreamsState.Running)
+                await Task.Delay(TimeSpan.FromSeconds(1), world.Time);
+            isUnauthorized = false;
+            Assert.Equal([KeyValuePair.Create("a", "row"), KeyValuePair.Create("c", "row")], restored.Store<string, string>("rows").All());
+
+            async Task<KafkaStreams> StartAsync()
+            {
+                var options = new StreamsOptions
+                {
+                    ApplicationId = "app",
+                    BootstrapServers = [world.BootstrapServers],
+                    TopologyOptimization = TopologyOptimization.All,
+                    OnFailedRecord = (_, _) => FailureResponse.Continue,
+                    OnUncaughtException = _ =>
+                    {
+                        isUnauthorized = false;
+                        return UncaughtExceptionResponse.ReplaceThread;
+                    },
+                };
+                var builder = new StreamsBuilder();
+                var consumed = new Consumed<string, string> { Values = values, TimestampExtractor = extractsTimestamps ? (_, _, time) => time : null };
+                builder.Table("in", consumed, new() { Name = "rows" }).ToStream().To("out");
+                var streams = new KafkaStreams(builder.Build(options), options, world.Environment);
+                await streams.StartAsync();
+                return streams;
+            }
+        });
+
+    private static void MarkCopyAsInterrupted(TestBed cluster, string inputOffsets = "in=1")
     {
         using var store = RocksDbStores.In(cluster.Folder).Open(new StoreSpec("app", "0_0", "counts"));
-        ((IPersistentEntries)store).BeginCopy("in=1");
+        ((IPersistentEntries)store).BeginCopy(inputOffsets);
     }
 
     private static void Table(StreamsBuilder builder) => builder.Table<string, string>("in", materialized: new() { Name = "rows" }).ToStream().To("out");

@@ -1,5 +1,4 @@
 using System.Text;
-using Barnabas.Streams.Groups;
 using Barnabas.Streams.Running;
 
 namespace Barnabas.Streams.Tests;
@@ -13,6 +12,7 @@ public sealed class TableJoinRaceTests : IDisposable
     private StreamTask _task = null!;
     private int _padding;
     private bool _isSerdeUnstable;
+    private bool _variesWithEachCommit;
 
     [Theory]
     [InlineData("left", "right")]
@@ -103,29 +103,91 @@ public sealed class TableJoinRaceTests : IDisposable
     }
 
     [Fact]
-    public void Repartition_topics_get_one_partition_count_if_a_join_connects_two_earlier_joins()
+    public void A_join_of_two_views_of_one_table_emits_one_result_for_each_change()
     {
-        var (a, b, c) = (Rekeyed("a"), Rekeyed("b"), Rekeyed("c"));
-        a.Join(b, (x, y) => x + y);
-        c.Join(_builder.Table<string, string>("table"), (x, y) => x + y);
-        b.Join(c, (x, y) => x + y);
-        var part = GroupTopology
-            .Of(_builder.Build(), new StreamsOptions { ApplicationId = "test", BootstrapServers = [] })
-            .Subtopologies.Single(one => one.SourceTopics.Contains("table"));
-        var counts = part.RepartitionSourceTopics.ToDictionary(topic => topic.Name, _ => 2);
-        counts["table"] = 5;
+        var emitted = new List<string?>();
+        var table = _builder.Table<string, string>("left");
+        table.Join(table.MapValues(value => value + "'"), (x, y) => x + y).ToStream().ForEach((_, value) => emitted.Add(value));
+        Begin(isCaching: false);
+        foreach (var value in new[] { "a", "b", null })
+            Process("left", "key", value);
 
-        InternalTopics.Copartition(part, counts);
+        Assert.Equal(["aa'", "bb'", null], emitted);
+    }
 
-        Assert.Equal([5, 5, 5, 5], counts.Values);
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_join_of_final_window_results_counts_each_window_once(bool isSuppressed, bool isCaching)
+    {
+        Count("left")
+            .Join(Count("right"), (x, y) => 10 * x + y)
+            .GroupBy((_, value) => ($"{value}", value))
+            .Count()
+            .ToStream()
+            .ForEach((key, count) => _results[key] = $"{count}");
+        Begin(isCaching);
+        for (var window = 0; window < 6; window++)
+        {
+            foreach (var topic in new[] { "left", "right", "right" })
+                Process(topic, "key", "value", window * 600_000);
+            Settle();
+        }
 
-        KTable<string, string> Rekeyed(string topic) => _builder.Stream<string, string>(topic).SelectKey((_, value) => value).ToTable();
+        Assert.Equal([KeyValuePair.Create("12", "5")], _results);
+
+        KTable<Windowed<string>, long> Count(string topic)
+        {
+            var windowed = _builder.Stream<string, string>(topic).GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMinutes(1)));
+            return isSuppressed ? windowed.Count().Suppress(Suppressed.UntilWindowCloses()) : windowed.EmitStrategy(EmitStrategy.OnWindowClose).Count();
+        }
     }
 
     [Fact]
-    public void Suppress_after_a_join_of_windowed_tables_emits_no_partial_result()
+    public void A_join_of_windowed_tables_limits_the_windows_held_for_an_idle_side_and_drops_updates_of_deleted_windows()
     {
-        var emitted = new HashSet<string>();
+        Count("left").OuterJoin(Count("right"), (x, y) => $"{x}/{y}").ToStream().ForEach((key, value) => _results[$"{key.Key}@{key.Window.Start}"] = value);
+        Begin(isCaching: false);
+        for (var record = 0; record < 50_000; record++)
+            Process("left", $"{record % 1_000}", "value", record / 1_000 * 60_000L);
+        Process("right", "0", "value");
+        Process("right", "0", "value", 47 * 60_000);
+
+        Assert.Equal(("1/0", "1/1"), (_results["0@0"], _results["0@2820000"]));
+        Assert.All(_task.Stores, store => Assert.InRange(store.Windows!.Count, 1, 26_000));
+
+        KTable<Windowed<string>, long> Count(string topic) =>
+            _builder.Stream<string, string>(topic).GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMinutes(1))).Count();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_stream_join_after_Suppress_sees_only_emitted_aggregates(bool isCaching)
+    {
+        var counts = _builder
+            .Stream<string, string>("right")
+            .GroupByKey()
+            .Count()
+            .Suppress(Suppressed.UntilTimeLimit(TimeSpan.FromSeconds(1), BufferConfig.Unbounded));
+        _builder.Stream<string, string>("left").Join(counts, (_, count) => $"{count}").ForEach((key, count) => _results[key] = count);
+        Begin(isCaching);
+        Process("right", "key", "value");
+        Process("left", "key", "value");
+        Assert.Empty(_results);
+
+        Process("right", "other", "value", 1_000);
+        Settle();
+        Process("left", "key", "value", 1_000);
+        Assert.Equal("1", _results["key"]);
+    }
+
+    [Fact]
+    public void Suppress_after_a_join_of_windowed_tables_emits_one_final_result_for_each_window()
+    {
+        var emitted = new List<string>();
         Count("left")
             .LeftJoin(Count("right"), (x, y) => $"{x}/{y}")
             .Suppress(Suppressed.UntilWindowCloses())
@@ -137,7 +199,7 @@ public sealed class TableJoinRaceTests : IDisposable
                 Process(topic, "key", "value", minute * 60_000);
         _task.Flush();
 
-        Assert.Equal(["1/1"], emitted);
+        Assert.Equal(Enumerable.Repeat("1/1", 4), emitted);
 
         KTable<Windowed<string>, long> Count(string topic) =>
             _builder.Stream<string, string>(topic).GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMinutes(1))).Count();
@@ -230,14 +292,48 @@ public sealed class TableJoinRaceTests : IDisposable
         Assert.Equal("a0+new", _results["row"]);
     }
 
-    [Fact]
-    public void A_foreign_key_join_does_not_resubscribe_indefinitely_with_an_unstable_serde()
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_foreign_key_join_matches_the_reference_computation_if_the_bytes_of_a_left_row_vary(bool isDerived, bool variesSlowly)
     {
-        BeginJoined(isDerived: true, isCaching: true);
-        _isSerdeUnstable = true;
-        Process("right", "a", "new");
-        Settle();
-        Assert.Empty(_inFlight);
+        var (lefts, rights) = (new Dictionary<string, string?> { ["row"] = "a0" }, new Dictionary<string, string?> { ["a"] = "A", ["b"] = "B" });
+        BeginJoined(isDerived, isCaching: true);
+        (_isSerdeUnstable, _variesWithEachCommit) = (!variesSlowly, variesSlowly);
+        foreach (var seed in TestSeeds.Range(50))
+        {
+            var random = new Random(seed);
+            for (var step = 0; step < 8; step++)
+            {
+                var (row, foreignKey, isDeleted) = ($"row{random.Next(2)}", $"{"abc-"[random.Next(4)]}", random.Next(4) == 0);
+                if (random.Next(2) == 0)
+                    Process("left", row, lefts[row] = isDeleted ? null : $"{foreignKey}{step}");
+                else if (foreignKey != "-")
+                    Process("right", foreignKey, rights[foreignKey] = isDeleted ? null : $"R{step}");
+                if (random.Next(2) == 0)
+                    _task.Flush();
+                if (random.Next(2) == 0)
+                    DeliverInFlight();
+            }
+            Settle();
+
+            var matched = lefts.Where(left => left.Value is not null && rights.GetValueOrDefault(left.Value[..1]) is not null);
+            var expected = matched.ToDictionary(left => left.Key, left => $"{left.Value}+{rights[left.Value![..1]]}");
+            Assert.True(_inFlight.Count == 0 && expected.ToHashSet().SetEquals(_results), $"Seed {seed}: {string.Join(' ', _results)}");
+        }
+    }
+
+    [Fact]
+    public void A_foreign_key_join_fails_if_the_foreign_key_of_an_unchanged_row_varies()
+    {
+        var left = _builder.Table<string, string>("left").MapValues(_ => $"{++_padding}");
+        left.LeftJoin(_builder.Table<string, string>("right"), value => value, (x, y) => x + y).ToStream().To("out");
+        Begin();
+        Process("left", "row", "value");
+
+        Assert.Contains("must depend only on the row", Assert.Throws<InvalidOperationException>(Settle).Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -317,6 +413,7 @@ public sealed class TableJoinRaceTests : IDisposable
     {
         for (var commits = 0; commits < 5; commits++)
         {
+            _padding += _variesWithEachCommit ? 1 : 0;
             DeliverInFlight();
             _task.Flush();
         }

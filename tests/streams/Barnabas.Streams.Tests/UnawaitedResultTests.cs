@@ -9,6 +9,15 @@ public sealed class UnawaitedResultTests
     private readonly StreamsBuilder _builder = new();
 
     [Fact]
+    public void The_check_for_Native_AOT_rejects_a_call_that_leaves_an_async_void_function_running()
+    {
+        var check = AsyncLambdas.CheckEachCall<Task>(async task => await task, "ForEach");
+        check(Task.CompletedTask);
+
+        Assert.True(FailedRecordHandler.IsFatal(Assert.Throws<TopologyException>(() => check(new TaskCompletionSource().Task))));
+    }
+
+    [Fact]
     public void Results_that_would_not_be_awaited_are_rejected_when_the_topology_is_built()
     {
         var stream = _builder.Stream<string, string>("in");

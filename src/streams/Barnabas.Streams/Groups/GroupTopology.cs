@@ -10,10 +10,13 @@ namespace Barnabas.Streams.Groups;
 /// </summary>
 internal static class GroupTopology
 {
-    public static StreamsGroupHeartbeatRequest.TopologyData Of(Topology topology, StreamsOptions options)
+    /// <param name="topology">The topology.</param>
+    /// <param name="options">The application options.</param>
+    /// <param name="mergesJoins">Whether joins that share a topic form one group of co-partitioned topics. Java's library can leave overlapping groups.</param>
+    public static StreamsGroupHeartbeatRequest.TopologyData Of(Topology topology, StreamsOptions options, bool mergesJoins = false)
     {
         var internalTopics = new InternalTopicConfigs(topology, options);
-        var together = topology.CopartitionedTopicGroups(options.ApplicationId);
+        var together = mergesJoins ? topology.ConnectedTopicGroups(options.ApplicationId) : topology.CopartitionedTopicGroups(options.ApplicationId);
         return new()
         {
             Subtopologies =

@@ -46,7 +46,7 @@ internal sealed class GroupView
         (_instance, IsClassic) = (instance, isClassic);
         Member = new()
         {
-            Topology = GroupTopology.Of(instance.Topology, instance.Options),
+            Topology = GroupTopology.Of(instance.Topology, instance.Options, instance.MergesJoins),
             ProcessId = instance.ProcessId,
             Endpoint = instance.Options.Endpoint,
             ShutdownRequested = requestsShutdown,

@@ -18,14 +18,18 @@ internal static class InternalTopics
         var topology = instance.Topology;
         if (topology.HasPatterns)
             topology.FindTopics([.. (await instance.Admin.ListTopicsAsync(cancellationToken: stop)).Select(topic => topic.Name)]);
-        var parts = GroupTopology.Of(topology, instance.Options).Subtopologies;
+        var parts = GroupTopology.Of(topology, instance.Options, mergesJoins: true).Subtopologies;
         var read = parts.SelectMany(part => part.SourceTopics).Union(topology.Globals()?.Nodes.SelectMany(node => node.Topics) ?? []).ToList();
         var counts = await CountPartitionsAsync(instance.Admin, read, stop);
         if (read.FindAll(topic => !counts.ContainsKey(topic)) is { Count: > 0 } missing)
             throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Source topics {string.Join(", ", missing)} are missing: create them first.");
         CountRepartitionTopics(parts, counts);
+        var countsAsInJava = new Dictionary<string, int>(counts);
         foreach (var part in parts)
             Copartition(part, counts);
+        foreach (var part in GroupTopology.Of(topology, instance.Options).Subtopologies)
+            Copartition(part, countsAsInJava);
+        instance.MergesJoins = counts.Any(count => countsAsInJava[count.Key] != count.Value);
         return
         [
             .. parts.SelectMany(part => part.RepartitionSourceTopics).Select(topic => New(topic, counts[topic.Name])),
@@ -85,13 +89,13 @@ internal static class InternalTopics
         }
     }
 
-    /// <summary>Gives the repartition topics of each join the partition count of its other topics.</summary>
-    internal static void Copartition(Part part, Dictionary<string, int> counts)
+    /// <summary>Gives the repartition topics of each join the partition count of its other topics, one group after another, as the coordinator does.</summary>
+    private static void Copartition(Part part, Dictionary<string, int> counts)
     {
-        foreach (var group in MergedGroups(part))
+        foreach (var group in part.CopartitionGroups)
         {
-            var own = part.RepartitionSourceTopics.FindAll(topic => group.Contains(topic.Name));
-            var given = part.SourceTopics.FindAll(group.Contains);
+            var own = group.RepartitionSourceTopics.ConvertAll(index => part.RepartitionSourceTopics[index]);
+            var given = group.SourceTopics.ConvertAll(index => part.SourceTopics[index]);
             given.AddRange(own.Where(topic => topic.Partitions > 0).Select(topic => topic.Name));
             if (given.DistinctBy(topic => counts[topic]).Count() > 1)
             {
@@ -102,26 +106,6 @@ internal static class InternalTopics
             foreach (var topic in own)
                 counts[topic.Name] = count;
         }
-    }
-
-    // A join between the topics of two earlier joins leaves two groups that overlap, as in Java's library.
-    private static List<HashSet<string>> MergedGroups(Part part)
-    {
-        var merged = new List<HashSet<string>>();
-        foreach (var group in part.CopartitionGroups)
-        {
-            var topics = group
-                .SourceTopics.Select(index => part.SourceTopics[index])
-                .Concat(group.RepartitionSourceTopics.Select(index => part.RepartitionSourceTopics[index].Name))
-                .ToHashSet(StringComparer.Ordinal);
-            foreach (var overlapping in merged.FindAll(topics.Overlaps))
-            {
-                topics.UnionWith(overlapping);
-                merged.Remove(overlapping);
-            }
-            merged.Add(topics);
-        }
-        return merged;
     }
 
     private static NewTopic New(TopicInfo topic, int partitions) =>

@@ -23,24 +23,28 @@ internal sealed record Aggregator<TKey, TValue, TAggregate>(Func<Maybe<TAggregat
     public bool Takes(in Record<TKey, TValue> record) => record.HasKey && (record.HasValue || CountsMissing || default(TValue) is null);
 
     /// <summary>Adds a record to the aggregate of a row.</summary>
-    public void AddTo<TRow>(in Record<TKey, TValue> record, TRow row, IRowStore<TRow, TAggregate> aggregates)
+    public void AddTo<TRow>(in Record<TKey, TValue> record, TRow row, IRowStore<TRow, TAggregate> aggregates, StreamTask task)
     {
         var old = aggregates.Find(row);
         var before = old.HasValue ? old.WithoutTime() : Begin();
         // The timestamp of an aggregate is the maximum timestamp of its records.
         var time = old.HasValue ? Math.Max(old.Value.Timestamp, record.Timestamp) : record.Timestamp;
         var aggregate = Add(record.Key, record.Value, before);
-        aggregates.Change(record.WithKey(row).WithValue(aggregate).At(time), record.Timestamp, OldValue(aggregates, row, before));
+        aggregates.Change(record.WithKey(row).WithValue(aggregate).At(time), record.Timestamp, OldValue(aggregates, row, before, task));
     }
 
     /// <summary>
-    /// Returns the old aggregate to forward. Call it before the updated row is written: the old aggregate is read from the store again if user code may have
-    /// changed it in place.
+    /// Returns the old aggregate to forward. Call it before the updated row is written: the old aggregate is read from the store again, because user code may
+    /// have changed it in place, and because the update of a new row starts from a value that was never forwarded.
     /// </summary>
-    public Maybe<TAggregate> OldValue<TRow>(IRowStore<TRow, TAggregate> aggregates, TRow row, Maybe<TAggregate> before)
+    public Maybe<TAggregate> OldValue<TRow>(IRowStore<TRow, TAggregate> aggregates, TRow row, Maybe<TAggregate> before, StreamTask task)
     {
         // A cache reads old values itself.
-        if (!IsMutable || !before.HasValue || aggregates.IsCaching || !aggregates.SendsOldValues)
+        if (!before.HasValue || aggregates.IsCaching || !aggregates.SendsOldValues)
+            return before;
+        if (task.CorrectsJavaFaults)
+            return aggregates.Find(row).WithoutTime();
+        if (!IsMutable)
             return before;
         return aggregates.Find(row) is { HasValue: true } stored ? stored.WithoutTime() : Begin();
     }
@@ -80,7 +84,7 @@ internal sealed class AggregateNode<TKey, TValue, TAggregate>(string name, Store
     public void Receive(in Record<TKey, TValue> record)
     {
         if (record.HasKey && record.HasValue)
-            combination.AddTo(record, record.Key, _aggregates);
+            combination.AddTo(record, record.Key, _aggregates, Task);
         else
             Task.Drop(DropReason.NullKeyOrValue);
     }
@@ -132,6 +136,6 @@ internal sealed class TableAggregateNode<TKey, TValue, TAggregate>(
             return;
         }
         var time = old.HasValue && (isTakenAway || change.New.HasValue) ? Math.Max(old.Value.Timestamp, record.Timestamp) : record.Timestamp;
-        _aggregates.Change(record.With(aggregate).At(time), record.Timestamp, combination.OldValue(_aggregates, record.Key, before));
+        _aggregates.Change(record.With(aggregate).At(time), record.Timestamp, combination.OldValue(_aggregates, record.Key, before, Task));
     }
 }

@@ -219,7 +219,7 @@ internal sealed class AsyncNode<TKeyIn, TValueIn, TKeyOut, TValueOut>(
         public Task UseStoreAsync<TStore>(string name, Action<TStore> use)
             where TStore : class
         {
-            AsyncLambdas.RejectAsyncVoid(use, nameof(UseStoreAsync));
+            use = AsyncLambdas.RejectAsyncVoid(use, nameof(UseStoreAsync));
             return UseStoreAsync(name, (TStore store) =>
             {
                 use(store);

@@ -9,6 +9,8 @@ namespace Barnabas.Streams.Nodes;
 /// <summary>A source node, through which input records enter a task.</summary>
 internal interface ISource
 {
+    bool HasTimestampExtractor { get; }
+
     /// <returns>The record's timestamp, or a negative value if it was skipped.</returns>
     long Receive(in InputRecord raw);
 
@@ -21,6 +23,8 @@ internal sealed class SourceNode<TKey, TValue>(string name, Serde<TKey> keys, Se
     : Node<TKey, TValue>(name),
         ISource
 {
+    public bool HasTimestampExtractor => timeOf is not null;
+
     public long Receive(in InputRecord raw)
     {
         Record<TKey, TValue> record;

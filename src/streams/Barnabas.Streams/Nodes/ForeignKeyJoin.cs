@@ -43,6 +43,9 @@ internal sealed class ForeignKeyBytes<TKey, TValue, TForeignKey>(string topic, S
     public UInt128? HashOf(Maybe<TValue> value) =>
         value.HasValue ? Murmur3.Hash(values.BytesOf(value.Value, _buffer, new SerializationContext(topic + "-vh", IsKey: false))) : null;
 
+    /// <summary>Hashes a foreign key. The result is inverted, so that it differs from the hash of a value that has the same bytes.</summary>
+    public UInt128 HashOfForeignKey(TForeignKey? key) => ~Murmur3.Hash(BytesOf(key));
+
     public byte[]? BytesOf(TForeignKey? key) => key is null ? null : foreignKeys.BytesOf(key, _buffer, new SerializationContext(topic + "-fk", IsKey: true));
 
     /// <summary>Returns the store key prefix of all subscriptions to a foreign key, which is the length-prefixed key.</summary>
@@ -57,60 +60,6 @@ internal sealed class ForeignKeyBytes<TKey, TValue, TForeignKey>(string topic, S
     public byte[] PrimaryKeyBytes(TKey key) => keys.BytesOf(key, _buffer, new SerializationContext(topic + "-pk", IsKey: true))!;
 
     public byte[] NameOf(TForeignKey foreignKey, TKey key) => [.. PrefixOf(foreignKey), .. PrimaryKeyBytes(key)];
-}
-
-/// <summary>Sends subscription updates to the right table when a left row changes.</summary>
-internal sealed class SubscriptionSendNode<TKey, TValue, TForeignKey>(
-    string name,
-    Func<TKey, TValue, TForeignKey?> foreignKeyOf,
-    ForeignKeyBytes<TKey, TValue, TForeignKey> bytes,
-    bool isLeft
-) : Node<TForeignKey, Subscription<TKey>>(name), IReceiver<TKey, Change<TValue>>
-{
-    public void Receive(in Record<TKey, Change<TValue>> record)
-    {
-        var (now, old) = (record.Value.New, record.Value.Old);
-        if (record.Value.IsLate || !now.HasValue && !old.HasValue)
-            return;
-        var (newKey, oldKey) = (KeyOf(record.Key, now), KeyOf(record.Key, old));
-        var isElsewhere = oldKey.HasValue && !(newKey.HasValue && ByteOrder.Instance.Equals(bytes.BytesOf(newKey.Value), bytes.BytesOf(oldKey.Value)));
-        if (isLeft || newKey.HasValue)
-        {
-            if (isElsewhere)
-                Send(record, oldKey, Instruction.Unsubscribe);
-            // If the foreign key changed, a response is always needed, because downstream nodes may still hold the previous result.
-            Send(record, newKey, isLeft || isElsewhere ? Instruction.Respond : Instruction.RespondIfPresent);
-        }
-        else if (oldKey.HasValue)
-        {
-            Send(record, oldKey, Instruction.UnsubscribeAndRespond);
-        }
-    }
-
-    /// <summary>Repeats the subscription of an unchanged row, and requests a response even if the right row is missing.</summary>
-    /// <returns>False if the row cannot have a result.</returns>
-    public bool Resubscribe(in Record<TKey, Change<TValue>> record)
-    {
-        var key = KeyOf(record.Key, record.Value.New);
-        if (!record.Value.New.HasValue || !isLeft && !key.HasValue)
-            return false;
-        Send(record, key, Instruction.Respond);
-        return true;
-    }
-
-    private Maybe<TForeignKey?> KeyOf(TKey key, Maybe<TValue> value) => value.HasValue ? Maybe.Of(foreignKeyOf(key, value.Value)) : default;
-
-    private void Send(in Record<TKey, Change<TValue>> record, Maybe<TForeignKey?> key, Instruction instruction) =>
-        Forward(
-            new Record<TForeignKey, Subscription<TKey>>(
-                key.Value!,
-                new(bytes.HashOf(record.Value.New), instruction, record.Key, Task.Origin?.Partition),
-                record.Timestamp,
-                record.Headers,
-                !key.HasValue,
-                isValueNull: false
-            )
-        );
 }
 
 /// <summary>Records subscriptions in the subscription store.</summary>
@@ -149,7 +98,7 @@ internal sealed class SubscriptionJoinNode<TKey, TForeignKey, TForeign>(string n
     public void Receive(in Record<TForeignKey, Subscription<TKey>> record)
     {
         var subscription = record.Value;
-        var row = record.HasKey ? _foreign.FindForwarded(record.Key, Task) : default;
+        var row = record.HasKey ? Task.Joins.FindForwarded(_foreign, record.Key) : default;
         if (subscription.Instruction == Instruction.Unsubscribe || subscription.Instruction == Instruction.RespondIfPresent && !row.HasValue)
             return;
         var response = new SubscriptionResponse<TForeign>(
@@ -212,7 +161,7 @@ internal sealed class ResponseJoinNode<TKey, TValue, TForeignKey, TForeign, TRes
 {
     private const int MaxDiscarded = 10_000;
 
-    private readonly Dictionary<byte[], (Record<TKey, TResult> Tombstone, RecordOrigin? Origin)> _discarded = new(ByteOrder.Instance);
+    private readonly Dictionary<byte[], (Record<TKey, TResult> Tombstone, UInt128? Hash, RecordOrigin? Origin)> _discarded = new(ByteOrder.Instance);
     private RowLookup<TKey, TValue> _table = null!;
     private SubscriptionSendNode<TKey, TValue, TForeignKey> _sender = null!;
 
@@ -230,9 +179,14 @@ internal sealed class ResponseJoinNode<TKey, TValue, TForeignKey, TForeign, TRes
     public void Receive(in Record<TKey, SubscriptionResponse<TForeign>> record)
     {
         var (row, foreign) = (_table(record.Key).WithoutTime(), record.Value.Foreign);
-        if (bytes.HashOf(row) != record.Value.Hash && !IsStoredWith(record.Key, record.Value.Hash))
-            Discard(record, row.HasValue);
-        else if (!foreign.HasValue && (!isLeft || !row.HasValue))
+        var (hash, received) = (bytes.HashOf(row), record.Value.Hash);
+        if (hash != received && !IsStoredWith(record.Key, received) && _sender.HashOfForeignKey(record.Key, row) != received)
+        {
+            Discard(record, hash);
+            return;
+        }
+        _sender.OnMatched(record.Key);
+        if (!foreign.HasValue && (!isLeft || !row.HasValue))
             Forward(record.WithoutValue<TResult>());
         else
             Forward(record.WithValue(join(row.Value, foreign.Value)));
@@ -242,15 +196,13 @@ internal sealed class ResponseJoinNode<TKey, TValue, TForeignKey, TForeign, TRes
     {
         if (_discarded.Count == 0)
             return false;
-        foreach (var (tombstone, origin) in _discarded.Values)
+        foreach (var (tombstone, hash, origin) in _discarded.Values)
         {
             using var _ = Task.EnterOrigin(origin);
             try
             {
                 var row = _table(tombstone.Key).WithoutTime();
-                // If a mapper or a serializer gives another result each time, no response would ever match.
-                var isStable = bytes.HashOf(row) == bytes.HashOf(_table(tombstone.Key).WithoutTime());
-                if (isStable && !_sender.Resubscribe(tombstone.WithValue(new Change<TValue>(row, default))))
+                if (!_sender.Resubscribe(tombstone.WithValue(new Change<TValue>(row, default)), hash))
                     Forward(tombstone);
             }
             catch (Exception error)
@@ -265,12 +217,12 @@ internal sealed class ResponseJoinNode<TKey, TValue, TForeignKey, TForeign, TRes
 
     private bool IsStoredWith(TKey key, UInt128? hash) => _store?.FindBytes(key) is { HasValue: true } stored && Murmur3.Hash(stored.Span) == hash;
 
-    private void Discard(in Record<TKey, SubscriptionResponse<TForeign>> record, bool hasRow)
+    private void Discard(in Record<TKey, SubscriptionResponse<TForeign>> record, UInt128? rowHash)
     {
-        var mayBeLast = !isLeft && !record.Value.Foreign.HasValue || hasRow && _store is null;
+        var mayBeLast = !isLeft && !record.Value.Foreign.HasValue || rowHash is not null && !IsStoredWith(record.Key, rowHash);
         if (!mayBeLast || !Task.CorrectsJavaFaults)
             return;
-        _discarded[bytes.PrimaryKeyBytes(record.Key)] = (record.WithoutValue<TResult>(), Task.Origin);
+        _discarded[bytes.PrimaryKeyBytes(record.Key)] = (record.WithoutValue<TResult>(), record.Value.Hash, Task.Origin);
         if (_discarded.Count >= MaxDiscarded)
             Task.RequestCommit();
     }

@@ -75,13 +75,31 @@ internal sealed class TableJoinNode<TKey, TValue, TOther, TResult>(
 {
     private RowLookup<TKey, TOther> _other = null!;
 
+    /// <summary>Receives the changes if the join is deferred; null to join them immediately.</summary>
+    public Action<Record<TKey, Change<TValue>>>? Defer { get; set; }
+
     public override void Open(StreamTask task) => _other = other.In(task);
 
     public void Receive(in Record<TKey, Change<TValue>> record)
     {
         if (!record.HasKey || record.Value.IsLate)
             return;
-        var row = _other.FindForwarded(record.Key, Task);
+        if (Defer is { } defer)
+            defer(record);
+        else
+            Join(record);
+    }
+
+    public void Join(in Record<TKey, Change<TValue>> record)
+    {
+        // An old result can be computed only from rows that the join has received.
+        var row = Task.Joins.FindForwarded(_other, record.Key, hidesOpenWindows: result.SendsOldValues);
+        // Treating a deleted window as a missing row would replace a correct result.
+        if (Task.Joins.HasMissedWindow)
+        {
+            Task.Drop(DropReason.Late);
+            return;
+        }
         if (!row.HasValue && (needsOther || !record.Value.New.HasValue && !record.Value.Old.HasValue))
             return;
         var change = new Change<TResult>(Join(record.Value.New, row), result.SendsOldValues ? Join(record.Value.Old, row) : default);

@@ -14,7 +14,8 @@ internal sealed class SuppressedRows<TKey, TValue>(TableRows<TKey, TValue> from,
     public override RowLookup<TKey, TValue> In(StreamTask task)
     {
         var (rows, buffer) = (from.In(task), (ChangeBuffer<TKey, TValue>)task.Store(store));
-        return (key, _) => buffer.PriorValueOf(key) is { HasValue: true, Value: var known } ? new(new(known.Value, -1), known.HasValue) : rows(key);
+        return (key, _) =>
+            buffer.PriorValueOf(key) is { HasValue: true, Value: var known } ? new(new(known.Value, -1), known.HasValue) : task.Joins.FindForwarded(rows, key);
     }
 }
 

@@ -9,27 +9,6 @@ namespace Barnabas.Streams.Nodes;
 /// <param name="asOf">The timestamp for a lookup in a versioned table, or null for the latest value.</param>
 internal delegate Maybe<ValueAndTimestamp<TValue>> RowLookup<in TKey, TValue>(TKey key, long? asOf = null);
 
-internal static class RowLookups
-{
-    /// <summary>
-    /// Looks up the row that the table last forwarded, ignoring any change that is still in the table's cache. A cached change reaches the join later or never,
-    /// so a join result based on it might never be retracted.
-    /// </summary>
-    public static Maybe<ValueAndTimestamp<TValue>> FindForwarded<TKey, TValue>(this RowLookup<TKey, TValue> lookup, TKey key, StreamTask task)
-    {
-        // Windowed tables are exempt, because Suppress would take an intermediate result for the final one.
-        task.BypassesCaches = task.CorrectsJavaFaults && key is not IWindowed;
-        try
-        {
-            return lookup(key);
-        }
-        finally
-        {
-            task.BypassesCaches = false;
-        }
-    }
-}
-
 /// <summary>Describes how a table's rows are looked up and whether its changes include old values. Read-only after the topology is built.</summary>
 internal abstract class TableRows<TKey, TValue>
 {
@@ -195,10 +174,24 @@ internal sealed class JoinedRows<TKey, TLeft, TRight, TValue>(
         return (key, _) =>
         {
             var (one, other) = (lefts(key), rights(key));
-            if (needsLeft && !one.HasValue || needsRight && !other.HasValue || !one.HasValue && !other.HasValue)
+            if (!HasResult(one.HasValue, other.HasValue))
                 return default;
             var row = Maybe.Of(join(one.Value.Value, other.Value.Value));
             return new(new(row.Value, Math.Max(one.HasValue ? one.Value.Timestamp : -1, other.HasValue ? other.Value.Timestamp : -1)), row.HasValue);
         };
     }
+
+    /// <summary>Computes the change of a result whose rows have both changed. Returns null if there was no result and still is none.</summary>
+    public Change<TValue>? ChangeOf(Change<TLeft> one, Change<TRight> other)
+    {
+        var mayHaveExisted = HasResult(one.Old.HasValue || !left.SendsOldValues, other.Old.HasValue || !right.SendsOldValues);
+        if (!mayHaveExisted && !HasResult(one.New.HasValue, other.New.HasValue))
+            return null;
+        return new(Join(one.New, other.New), SendsOldValues ? Join(one.Old, other.Old) : default);
+    }
+
+    private bool HasResult(bool hasLeft, bool hasRight) => (hasLeft || !needsLeft) && (hasRight || !needsRight) && (hasLeft || hasRight);
+
+    private Maybe<TValue> Join(Maybe<TLeft> one, Maybe<TRight> other) =>
+        HasResult(one.HasValue, other.HasValue) ? Maybe.Of(join(one.Value, other.Value)) : default;
 }

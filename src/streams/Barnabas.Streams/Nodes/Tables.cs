@@ -59,11 +59,21 @@ internal sealed class DerivedTableNode<TKey, TFrom, TValue>(string name, Derived
 }
 
 /// <summary>Merges the results of the two sides of a table-table join.</summary>
-internal sealed class MergeNode<TKey, TValue>(string name, StoredRows<TKey, TValue>? own) : Node<TKey, Change<TValue>>(name), IReceiver<TKey, Change<TValue>>
+/// <param name="name">The node name.</param>
+/// <param name="own">The backing store, or null if the table is not materialized.</param>
+/// <param name="defer">Creates the deferred join, or null if each side emits its results immediately.</param>
+internal sealed class MergeNode<TKey, TValue>(string name, StoredRows<TKey, TValue>? own, Func<StreamTask, IDeferredJoin>? defer = null)
+    : Node<TKey, Change<TValue>>(name),
+        IReceiver<TKey, Change<TValue>>
 {
     private IRowStore<TKey, TValue>? _store;
 
-    public override void Open(StreamTask task) => _store = own?.Open(task, this);
+    public override void Open(StreamTask task)
+    {
+        _store = own?.Open(task, this);
+        if (defer is not null && task.CorrectsJavaFaults)
+            task.Joins.Add(Name, () => defer(task));
+    }
 
     public void Receive(in Record<TKey, Change<TValue>> record)
     {

@@ -25,7 +25,7 @@ internal class TaskContext(StreamTask task, string node, IReadOnlyCollection<str
 
     public IDisposable Schedule(TimeSpan interval, PunctuationType type, Action<long> punctuate, DateTimeOffset? start = null)
     {
-        AsyncLambdas.RejectAsyncVoid(punctuate, nameof(Schedule));
+        punctuate = AsyncLambdas.RejectAsyncVoid(punctuate, nameof(Schedule));
         RequireStreamThread(nameof(Schedule));
         return task.Punctuations.Add(interval, type, Punctuate, type == PunctuationType.StreamTime ? task.StreamTime : task.WallClockTime, start);
 

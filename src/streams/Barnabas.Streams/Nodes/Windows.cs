@@ -29,6 +29,7 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
         if (!isAtClose)
             rows.Open(task, this);
         Results = rows.Open(task);
+        Results.IsEmitted = isAtClose ? row => IsClosedAt(row.Window, task.Marks.GetValueOrDefault(rows.Name, -1)) : null;
         // A restart must not reopen closed windows. The task's stream time cannot serve here, because it also counts records that never reach this node.
         // Each node of a cogroup has its own time. Its position names the mark, because generated node names change with the topology.
         var position = rows.CogroupNodes.IndexOf(Name);
@@ -63,6 +64,8 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
     /// earlier result.
     /// </summary>
     protected bool HasExpired(Windowed<TKey> row) => rows.CogroupNodes.Count > 1 && Task.CorrectsJavaFaults && Results.HasExpired(row);
+
+    protected virtual bool IsClosedAt(Window window, long closedUntil) => window.End < closedUntil;
 
     protected abstract bool Takes(in Record<TKey, TValue> record);
 
@@ -119,6 +122,8 @@ internal sealed class TimeWindowNode<TKey, TValue, TAggregate>(
 {
     protected override long ClosedUntil => ObservedStreamTime - windows.Grace;
 
+    protected override bool IsClosedAt(Window window, long closedUntil) => window.End <= closedUntil;
+
     protected override bool Takes(in Record<TKey, TValue> record) => combination.Takes(record);
 
     protected override void Add(in Record<TKey, TValue> record)
@@ -127,7 +132,7 @@ internal sealed class TimeWindowNode<TKey, TValue, TAggregate>(
         {
             var row = new Windowed<TKey>(record.Key, window);
             if (window.End > ClosedUntil && !HasExpired(row))
-                combination.AddTo(record, row, Results);
+                combination.AddTo(record, row, Results, Task);
             else
                 Task.Drop(DropReason.Late);
         }
@@ -184,7 +189,7 @@ internal sealed class SessionNode<TKey, TValue, TAggregate>(
             for (var index = 0; index < near.Count; index++)
             {
                 var (session, result) = near[index];
-                near[index] = (session, new(combination.OldValue(Results, session, Maybe.Of(result.Value)).Value, result.Timestamp));
+                near[index] = (session, new(combination.OldValue(Results, session, Maybe.Of(result.Value), Task).Value, result.Timestamp));
             }
             // An origin without a source means that failures are not handled.
             if (Task.Origin is not { Source: null })
@@ -192,7 +197,9 @@ internal sealed class SessionNode<TKey, TValue, TAggregate>(
             foreach (var (session, result) in near)
                 Results.Change(record.WithKey(session).WithoutValue<TAggregate>().At(session.Window.End), time, Maybe.Of(result.Value));
         }
-        Results.Change(merged, time, default);
+        // A record with the timestamp of a session's only record updates that session.
+        var isUpdate = window == new Window(time, time) && near.Count > 0 && Task.CorrectsJavaFaults;
+        Results.Change(merged, time, isUpdate ? combination.OldValue(Results, merged.Key, Maybe.Of(near[0].Value.Value), Task) : default);
     }
 
     // Runs the serializer while the old sessions still exist. Nothing is forwarded, so their tombstones still precede the merged session.
@@ -346,7 +353,7 @@ internal sealed class SlidingWindowNode<TKey, TValue, TAggregate>(
         }
         var time = before.HasValue ? Math.Max(record.Timestamp, before.Value.Timestamp) : record.Timestamp;
         var aggregate = combination.Add(record.Key, record.Value, before.WithoutTime());
-        Results.Change(record.WithKey(row).WithValue(aggregate).At(time), record.Timestamp, combination.OldValue(Results, row, before.WithoutTime()));
+        Results.Change(record.WithKey(row).WithValue(aggregate).At(time), record.Timestamp, combination.OldValue(Results, row, before.WithoutTime(), Task));
     }
 
     // Creates the window that starts just after this record, if there are newer records for it.

@@ -162,7 +162,10 @@ internal sealed class ActiveTask
     private void Process(in InputRecord record, Progress progress)
     {
         _pacer.CountRecord();
-        progress.Time = Math.Max(progress.Time, Task.Process(record));
+        var time = Task.Process(record);
+        progress.Time = Math.Max(progress.Time, time);
+        if (time < 0)
+            (progress.Skipped ??= new(Task, record.Topic)).Add(record.Offset);
     }
 
     // Results are sent while the record's span is current. Cached results carry the span in their headers.
@@ -195,6 +198,8 @@ internal sealed class ActiveTask
 
         /// <summary>The newest timestamp that was processed.</summary>
         public long Time { get; set; }
+
+        public SkippedOffsets? Skipped { get; set; }
 
         public bool? IsPaused { get; set; }
     }

@@ -33,9 +33,14 @@ internal sealed class ChangelogBackfill(StreamsInstance instance, int thread, Re
                     continue;
                 var mark = MarkOf(store, topic);
                 if (store.Changelog!.IsSource)
+                {
                     SetMark(active.Task, mark, 0);
+                    new SkippedOffsets(active.Task, topic).StartTracking(active.CommittedOf(topic));
+                }
                 else if (active.Task.Marks.ContainsKey(mark) || await HasCheckpointOfAsync(active, store, topic))
+                {
                     await CopyTopicAsync(active, store, abort);
+                }
             }
         }
 
@@ -73,6 +78,8 @@ internal sealed class ChangelogBackfill(StreamsInstance instance, int thread, Re
             return;
         }
         RunningLogMessages.Backfilling(instance.Logger, store.Definition.Name, active.Task.Id, "the state directory");
+        if (store.HasCopyBegunAt(inputOffsets))
+            await ApplyChangelogAsync(active.Task, store.Changelog!, abort);
         foreach (var entry in store.BeginCopy(inputOffsets))
         {
             store.Log(entry.Key, entry.Value, entry.Timestamp, []);
@@ -95,12 +102,35 @@ internal sealed class ChangelogBackfill(StreamsInstance instance, int thread, Re
         return store.HasCopyBegunAt(inputOffsets) || await IsChangelogEmptyAsync(store, abort) ? null : "it already has records";
     }
 
-    private async Task<bool> IsChangelogEmptyAsync(TaskStore store, CancellationToken abort)
+    // Since the copy was interrupted, a punctuator on another instance may have changed rows without advancing an input offset. The other records of the
+    // changelog equal the local rows.
+    private async Task ApplyChangelogAsync(StreamTask task, Changelog changelog, CancellationToken abort)
     {
-        var partition = store.Changelog!.Partition;
+        var end = await EndOffsetAsync(changelog.Partition, abort);
+        await using var consumer = OpenConsumer(changelog.Partition);
+        while (await consumer.PositionAsync(changelog.Partition, cancellationToken: abort) < end)
+        {
+            using var batches = await consumer.PollBatchesAsync(PollTime, abort);
+            if (batches is not null)
+                task.Restore(changelog, batches, end, source: null);
+        }
+    }
+
+    private Consumer<byte[]?, byte[]?> OpenConsumer(TopicPartition partition)
+    {
+        var options = instance.Clients.RestoreConsumer(thread) with { AutoOffsetReset = OffsetReset.Earliest };
+        var consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, instance.Environment);
+        consumer.Assign([partition]);
+        return consumer;
+    }
+
+    private async Task<bool> IsChangelogEmptyAsync(TaskStore store, CancellationToken abort) => await EndOffsetAsync(store.Changelog!.Partition, abort) == 0;
+
+    private async Task<long> EndOffsetAsync(TopicPartition partition, CancellationToken abort)
+    {
         var latest = new Dictionary<TopicPartition, OffsetSpec> { [partition] = OffsetSpec.Latest };
         var ends = await instance.Admin.ListOffsetsAsync(latest, IsolationLevel.ReadUncommitted, cancellationToken: abort);
-        return ends[partition].Value.Offset == 0;
+        return ends[partition].Value.Offset;
     }
 
     private async Task CopyTopicAsync(ActiveTask active, TaskStore store, CancellationToken abort)
@@ -111,11 +141,9 @@ internal sealed class ChangelogBackfill(StreamsInstance instance, int thread, Re
         // Once the changelog has records, only the mark shows that it is incomplete.
         if (task.Marks.TryAdd(mark, 0))
             await CommitAsync(active, abort);
-        var options = instance.Clients.RestoreConsumer(thread) with { AutoOffsetReset = OffsetReset.Earliest };
-        await using var consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, instance.Environment);
-        using var reader = new SourceTableReader(instance, partition.Topic, partition.Partition);
+        await using var consumer = OpenConsumer(partition);
+        using var reader = new SourceTableReader(instance, partition.Topic, task);
         var end = Math.Min(active.CommittedOf(partition.Topic), (await consumer.EndOffsetsAsync([partition], cancellationToken: abort))[partition]);
-        consumer.Assign([partition]);
         if (task.Marks.GetValueOrDefault(mark) is > 0 and var copied)
             consumer.Seek(partition, copied);
         while (await consumer.PositionAsync(partition, cancellationToken: abort) is var position && position < end)

@@ -131,7 +131,7 @@ internal sealed class Restorer(StreamsInstance instance, int thread) : IAsyncDis
         if (batches is null)
             return default;
         var open = _open[batches.TopicPartition];
-        using var source = open.Changelog.IsSource ? new SourceTableReader(instance, batches.TopicPartition.Topic, open.Task.Partition) : null;
+        using var source = open.Changelog.IsSource ? new SourceTableReader(instance, batches.TopicPartition.Topic, open.Task) : null;
         var count = open.Task.Restore(open.Changelog, batches, open.Changelog.IsSource ? open.End : NoEnd, source);
         open.Records += count;
         if (_restoredRecords.ContainsKey(open.Task))

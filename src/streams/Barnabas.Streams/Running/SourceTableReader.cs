@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Barnabas.Protocol;
+using Barnabas.Streams.Nodes;
 
 namespace Barnabas.Streams.Running;
 
@@ -11,10 +12,13 @@ namespace Barnabas.Streams.Running;
 internal sealed class SourceTableReader : IDisposable
 {
     private readonly StreamTask _source;
+    private readonly SkippedOffsets _skipped;
     private readonly bool _maySkip;
+    private readonly bool _hasTimestampExtractor;
 
-    public SourceTableReader(StreamsInstance instance, string topic, int partition)
+    public SourceTableReader(StreamsInstance instance, string topic, StreamTask task)
     {
+        _skipped = new(task, topic);
         var part = instance.Layout.Parts[instance.Layout.PartOf(topic)];
         part = part with { Nodes = [.. part.Nodes.Where(node => node.Topics.Contains(topic))] };
         // The dead letter was written the first time. A record that fails because of an outage may be a row of the table, so it is never skipped.
@@ -22,15 +26,21 @@ internal sealed class SourceTableReader : IDisposable
         var options = instance.Options with
         {
             DeadLetterTopic = null,
-            OnFailedRecord = handler is null ? null : (record, error) => IsOutage(error) ? FailureResponse.Fail : handler(record, error),
+            OnFailedRecord = (record, error) =>
+                handler is null || IsOutage(error) || _skipped.WasProcessed(record.Origin.Offset) ? FailureResponse.Fail : handler(record, error),
         };
         var failures = new FailedRecordHandler(options, instance.Logger);
-        _source = new(instance.Topology, part, partition, instance.Options, RefuseOutput, instance.Now, failures: failures);
-        _maySkip = handler is not null;
+        _source = new(instance.Topology, part, task.Partition, instance.Options, RefuseOutput, instance.Now, failures: failures);
+        (_maySkip, _hasTimestampExtractor) = (handler is not null, ((ISource)_source.NodeOf(part.Nodes[0].Name)).HasTimestampExtractor);
     }
 
     /// <returns>The timestamp of the row; negative if the source skips the record.</returns>
-    public long TimeOf(in InputRecord record) => _maySkip ? _source.Process(record) : _source.WithExtractedTime(record).Timestamp;
+    public long TimeOf(in InputRecord record)
+    {
+        if (_skipped.WasProcessed(record.Offset))
+            return _hasTimestampExtractor ? _source.Process(record) : record.Timestamp;
+        return _maySkip ? _source.Process(record) : _source.WithExtractedTime(record).Timestamp;
+    }
 
     public void Dispose() => _source.Dispose();
 

@@ -61,7 +61,7 @@ internal sealed class StreamTask : IDisposable
         (Id, Partition, ApplicationId) = (subtopology.IsGlobal ? "global" : $"{subtopology.Id}_{partition}", partition, options.ApplicationId);
         (_send, _now, Globals, _failures, IsCaching, _isExactlyOnce) = (send, now, globals, failures, options.CacheMaxBytes > 0, options.IsExactlyOnce);
         (_processorOwners, _keepsSources) = (topology.ProcessorOwners, failures?.AreHandled is true);
-        Punctuations = new Punctuations();
+        (Punctuations, Joins) = (new(), new(this));
         EmitInterval = (long)options.EmitInterval.TotalMilliseconds;
         var nodes = subtopology.Nodes.ToDictionary(node => node.Name, node => node.Create(ApplicationId), StringComparer.Ordinal);
         foreach (var definition in subtopology.Nodes)
@@ -202,8 +202,7 @@ internal sealed class StreamTask : IDisposable
     /// <inheritdoc cref="StreamsOptions.CorrectsJavaFaults"/>
     public bool CorrectsJavaFaults { get; }
 
-    /// <summary>While set, a lookup by key returns the row that a table has last forwarded, and ignores changes in its cache.</summary>
-    public bool BypassesCaches { get; set; }
+    public TaskJoins Joins { get; }
 
     public Punctuations Punctuations { get; }
 
@@ -277,6 +276,7 @@ internal sealed class StreamTask : IDisposable
             _currentRecord = (record.Key, record.Value, record.Headers);
             (_origin, _isSourceBorrowed) = (new RecordOrigin(record.Topic, record.Partition, record.Offset), _keepsSources);
             var time = _lastRead.Source!.Receive(record);
+            Joins.EmitAll();
             (_origin, _isSourceBorrowed, _currentRecord) = (null, false, default);
             if (!HasAsyncCalls)
                 Punctuate(PunctuationType.StreamTime, StreamTime);
@@ -293,6 +293,7 @@ internal sealed class StreamTask : IDisposable
         lock (Gate)
         {
             var hasRun = calls.RunPosted();
+            Joins.EmitAll();
             if (!calls.IsBusy)
                 Punctuate(PunctuationType.StreamTime, StreamTime);
             return hasRun;
@@ -435,7 +436,7 @@ internal sealed class StreamTask : IDisposable
         {
             foreach (var store in _stores.Values)
                 (store.Typed as ICachedStore)?.Flush();
-        } while (HeldBytes > 0);
+        } while (HeldBytes > 0 || Joins.EmitNext());
     }
 
     private RecordOrigin? CopySource()
@@ -483,6 +484,7 @@ internal sealed class StreamTask : IDisposable
     {
         using var _ = EnterTimestamp(time);
         Punctuations.Run(type, time);
+        Joins.EmitAll();
     }
 
     public void Dispose()

@@ -65,6 +65,12 @@ internal sealed class StreamsInstance : IAsyncDisposable
     /// </summary>
     public bool RequiresClassic => Topology.HasPatterns || Clients.IsStaticMember;
 
+    /// <summary>
+    /// Whether the topology for a streams group differs from Java's, because the coordinator would otherwise give joined topics different partition counts. Set
+    /// before the threads start.
+    /// </summary>
+    public bool MergesJoins { get; set; }
+
     public bool IsPaused
     {
         get => _isPaused;

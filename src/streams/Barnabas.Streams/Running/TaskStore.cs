@@ -38,6 +38,8 @@ internal sealed class TaskStore : IDisposable
                 Changelog = new(new(_topic, task.Partition), definition.Name, definition.SourceTopic is not null) { Offset = _checkpointedOffset };
             _log = definition.IsLogged ? Log : null;
             _bytes = new ByteStore(entries, definition.Retention, _log) { ChangePool = Engine?.ChangePool ?? new() };
+            if (definition.IsJoined && options.CorrectsJavaFaults)
+                Windows?.HoldForJoin(task.Joins.FindOldestNeededWindow);
             Typed = definition.Open(_bytes, _log, _topic, task);
             if (!IsValidAfterCrash)
                 entries.SaveCheckpoint(null);
@@ -82,8 +84,11 @@ internal sealed class TaskStore : IDisposable
     /// <summary>For a global store, the checkpointed offset of each partition of its topic; null if the store is empty.</summary>
     public IReadOnlyList<long>? GlobalOffsets => _bytes.Entries.Checkpoint is { } checkpoint ? [checkpoint.Offset, .. checkpoint.FurtherOffsets ?? []] : null;
 
+    /// <summary>The entries of a store that has a retention; null for any other store.</summary>
+    public SegmentedEntries? Windows => _bytes.Entries as SegmentedEntries;
+
     /// <summary>The entries of a window or session store that has a cache; null for any other store.</summary>
-    public SegmentedEntries? CachedWindows => _bytes.HidesExpired ? null : _bytes.Entries as SegmentedEntries;
+    public SegmentedEntries? CachedWindows => _bytes.HidesExpired ? null : Windows;
 
     private bool IsValidAfterCrash => IsOnDisk && Definition.ToleratesReplay;
 

@@ -25,6 +25,13 @@ internal interface IDeferredChangelogStore
     void WriteChanges();
 }
 
+/// <summary>The untyped view of a suppression buffer.</summary>
+internal interface ISuppressionBuffer
+{
+    /// <summary>The time of the oldest change, or <see cref="long.MaxValue"/> if the buffer is empty.</summary>
+    long OldestTime { get; }
+}
+
 /// <summary>
 /// The suppression buffer. Holds the latest change of each key, in the order in which the changes become due. The changelog stores each change with its record
 /// context, in the same binary format as Kafka Streams for Java. If the store is on disk, only the oldest few keys are kept in memory. Not thread-safe.
@@ -32,7 +39,8 @@ internal interface IDeferredChangelogStore
 /// <remarks>Data: <c>0, key</c> with the changelog value, whose length is the entry's timestamp, and the source record. Index: <c>1, time, key</c>.</remarks>
 internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> keys, Serde<TValue> values, LogChange? log, string changelog)
     : IDeferredChangelogStore,
-        IRestoredStore
+        IRestoredStore,
+        ISuppressionBuffer
 {
     private const byte Data = 0;
     private const byte Index = 1;
@@ -63,7 +71,6 @@ internal sealed class ChangeBuffer<TKey, TValue>(IEntries entries, Serde<TKey> k
 
     public bool NeedsCommit => _unwritten.Count >= MaxUnloggedKeys;
 
-    /// <summary>The time of the oldest change.</summary>
     public long OldestTime => Oldest() is { } name ? TimeOf(name) : long.MaxValue;
 
     private (long Count, long Bytes) Size =>

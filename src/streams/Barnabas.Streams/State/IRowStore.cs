@@ -2,8 +2,15 @@ using Barnabas.Streams.Processing;
 
 namespace Barnabas.Streams.State;
 
+/// <summary>A store whose key serde identifies the rows of a table.</summary>
+internal interface IKeyedStore<in TKey>
+{
+    /// <summary>Serializes a key.</summary>
+    byte[] NameOf(TKey key);
+}
+
 /// <summary>The store of a table, used by the node that writes it and by nodes that look up its rows.</summary>
-internal interface IRowStore<TKey, TValue>
+internal interface IRowStore<TKey, TValue> : IKeyedStore<TKey>
 {
     /// <summary>Whether changes are cached until a commit.</summary>
     bool IsCaching { get; }

@@ -27,6 +27,9 @@ internal sealed class KeyValueStore<TKey, TValue>(ByteStore bytes, Serde<TKey> k
     /// <summary>Derives a row's timestamp from its key. Null if timestamps are stored with the values.</summary>
     public Func<TKey, long>? TimeOf { get; init; }
 
+    /// <summary>Returns whether a window has been emitted. Null unless the table emits on window close.</summary>
+    public Func<TKey, bool>? IsEmitted { get; set; }
+
     public bool SendsOldValues { get; set; }
 
     public Action<Record<TKey, Change<TValue>>>? ChangeListener { get; set; }
@@ -54,11 +57,18 @@ internal sealed class KeyValueStore<TKey, TValue>(ByteStore bytes, Serde<TKey> k
 
     public Maybe<ValueAndTimestamp<TValue>> Find(TKey key, long? asOf = null)
     {
+        var isForJoin = task.Joins.SeesForwardedRows;
+        if (isForJoin && task.Joins.HidesOpenWindows && IsEmitted?.Invoke(key) is false)
+            return default;
         var name = SerializeKey(key).Span;
-        if (_cache.Find(name) is { } change && !task.BypassesCaches)
+        // A store that emits on window close forwards nothing from its cache.
+        if (_cache.Find(name) is { } change && (!isForJoin || IsEmitted is not null))
             return change.Value is { HasValue: true } value ? new(new(ValueOf(value.Span), change.Timestamp), true) : default;
-        return bytes.Find(name) is { } entry ? new(new(ValueOf(entry.Value), TimeOf?.Invoke(key) ?? entry.Timestamp), true) : default;
+        var entry = isForJoin ? FindForJoin(name) : bytes.Find(name);
+        return entry is null ? default : new(new(ValueOf(entry.Value), TimeOf?.Invoke(key) ?? entry.Timestamp), true);
     }
+
+    public byte[] NameOf(TKey key) => SerializeKey(key).Span.ToArray();
 
     /// <summary>Whether a window is past the store's retention, so that any value that it had is gone.</summary>
     public bool HasExpired(TKey key)
@@ -237,6 +247,17 @@ internal sealed class KeyValueStore<TKey, TValue>(ByteStore bytes, Serde<TKey> k
         return (key, new(ValueOf(entry.Value), TimeOf?.Invoke(key) ?? entry.Timestamp));
     }
 
+    private Entry? FindForJoin(ReadOnlySpan<byte> name)
+    {
+        if (bytes.Entries is not SegmentedEntries { IsHeldForJoin: true } windows)
+            return bytes.Find(name);
+        task.Joins.HasMissedWindow |= windows.IsRemoved(name);
+        return windows.FindHeld(name);
+    }
+
+    // Java's library loses the old value of an expired session that a late record merges, and therefore never deletes that session downstream.
+    private Entry? FindOld(ReadOnlySpan<byte> name) => task.CorrectsJavaFaults ? bytes.Find(name) : bytes.FindFresh(name);
+
     private void Put(in Record<TKey, TValue> row, long received)
     {
         task.CheckStoreWrite();
@@ -260,7 +281,7 @@ internal sealed class KeyValueStore<TKey, TValue>(ByteStore bytes, Serde<TKey> k
         var olds = new Queue<byte[]?>();
         foreach (var change in changes)
         {
-            var old = NeedsOld(change) ? bytes.FindFresh(change.KeySpan)?.Value.ToArray() : null;
+            var old = NeedsOld(change) ? FindOld(change.KeySpan)?.Value.ToArray() : null;
             if (NeedsOld(change))
                 olds.Enqueue(old);
             // Do not log or forward the deletion of a row that did not exist or had expired.

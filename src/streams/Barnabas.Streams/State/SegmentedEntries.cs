@@ -18,6 +18,9 @@ internal sealed class SegmentedEntries : IEntries
     private const int DataPrefix = sizeof(long) + 1;
     private const int IndexPrefix = DataPrefix + 2 * sizeof(long);
 
+    // By how many entries a store may grow while it holds expired windows for a join, so that an idle input does not stop the expiry.
+    private const int MaxHeldEntries = 20_000;
+
     // It sorts after all segments, and is shorter than any key that has a window.
     private static readonly byte[] HeaderName = [byte.MaxValue];
 
@@ -29,6 +32,8 @@ internal sealed class SegmentedEntries : IEntries
     private long _oldestSegment;
     private long _removedUntil;
     private long? _deferredFrom;
+    private Func<long>? _findOldestNeeded;
+    private (long OldestSegment, long Count) _lastExpiry;
 
     /// <param name="entries">The underlying store; owned.</param>
     /// <param name="retention">The time of each key, and how long it is kept.</param>
@@ -59,7 +64,20 @@ internal sealed class SegmentedEntries : IEntries
 
     public IEnumerable<byte[]>? UnsortedKeys => _entries.UnsortedKeys?.Where(IsData).Select(name => name[DataPrefix..]);
 
+    public bool IsHeldForJoin => _findOldestNeeded is not null;
+
     private long OldestKept => _deferredFrom ?? _oldestSegment;
+
+    private long OldestWritable => IsHeldForJoin ? _removedUntil : OldestKept;
+
+    /// <summary>Keeps expired segments for <see cref="FindHeld"/> while the other side of a join may look them up. Call it before the store is used.</summary>
+    /// <param name="findOldestNeeded">Returns the time of the oldest window that is needed.</param>
+    public void HoldForJoin(Func<long> findOldestNeeded)
+    {
+        var first = _entries.Range(null, null, 1)[0].Key;
+        _removedUntil = first.Length > DataPrefix ? Math.Min(_oldestSegment, BinaryPrimitives.ReadInt64BigEndian(first)) : _oldestSegment;
+        (_findOldestNeeded, _lastExpiry) = (findOldestNeeded, (_oldestSegment, Count));
+    }
 
     /// <summary>
     /// Defers the removal of expired segments until <see cref="ResumeExpiry"/> is called. Key lookups still find their entries, but range queries skip them.
@@ -69,17 +87,20 @@ internal sealed class SegmentedEntries : IEntries
     /// <summary>Removes the segments that have expired since <see cref="DeferExpiry"/>.</summary>
     public void ResumeExpiry()
     {
-        if (_deferredFrom < _oldestSegment)
+        if (_deferredFrom < _oldestSegment || IsHeldForJoin && _removedUntil < _oldestSegment)
             RemoveExpired();
         _deferredFrom = null;
     }
 
     public bool HasExpired(ReadOnlySpan<byte> key) => SegmentOf(_retention.TimeOf(key)) < OldestKept;
 
-    public Entry? Find(ReadOnlySpan<byte> key) =>
-        SegmentOf(_retention.TimeOf(key)) is var segment && segment >= OldestKept && _entries.Find(DataName(segment, key)) is { } entry
-            ? new(key.ToArray(), entry.Value, entry.Timestamp)
-            : null;
+    /// <summary>Whether the segment of a key has expired and is no longer held.</summary>
+    public bool IsRemoved(ReadOnlySpan<byte> key) => SegmentOf(_retention.TimeOf(key)) < _removedUntil;
+
+    public Entry? Find(ReadOnlySpan<byte> key) => Find(key, OldestKept);
+
+    /// <summary>Finds an entry even if it has expired.</summary>
+    public Entry? FindHeld(ReadOnlySpan<byte> key) => Find(key, _removedUntil);
 
     // The index entry is written first and removed last, so a crash can only leave index entries without data, which readers skip.
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long timestamp)
@@ -156,6 +177,7 @@ internal sealed class SegmentedEntries : IEntries
     {
         _entries.Clear();
         (Newest, _oldestSegment, _removedUntil, _deferredFrom) = (long.MinValue, 0, 0, null);
+        _lastExpiry = default;
         SaveHeader();
     }
 
@@ -197,6 +219,11 @@ internal sealed class SegmentedEntries : IEntries
         return name;
     }
 
+    private Entry? Find(ReadOnlySpan<byte> key, long oldestSegment) =>
+        SegmentOf(_retention.TimeOf(key)) is var segment && segment >= oldestSegment && _entries.Find(DataName(segment, key)) is { } entry
+            ? new(key.ToArray(), entry.Value, entry.Timestamp)
+            : null;
+
     private long KeysOf(long entries) => Math.Max(0, entries - 1) / (_retention.IsIndexed ? 2 : 1);
 
     private long SegmentOf(long time) => time / _retention.SegmentMilliseconds;
@@ -213,7 +240,7 @@ internal sealed class SegmentedEntries : IEntries
         var time = _retention.TimeOf(key);
         segment = SegmentOf(time);
         if (time <= Newest)
-            return segment >= OldestKept;
+            return segment >= OldestWritable;
         Newest = time;
         // After a crash, the header must cover every segment that has data.
         if (segment != SegmentOf(_savedNewest))
@@ -224,13 +251,31 @@ internal sealed class SegmentedEntries : IEntries
             if (_deferredFrom is null)
                 RemoveExpired();
         }
-        return segment >= OldestKept;
+        return segment >= OldestWritable;
     }
 
     private void RemoveExpired()
     {
-        _entries.RemoveRange(NameOf(_removedUntil, Data, []), NameOf(_oldestSegment, Data, []));
-        _removedUntil = _oldestSegment;
+        if (_findOldestNeeded is null)
+        {
+            RemoveUntil(_oldestSegment);
+            return;
+        }
+        RemoveUntil(Math.Min(_oldestSegment, SegmentOf(_findOldestNeeded())));
+        if (_lastExpiry.OldestSegment == _oldestSegment)
+            return;
+        // The segments that have just expired are always held, because the two sides of a join never advance at the same moment.
+        if (Count - _lastExpiry.Count > MaxHeldEntries)
+            RemoveUntil(_lastExpiry.OldestSegment);
+        _lastExpiry = (_oldestSegment, _removedUntil >= _lastExpiry.OldestSegment ? Count : _lastExpiry.Count);
+    }
+
+    private void RemoveUntil(long segment)
+    {
+        if (segment <= _removedUntil)
+            return;
+        _entries.RemoveRange(NameOf(_removedUntil, Data, []), NameOf(segment, Data, []));
+        _removedUntil = segment;
     }
 
     private void SaveHeader()

@@ -17,6 +17,9 @@ internal abstract class StoreDefinition(string name)
     /// <summary>Whether changes may be cached until a commit.</summary>
     public bool IsCached { get; set; } = true;
 
+    /// <summary>Whether a table-table join looks up rows in the store.</summary>
+    public bool IsJoined { get; set; }
+
     /// <summary>The source topic that also serves as the changelog, or null if the store uses a dedicated changelog.</summary>
     public string? SourceTopic { get; set; }
 

@@ -60,6 +60,9 @@ internal sealed class VersionedKeyValueStore<TKey, TValue>(
 
     public void Restore(byte[] key, byte[]? value, long timestamp, IReadOnlyList<RecordHeader> headers) => bytes.Put(key, value, timestamp);
 
+    public byte[] NameOf(TKey key) =>
+        keys.BytesOf(key, _buffer, new SerializationContext(changelog, IsKey: true)) ?? throw new ArgumentNullException(nameof(key));
+
     // As in Java, a write is logged to the changelog even if the store rejects it as too old.
     private long? Put(byte[] name, byte[]? value, long timestamp)
     {
@@ -73,7 +76,4 @@ internal sealed class VersionedKeyValueStore<TKey, TValue>(
         version is { } found
             ? new(values.Deserializer.Deserialize(found.Value, isNull: false, new SerializationContext(changelog, IsKey: false)), found.From, found.To)
             : null;
-
-    private byte[] NameOf(TKey key) =>
-        keys.BytesOf(key, _buffer, new SerializationContext(changelog, IsKey: true)) ?? throw new ArgumentNullException(nameof(key));
 }
