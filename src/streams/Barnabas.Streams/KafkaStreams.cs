@@ -73,7 +73,9 @@ public sealed class KafkaStreams : IAsyncDisposable
     /// <summary>The instances of the application that have an <see cref="StreamsOptions.ApplicationServer"/>, as last reported by the group.</summary>
     public IReadOnlyList<StreamsMetadata> Instances => _instance.Instances;
 
-    private StreamsOptions Options => _instance.Options;
+    internal StreamsOptions Options => _instance.Options;
+
+    internal AdminClient Admin => _instance.Admin;
 
     /// <summary>Validates the source topics, loads the global tables and starts the stream threads.</summary>
     /// <exception cref="KafkaException">The cluster is unreachable, a request is rejected, or a source topic is missing.</exception>

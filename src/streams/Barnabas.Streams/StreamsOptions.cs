@@ -1,6 +1,8 @@
 using System.Globalization;
+using Barnabas.Client;
 using Barnabas.Client.Options;
 using Barnabas.Configuration;
+using Barnabas.Hosting.Lifecycle;
 using Barnabas.Streams.Running;
 using Barnabas.Streams.State;
 using Microsoft.Extensions.Configuration;
@@ -21,6 +23,12 @@ public sealed record StreamsOptions
     /// <c>global.consumer.</c>, <c>producer.</c> or <c>admin.</c> limits a property to those clients. The prefix <c>topic.</c> configures internal topics.
     /// </summary>
     public IReadOnlyDictionary<string, string> Properties { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>
+    /// Changes the options of every client after <see cref="Properties"/> were applied, and returns a copy created with <c>with</c>. Use it for settings that
+    /// only code can supply, such as a token callback. Settings that Streams requires, such as the group ID, take precedence.
+    /// </summary>
+    public Func<ClientOptions, ClientOptions>? ConfigureClients { get; init; }
 
     /// <summary>
     /// commit.interval.ms: how often offsets are committed and table caches are flushed. Defaults to 30 seconds, or 100 milliseconds with
@@ -45,7 +53,8 @@ public sealed record StreamsOptions
 
     /// <summary>
     /// state.memory.max.bytes: the memory that all stores of the instance share for record caches, restore buffers, and RocksDB's memtables and block cache.
-    /// Record caches get at most a quarter. If null, it is <see cref="CacheMaxBytes"/> plus 96 MB. The entries of in-memory stores are not counted.
+    /// Record caches get at most a quarter. If null, it is <see cref="CacheMaxBytes"/> plus 96 MB, or less in a host with a small memory budget. The
+    /// entries of in-memory stores are not counted.
     /// </summary>
     public long? StateMemoryMaxBytes { get; init; }
 
@@ -81,9 +90,13 @@ public sealed record StreamsOptions
 
     /// <summary>
     /// statestore.cache.max.bytes: the approximate size of the record caches, which combine updates to the same key between commits. Full caches are flushed
-    /// early. 0 disables caching.
+    /// early. 0 disables caching. If unset, a host's memory budget can lower the default of 64 MB.
     /// </summary>
-    public long CacheMaxBytes { get; init; } = DefaultCacheMaxBytes;
+    public long CacheMaxBytes
+    {
+        get => ExplicitCacheMaxBytes ?? DefaultCacheMaxBytes;
+        init => ExplicitCacheMaxBytes = value;
+    }
 
     /// <summary>
     /// max.task.idle.ms: how long a task with several input topics waits for new records on each, to process them in timestamp order. Unless this is null, the
@@ -114,6 +127,11 @@ public sealed record StreamsOptions
     private const long DefaultCacheMaxBytes = 64 * 1024 * 1024;
     private const long MinStateMemoryBytes = 4 * 1024 * 1024;
 
+    // The shares of a host's memory budget. The ratio of the record caches to the store engine is that of their defaults.
+    private const int SharesPerThread = 3;
+    private const int RecordCacheShares = 2;
+    private const int EngineShares = 3;
+
     // The configuration keys of Streams and of its clients.
     private static readonly Lazy<ConfigDefinition> AllKeys = new(() =>
         new ConfigDefinition(
@@ -132,6 +150,11 @@ public sealed record StreamsOptions
     /// </summary>
     internal bool CorrectsJavaFaults { get; init; } = true;
 
+    /// <summary>The memory budget that limits the default sizes of buffers and caches, or null without a host.</summary>
+    internal HostMemory? HostMemory { get; init; }
+
+    private long? ExplicitCacheMaxBytes { get; init; }
+
     /// <summary>Creates options from Kafka properties, as used by a Java application. Properties that are not Streams settings go to the clients.</summary>
     /// <exception cref="ConfigException">A value is missing or invalid.</exception>
     public static StreamsOptions Parse(IReadOnlyDictionary<string, string> properties)
@@ -148,7 +171,7 @@ public sealed record StreamsOptions
             ProcessingGuarantee = Find("processing.guarantee") is "exactly_once_v2" ? ProcessingGuarantee.ExactlyOnceV2 : ProcessingGuarantee.AtLeastOnce,
             ThreadCount = (int?)Find("num.stream.threads") ?? 1,
             ReplicationFactor = Find("replication.factor") is int replicas and > 0 ? short.CreateSaturating(replicas) : null,
-            CacheMaxBytes = (long?)Find("statestore.cache.max.bytes") ?? DefaultCacheMaxBytes,
+            ExplicitCacheMaxBytes = (long?)Find("statestore.cache.max.bytes"),
             MaxTaskIdle = Find("max.task.idle.ms") is -1L ? null : Duration("max.task.idle.ms") ?? TimeSpan.Zero,
             TopologyOptimization = Find("topology.optimization") is string optimization ? TopologyOptimizations.Parse(optimization) : TopologyOptimization.None,
             GroupProtocol = Find("group.protocol") is string protocol ? Enum.Parse<StreamsGroupProtocol>(protocol, ignoreCase: true) : null,
@@ -178,9 +201,21 @@ public sealed record StreamsOptions
     /// "ApplicationId": "billing" }</c>.
     /// </summary>
     /// <exception cref="ConfigException">A setting is unknown, or a value is missing or invalid.</exception>
-    public static StreamsOptions Read(IConfiguration section)
+    public static StreamsOptions Read(IConfiguration section) => FromSettings(ReadSettings(section, AllKeys.Value));
+
+    /// <summary>Reads the settings of a section that handlers use too. Their <c>group.protocol=consumer</c> does not apply to the application.</summary>
+    internal static Dictionary<string, string> ReadSharedSettings(IConfiguration section)
     {
-        var settings = SectionReader.Read(section, "Streams", AllKeys.Value, ClientSettings.HasPrefix, [OptionKeys.CloseTimeout]);
+        const string Protocol = "group.protocol";
+        var settings = ReadSettings(section, new("streams", AllKeys.Value.Keys.Select(key => key.Name == Protocol ? key with { Validator = null } : key)));
+        var isOfHandlers = "consumer".Equals(settings.GetValueOrDefault(Protocol), StringComparison.OrdinalIgnoreCase);
+        if (isOfHandlers && !ReadSettings(section.GetSection("Streams"), AllKeys.Value).ContainsKey(Protocol))
+            settings.Remove(Protocol);
+        return settings;
+    }
+
+    internal static StreamsOptions FromSettings(Dictionary<string, string> settings)
+    {
         var closeTimeout = (long?)settings.Take(OptionKeys.CloseTimeout);
         return closeTimeout is { } milliseconds ? Parse(settings) with { CloseTimeout = ConfigValues.ToDuration(milliseconds) } : Parse(settings);
     }
@@ -193,9 +228,14 @@ public sealed record StreamsOptions
 
     internal TimeSpan TimeBetweenCommits => CommitInterval ?? (IsExactlyOnce ? TimeSpan.FromMilliseconds(100) : TimeSpan.FromSeconds(30));
 
-    internal long RecordCacheBytes => Math.Min(CacheMaxBytes, StateMemoryMaxBytes / 4 ?? long.MaxValue);
+    /// <summary>The shares that the application claims of a host's memory budget: one for each client of a thread, and those of the stores.</summary>
+    internal int MemoryShares => SharesPerThread * Math.Max(1, ThreadCount) + RecordCacheShares + EngineShares;
 
-    internal long EngineMemoryBytes => StateMemoryMaxBytes - RecordCacheBytes ?? StoreSpec.DefaultMemoryBytes;
+    internal long RecordCacheBytes =>
+        StateMemoryMaxBytes is { } budget ? Math.Min(CacheMaxBytes, budget / 4) : ExplicitCacheMaxBytes ?? Limit(DefaultCacheMaxBytes, RecordCacheShares);
+
+    internal long EngineMemoryBytes =>
+        StateMemoryMaxBytes - RecordCacheBytes ?? Math.Max(MinStateMemoryBytes, Limit(StoreSpec.DefaultMemoryBytes, EngineShares));
 
     internal bool IsExactlyOnce => ProcessingGuarantee == ProcessingGuarantee.ExactlyOnceV2;
 
@@ -229,6 +269,11 @@ public sealed record StreamsOptions
             );
         _ = Endpoint;
     }
+
+    private static Dictionary<string, string> ReadSettings(IConfiguration section, ConfigDefinition keys) =>
+        SectionReader.Read(section, "Streams", keys, ClientSettings.HasPrefix, [OptionKeys.CloseTimeout]);
+
+    private long Limit(long bytes, int shares) => HostMemory is null ? bytes : Math.Min(bytes, Math.Min(bytes, HostMemory.ShareBytes) * shares);
 }
 
 /// <summary>The processing guarantee if an instance or a broker fails.</summary>

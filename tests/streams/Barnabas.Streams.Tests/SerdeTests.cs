@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Net;
+using Barnabas.Client.Serialization;
 using Barnabas.SchemaRegistry;
 using Barnabas.Testing;
 using Google.Protobuf;
@@ -20,6 +22,21 @@ public sealed class SerdeTests
         AddUp(Serdes.From(SchemaSerializers.Protobuf<Duration>(registry), SchemaDeserializers.Protobuf<Duration>()));
     }
 
+    [Fact]
+    public void A_serde_reads_the_headers_of_an_input_record_and_changes_those_of_its_own_output_record()
+    {
+        var (builder, tagged) = (new StreamsBuilder(), new Tagging());
+        var stream = builder.Stream<string, string>("in", new() { Values = Serdes.From(tagged, tagged) });
+        stream.To("tagged", new() { Values = Serdes.From(tagged, tagged) });
+        stream.To("plain", new() { Values = Serdes.For<string>() });
+        using var driver = new TopologyTestDriver(builder.Build());
+        driver.CreateInputTopic<string, string>("in").PipeInput("key", "value", headers: [new("first", null)]);
+
+        Assert.Equal(["first", "tag"], driver.CreateOutputTopic<string, string>("tagged").ReadRecord().Headers.Select(header => header.Key));
+        var plain = driver.CreateOutputTopic<string, string>("plain").ReadRecord();
+        Assert.Equal(("first", 1), (plain.Value, plain.Headers.Count));
+    }
+
     private static void AddUp(Serde<Duration> times)
     {
         var builder = new StreamsBuilder();
@@ -29,6 +46,18 @@ public sealed class SerdeTests
         runs.PipeInput("anna", new Duration { Seconds = 90 });
         runs.PipeInput("anna", new Duration { Seconds = 30 });
         Assert.Equal([90, 120], driver.CreateOutputTopic<string, Duration>("totals", values: times).ReadRecords().Select(total => total.Value.Seconds));
+    }
+
+    /// <summary>Writes a header, and reads the name of the first header as the value.</summary>
+    private sealed class Tagging : ISerializer<string>, IDeserializer<string>
+    {
+        public bool Serialize(string data, IBufferWriter<byte> output, SerializationContext context)
+        {
+            context.Headers!.Add(new("tag", null));
+            return true;
+        }
+
+        public string Deserialize(ReadOnlySpan<byte> data, bool isNull, SerializationContext context) => context.Headers![0].Key;
     }
 
     /// <summary>A fake registry that returns ID 7 for every schema.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Barnabas.Client.Serialization;
+using Barnabas.Protocol.Records;
 using Barnabas.Streams.Processing;
 using Barnabas.Streams.Running;
 using Barnabas.Streams.State;
@@ -61,9 +62,12 @@ internal sealed class SourceNode<TKey, TValue>(string name, Serde<TKey> keys, Se
 
     private Record<TKey, TValue> Read(in InputRecord raw)
     {
+        var headers = raw.Headers as IList<RecordHeader>;
         // Do not call the deserializer for null, because the type may not be nullable.
-        var key = raw.Key.HasValue ? keys.Deserializer.Deserialize(raw.Key.Span, isNull: false, new(raw.Topic, IsKey: true)) : default!;
-        var value = raw.Value.HasValue ? values.Deserializer.Deserialize(raw.Value.Span, isNull: false, new(raw.Topic, IsKey: false)) : default!;
+        var key = raw.Key.HasValue ? keys.Deserializer.Deserialize(raw.Key.Span, isNull: false, new(raw.Topic, IsKey: true) { Headers = headers }) : default!;
+        var value = raw.Value.HasValue
+            ? values.Deserializer.Deserialize(raw.Value.Span, isNull: false, new(raw.Topic, IsKey: false) { Headers = headers })
+            : default!;
         if (timeOf is null && raw.Timestamp < 0)
             throw WithoutTimestamp(raw);
         var time = timeOf is null || raw.IsTimeExtracted ? raw.Timestamp : timeOf(key, value, raw.Timestamp);
@@ -94,13 +98,28 @@ internal sealed class SinkNode<TKey, TValue>(
     private readonly ArrayBufferWriter<byte> _keyBuffer = new();
     private readonly ArrayBufferWriter<byte> _valueBuffer = new();
 
+    // A copy that the serializers may change, because other nodes receive the same record.
+    private readonly List<RecordHeader> _headers = [];
+
     public override void Connect(Node child) => throw new TopologyException($"{Name} is a sink and cannot have child nodes.");
 
     public void Receive(in Record<TKey, TValue> record)
     {
         var topic = topicOf(record);
-        var key = record.HasKey ? keys.Lend(record.Key, _keyBuffer, new SerializationContext(topic, IsKey: true)) : default;
-        var value = record.HasValue ? values.Lend(record.Value, _valueBuffer, new SerializationContext(topic, IsKey: false)) : default;
-        Task.Send(new OutputRecord(topic, key, value, record.Timestamp, record.Headers) { Partitioner = partitioner?.Invoke(record, key) });
+        _headers.Clear();
+        for (var index = 0; index < record.Headers.Count; index++)
+            _headers.Add(record.Headers[index]);
+        var key = record.HasKey ? keys.Lend(record.Key, _keyBuffer, new(topic, IsKey: true) { Headers = _headers }) : default;
+        var value = record.HasValue ? values.Lend(record.Value, _valueBuffer, new(topic, IsKey: false) { Headers = _headers }) : default;
+        var headers = AreUnchanged(record.Headers) ? record.Headers : _headers.ToArray();
+        Task.Send(new OutputRecord(topic, key, value, record.Timestamp, headers) { Partitioner = partitioner?.Invoke(record, key) });
+    }
+
+    private bool AreUnchanged(IReadOnlyList<RecordHeader> headers)
+    {
+        for (var index = 0; index < Math.Min(headers.Count, _headers.Count); index++)
+            if (!ReferenceEquals(headers[index].Key, _headers[index].Key) || !Nullable.Equals(headers[index].Value, _headers[index].Value))
+                return false;
+        return headers.Count == _headers.Count;
     }
 }

@@ -34,7 +34,7 @@ internal abstract class WindowNode<TKey, TValue, TAggregate>(string name, Stored
         // Each node of a cogroup has its own time. Its position names the mark, because generated node names change with the topology.
         var position = rows.CogroupNodes.IndexOf(Name);
         var mark = rows.Name + ":time" + (position > 0 ? position.ToString(CultureInfo.InvariantCulture) : "");
-        if (!task.Marks.ContainsKey(mark) && task.Marks.Keys.Append(mark).Sum(name => sizeof(int) + name.Length + sizeof(long)) > MaxMarkBytes)
+        if (!task.Marks.ContainsKey(mark) && CommitMetadata.SizeOf(task.Marks.Keys.Append(mark)) > MaxMarkBytes)
             return;
         (_newestMark, ObservedStreamTime) = (mark, Math.Max(ObservedStreamTime, task.Marks.GetValueOrDefault(mark, -1)));
         task.Marks[mark] = ObservedStreamTime;

@@ -8,11 +8,14 @@ namespace Barnabas.Streams.Running;
 
 /// <summary>
 /// The options of an application's clients. As in Java, they are resolved in increasing order of precedence: Streams defaults, application properties,
-/// properties with a client prefix, and settings that Streams requires. Immutable.
+/// properties with a client prefix, <see cref="StreamsOptions.ConfigureClients"/>, and settings that Streams requires. Immutable.
 /// </summary>
 internal sealed class ClientSettings
 {
     public const string TopicPrefix = "topic.";
+
+    // A consumer holds several responses at once. With Kafka's 50 MB, those of many partitions take more memory than all stores.
+    private const int DefaultFetchMaxBytes = 4_000_000;
 
     private static readonly string[] Prefixes = ["consumer.", "main.consumer.", "restore.consumer.", "global.consumer.", "producer.", "admin.", TopicPrefix];
     private static readonly ConfigDefinition[] Definitions = [ConfigDefinitions.Consumer, ConfigDefinitions.Producer, ConfigDefinitions.Admin];
@@ -31,19 +34,18 @@ internal sealed class ClientSettings
         _clientId = options.Properties.GetValueOrDefault("client.id") is { Length: > 0 } given ? given : _processName;
         _main = Consumer("main.consumer.") with { GroupId = options.ApplicationId };
         _restore = Consumer("restore.consumer.") with { GroupInstanceId = null, AutoOffsetReset = OffsetReset.None };
-        GlobalConsumer = Consumer("global.consumer.") with
-        {
-            ClientId = $"{_clientId}-global-consumer",
-            GroupInstanceId = null,
-            AutoOffsetReset = OffsetReset.None,
-        };
-        Admin = AdminClientOptions.Parse(Properties(ConfigDefinitions.Admin, "admin.")) with { ClientId = $"{_clientId}-admin" };
+        var global = Consumer("global.consumer.");
+        GlobalConsumer = global with { ClientId = $"{global.ClientId}-global-consumer", GroupInstanceId = null, AutoOffsetReset = OffsetReset.None };
+        var admin = Configure(AdminClientOptions.Parse(Properties(ConfigDefinitions.Admin, "admin.")));
+        Admin = admin with { ClientId = $"{admin.ClientId}-admin" };
         var producer = Properties(ConfigDefinitions.Producer, "producer.");
         producer.TryAdd("linger.ms", "100");
         producer.TryAdd("batch.size", "65536");
         producer.TryAdd("transaction.timeout.ms", "10000");
         // Otherwise the handler would skip the valid records of a batch together with an invalid one.
-        _producer = ProducerOptions.Parse(producer) with { IsolatesInvalidRecords = options.OnFailedRecord is not null };
+        _producer = Configure(ProducerOptions.Parse(producer)) with { IsolatesInvalidRecords = options.OnFailedRecord is not null };
+        if (options.HostMemory is { } memory && !producer.ContainsKey("buffer.memory"))
+            _producer = memory.Limit(_producer);
         if (options.IsExactlyOnce && _producer.TransactionTimeout <= options.TimeBetweenCommits)
         {
             throw new ConfigException(
@@ -77,20 +79,20 @@ internal sealed class ClientSettings
     public ConsumerOptions MainConsumer(int thread) =>
         _main with
         {
-            ClientId = $"{NameOf(thread)}-consumer",
+            ClientId = $"{NameOf(_main, thread)}-consumer",
             GroupInstanceId = IsStaticMember ? $"{_main.GroupInstanceId}-{thread}" : null,
         };
 
-    public ConsumerOptions RestoreConsumer(int thread) => _restore with { ClientId = $"{NameOf(thread)}-restore-consumer" };
+    public ConsumerOptions RestoreConsumer(int thread) => _restore with { ClientId = $"{NameOf(_restore, thread)}-restore-consumer" };
 
     public ProducerOptions Producer(int thread) =>
         _producer with
         {
-            ClientId = $"{NameOf(thread)}-producer",
+            ClientId = $"{NameOf(_producer, thread)}-producer",
             TransactionalId = _options.IsExactlyOnce ? $"{_processName}-{thread}" : null,
         };
 
-    private string NameOf(int thread) => $"{_clientId}-StreamThread-{thread}";
+    private static string NameOf(ClientOptions client, int thread) => $"{client.ClientId}-StreamThread-{thread}";
 
     private static bool IsOfProviders(string name) => name.StartsWith("config.providers", StringComparison.Ordinal);
 
@@ -101,12 +103,33 @@ internal sealed class ClientSettings
         var properties = Properties(ConfigDefinitions.Consumer, "consumer.", prefix);
         properties.TryAdd("auto.offset.reset", "earliest");
         properties.TryAdd("max.poll.records", "1000");
-        // A consumer holds several responses at once. With Kafka's 50 MB, those of many partitions take more memory than all stores.
-        properties.TryAdd("fetch.max.bytes", "4000000");
         foreach (var name in (string[])["group.id", "group.protocol", "enable.auto.commit"])
             properties.Remove(name);
-        var options = ConsumerOptions.Parse(properties) with { AllowAutoCreateTopics = false };
-        return _options.IsExactlyOnce ? options with { IsolationLevel = IsolationLevel.ReadCommitted } : options;
+        var parsed = ConsumerOptions.Parse(properties);
+        var hasFetchSize = properties.ContainsKey("fetch.max.bytes");
+        var options = Configure(hasFetchSize ? parsed : parsed with { FetchMaxBytes = DefaultFetchMaxBytes });
+        if (_options.HostMemory is { } memory)
+        {
+            // The budget would take the default of Streams for an explicit size.
+            var requested = hasFetchSize || options.FetchMaxBytes != DefaultFetchMaxBytes ? options : options with { FetchMaxBytes = parsed.FetchMaxBytes };
+            options = memory.Limit(requested) with { FetchMaxBytes = options.FetchMaxBytes };
+        }
+        return options with
+        {
+            GroupId = parsed.GroupId,
+            GroupProtocol = parsed.GroupProtocol,
+            EnableAutoCommit = parsed.EnableAutoCommit,
+            AllowAutoCreateTopics = false,
+            IsolationLevel = _options.IsExactlyOnce ? IsolationLevel.ReadCommitted : options.IsolationLevel,
+        };
+    }
+
+    private T Configure<T>(T client)
+        where T : ClientOptions
+    {
+        ClientOptions named = ((ClientOptions)client) with { ClientId = _clientId };
+        return (_options.ConfigureClients is { } configure ? configure(named) : named) as T
+            ?? throw new InvalidOperationException("ConfigureClients must return its argument, or a copy created with 'with'.");
     }
 
     private Dictionary<string, string> Properties(ConfigDefinition definition, params string[] prefixes)

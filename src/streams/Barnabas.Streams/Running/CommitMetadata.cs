@@ -11,6 +11,9 @@ internal static class CommitMetadata
 {
     private const byte WithMarks = 2;
 
+    /// <summary>The size of the marks with these names, in bytes.</summary>
+    public static int SizeOf(IEnumerable<string> marks) => marks.Sum(name => sizeof(int) + name.Length + sizeof(long));
+
     public static string Write(long time, IReadOnlyDictionary<string, long> marks)
     {
         var output = new ArrayBufferWriter<byte>();

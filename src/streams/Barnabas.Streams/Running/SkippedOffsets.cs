@@ -12,6 +12,9 @@ internal sealed class SkippedOffsets
 {
     private const int FilterBits = 61;
 
+    // Enough for 15 tables in one task. Brokers limit offset metadata to 4,096 characters by default, and windowed aggregations need marks too.
+    private const int MaxMarkBytes = 768;
+
     private readonly Dictionary<string, long> _marks;
     private readonly string _first;
     private readonly string _last;
@@ -25,7 +28,11 @@ internal sealed class SkippedOffsets
     }
 
     /// <summary>Starts tracking at an offset, unless an earlier owner of the task has started.</summary>
-    public void StartTracking(long offset) => _marks.TryAdd(_first, offset);
+    public void StartTracking(long offset)
+    {
+        if (CommitMetadata.SizeOf(_marks.Keys) <= MaxMarkBytes)
+            _marks.TryAdd(_first, offset);
+    }
 
     public void Add(long offset)
     {

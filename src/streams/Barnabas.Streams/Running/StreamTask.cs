@@ -411,7 +411,7 @@ internal sealed class StreamTask : IDisposable
                 if (join.Resubscribe())
                     FlushCaches();
             foreach (var store in _stores.Values)
-                store.CachedWindows?.ResumeExpiry();
+                store.Windows?.ResumeExpiry();
             // A crash would lose a result that is removed from the changelog while it is in an asynchronous call. A commit flushes again after the calls.
             if (!HasAsyncCalls)
                 foreach (var store in _stores.Values)

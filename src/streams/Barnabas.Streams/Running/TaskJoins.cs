@@ -71,6 +71,9 @@ internal sealed class TaskJoins(StreamTask task)
         {
             if (store is { Typed: ICachedStore, Windows: { } windows, Definition.Retention.Milliseconds: var retention })
                 (oldest, longestRetention) = (Math.Min(oldest, Math.Max(0, windows.Newest) - retention), Math.Max(longestRetention, retention));
+            // The cache of a derived table can hold a change of any window.
+            else if (store.Typed is ICachedStore { HeldBytes: > 0 })
+                return 0;
             else if (store.Typed is ISuppressionBuffer buffer)
                 oldestBuffered = Math.Min(oldestBuffered, buffer.OldestTime);
         }

@@ -22,6 +22,8 @@ internal sealed class ChangeSerde<TValue>(Serde<TValue> values) : ISerializer<Ch
 
     public bool Serialize(Change<TValue> data, IBufferWriter<byte> output, SerializationContext context)
     {
+        // The two values cannot share one record's headers.
+        context = context with { Headers = null };
         if (data.New.HasValue && data.Old.HasValue)
         {
             var buffer = t_buffer ??= new();
@@ -67,7 +69,7 @@ internal sealed class ChangeSerde<TValue>(Serde<TValue> values) : ISerializer<Ch
     }
 
     private Maybe<TValue> Read(ReadOnlySpan<byte> value, SerializationContext context) =>
-        new(values.Deserializer.Deserialize(value, isNull: false, context), true);
+        new(values.Deserializer.Deserialize(value, isNull: false, context with { Headers = null }), true);
 
     // A zigzag varint, as in the record format. A length is never negative.
     private static void WriteLength(IBufferWriter<byte> output, int length)

@@ -84,7 +84,7 @@ internal sealed class SegmentedEntries : IEntries
     /// </summary>
     public void DeferExpiry() => _deferredFrom ??= _oldestSegment;
 
-    /// <summary>Removes the segments that have expired since <see cref="DeferExpiry"/>.</summary>
+    /// <summary>Removes the segments that have expired since <see cref="DeferExpiry"/>, and the held segments that no join needs.</summary>
     public void ResumeExpiry()
     {
         if (_deferredFrom < _oldestSegment || IsHeldForJoin && _removedUntil < _oldestSegment)
