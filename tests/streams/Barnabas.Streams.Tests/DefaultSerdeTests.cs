@@ -126,7 +126,7 @@ public sealed class DefaultSerdeTests
     {
         var error = Assert.Throws<SerializationException>(() => Write(Serdes.For<Animal>(), new Dog("rex", 3)));
         Assert.Contains("[JsonDerivedType]", error.InnerException!.Message);
-        Assert.Equal("""{"name":"rex"}""", Write(Serdes.ForTopic<Animal>(), new Dog("rex", 3)));
+        Assert.Equal("""{"name":"rex","age":3}""", Write(Serdes.ForTopic<Animal>(), new Dog("rex", 3)));
         Assert.Equal("""{"twice":2}""", Write(Serdes.ForTopic<Unbound>(), new Unbound(1)));
     }
 

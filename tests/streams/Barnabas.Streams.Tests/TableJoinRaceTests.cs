@@ -1,5 +1,6 @@
 using System.Text;
 using Barnabas.Streams.Running;
+using Barnabas.Streams.State;
 
 namespace Barnabas.Streams.Tests;
 
@@ -143,6 +144,31 @@ public sealed class TableJoinRaceTests : IDisposable
             var windowed = _builder.Stream<string, string>(topic).GroupByKey().WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMinutes(1)));
             return isSuppressed ? windowed.Count().Suppress(Suppressed.UntilWindowCloses()) : windowed.EmitStrategy(EmitStrategy.OnWindowClose).Count();
         }
+    }
+
+    [Fact]
+    public void A_join_of_windowed_tables_finds_the_windows_that_a_store_on_disk_held_before_a_restart()
+    {
+        var directory = Directory.CreateTempSubdirectory("barnabas-streams-");
+        Count("left").Join(Count("right"), (x, y) => $"{x}/{y}").ToStream().ForEach((key, value) => _results[$"{key.Window.Start}"] = value);
+        foreach (var topic in new[] { "left", "right" })
+        {
+            Begin(engine: RocksDbStores.In(directory.FullName));
+            using var task = _task;
+            for (var minute = 0; minute < 10; minute++)
+                Process(topic, "key", "value", minute * 60_000);
+            task.Flush();
+        }
+        directory.Delete(recursive: true);
+
+        Assert.Equal(Enumerable.Repeat("1/1", 10), _results.Values);
+
+        KTable<Windowed<string>, long> Count(string topic) =>
+            _builder
+                .Stream<string, string>(topic)
+                .GroupByKey()
+                .WindowedBy(TimeWindows.OfSizeWithNoGrace(TimeSpan.FromMinutes(1)))
+                .Count(new() { IsLogged = false });
     }
 
     [Fact]
@@ -381,7 +407,7 @@ public sealed class TableJoinRaceTests : IDisposable
         Assert.Equal("a0+A", _results["row"]);
     }
 
-    private void Begin(bool isCaching = true)
+    private void Begin(bool isCaching = true, StoreEngine? engine = null)
     {
         var topology = _builder.Build();
         var options = new StreamsOptions
@@ -389,6 +415,7 @@ public sealed class TableJoinRaceTests : IDisposable
             ApplicationId = "test",
             BootstrapServers = [],
             CacheMaxBytes = isCaching ? 1_000_000 : 0,
+            StoreEngine = engine,
         };
         _task = new(topology, topology.Whole(), 0, options, Send, () => 0);
         _task.Begin();
