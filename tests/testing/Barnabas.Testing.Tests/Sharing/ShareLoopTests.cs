@@ -41,37 +41,6 @@ public sealed class ShareLoopTests
     }
 
     [Fact]
-    public void A_loop_that_is_entered_again_returns_the_remaining_records_and_redelivers_the_failed_one()
-    {
-        AddBacklog(10);
-        _scenario.Run(async environment =>
-        {
-            await using var consumer = NewConsumer(environment);
-            Assert.Equal(Offsets(0, 4), await ReadAsync(consumer, 4));
-            Assert.Equal([.. Offsets(4, 6), 3], await ReadAsync(consumer, 7));
-        });
-    }
-
-    [Fact]
-    public void Cancellation_stops_the_loop_after_the_current_record_and_another_consumer_continues_there()
-    {
-        AddBacklog(10);
-        _scenario.Run(async environment =>
-        {
-            await using (var first = NewConsumer(environment))
-            {
-                using var stop = new CancellationTokenSource();
-                await using var loop = first.ReadAllAsync(stop.Token).GetAsyncEnumerator();
-                Assert.True(await loop.MoveNextAsync());
-                await stop.CancelAsync();
-                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => loop.MoveNextAsync().AsTask());
-            }
-            await using var second = NewConsumer(environment);
-            Assert.Equal(Offsets(1, 9), await ReadAsync(second, 9));
-        });
-    }
-
-    [Fact]
     public void A_group_gets_the_first_records_of_an_added_partition()
     {
         _scenario.Run(async environment =>

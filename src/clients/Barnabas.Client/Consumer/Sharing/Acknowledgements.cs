@@ -6,29 +6,31 @@ internal sealed class Acknowledgements
     /// <summary>There is no record at that offset.</summary>
     public const sbyte Gap = 0;
 
-    private readonly Dictionary<SharedPartition, SortedDictionary<long, sbyte>> _partitions = [];
+    private readonly Dictionary<SharedPartition, SortedDictionary<long, (sbyte Type, ShareDelivery? Delivery)>> _partitions = [];
 
     public bool IsEmpty => _partitions.Count == 0;
 
     /// <summary>Whether any acknowledgement is a renewal, which the request must flag.</summary>
     public bool HasRenewals { get; private set; }
 
-    /// <summary>Whether these are renewals of records that the application has not received yet. Their result is not reported to it.</summary>
-    public bool IsAutomatic { get; set; }
+    /// <summary>Whether these are renewals that the application has not requested. Their result is not reported to it.</summary>
+    public bool IsAutomatic { get; init; }
 
     public IEnumerable<SharedPartition> Partitions => _partitions.Keys;
 
-    public void Add(SharedPartition partition, long offset, sbyte type)
+    public void Add(ShareDelivery delivery, AcknowledgeType type) => Add(delivery.Partition, delivery.Record.Offset, (sbyte)type, delivery);
+
+    public void Add(SharedPartition partition, long offset, sbyte type, ShareDelivery? delivery = null)
     {
         if (!_partitions.TryGetValue(partition, out var offsets))
             _partitions[partition] = offsets = [];
-        offsets[offset] = type;
+        offsets[offset] = (type, delivery);
         HasRenewals |= type == (sbyte)AcknowledgeType.Renew;
     }
 
-    /// <summary>Returns the acknowledged offsets of a partition, excluding gaps.</summary>
-    public IReadOnlyList<long> Offsets(SharedPartition partition) =>
-        _partitions.TryGetValue(partition, out var offsets) ? [.. offsets.Where(static one => one.Value != Gap).Select(static one => one.Key)] : [];
+    /// <summary>Removes the acknowledgements of a partition, and returns their deliveries in offset order.</summary>
+    public List<ShareDelivery> Take(SharedPartition partition) =>
+        _partitions.Remove(partition, out var offsets) ? [.. offsets.Values.Select(static one => one.Delivery).OfType<ShareDelivery>()] : [];
 
     /// <summary>Returns contiguous offset ranges, each with either one type per offset or a single type for the range.</summary>
     public IEnumerable<(long First, long Last, List<sbyte> Types)> Batches(SharedPartition partition)
@@ -37,7 +39,7 @@ internal sealed class Acknowledgements
             yield break;
         var types = new List<sbyte>();
         var first = 0L;
-        foreach (var (offset, type) in offsets)
+        foreach (var (offset, (type, _)) in offsets)
         {
             if (types.Count > 0 && offset != first + types.Count)
             {

@@ -1,97 +1,121 @@
+using System.Diagnostics;
+using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 
 namespace Barnabas.Client.Consumer.Sharing;
 
 // Delivers records to the caller and collects acknowledgements.
 public sealed partial class ShareConsumer<TKey, TValue>
 {
-    /// <summary>Acknowledges the delivered records, and waits until there are received or renewed records or the timeout expires.</summary>
-    private async ValueTask FillAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    private const string UnacknowledgedRecords = "All records must be acknowledged in explicit acknowledgement mode.";
+
+    private bool IsImplicit => _options.ShareAcknowledgementMode == ShareAcknowledgementMode.Implicit;
+
+    /// <summary>Acknowledges the delivered records. If the caller has renewed some, waits for the result, so that they are returned next.</summary>
+    private async ValueTask AcknowledgeDeliveredAsync(CancellationToken cancellationToken)
     {
-        AcceptIfImplicit();
-        if (_options.ShareAcknowledgementMode == ShareAcknowledgementMode.Explicit && _delivered.Values.Any(static delivery => delivery.Type is null))
-            throw new InvalidOperationException("All records must be acknowledged in explicit acknowledgement mode.");
+        AcceptIfImplicit(except: _current);
+        TakeAcknowledgements();
+        if (_isRenewing)
+        {
+            _fetcher.Flush();
+            await _fetcher.WaitForRequestsAsync(cancellationToken);
+            _isRenewing = false;
+        }
+
+        ReportOutcomes(results: null);
+    }
+
+    /// <summary>Waits until there is a record to return, or the timeout expires.</summary>
+    private async ValueTask FillAsync(int maxRecords, int? acquisitionLimit, TimeSpan timeout, CancellationToken cancellationToken)
+    {
         if (!_isSubscribed)
             throw new InvalidOperationException("Consumer is not subscribed to any topics.");
-        _membership.Polls.Enter();
+        var start = _fetcher.Now;
+        _fetcher.Membership.Polls.Enter();
+        _fetcher.Membership.Polled();
         try
         {
-            TakeAcknowledgements();
-            if (_renewing.Count > 0)
-                await SendAcknowledgementsAsync([], cancellationToken);
-            if (_renewed.Count == 0)
-                await WaitAsync(timeout, cancellationToken);
+            while (_undelivered.Count == 0)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                ObjectDisposedException.ThrowIf(_disposed != 0, this);
+                _fetcher.ThrowIfFailed();
+                while (_undelivered.Count < maxRecords && _fetcher.TryTake(out var delivery))
+                    _undelivered.Enqueue(delivery);
+                ReportOutcomes(results: null);
+                if (_undelivered.Count > 0)
+                    return;
+                _fetcher.Fetch(acquisitionLimit);
+                var left = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.FromSeconds(1) : timeout - (_fetcher.Now - start);
+                if (left <= TimeSpan.Zero)
+                    return;
+                await _fetcher.Signal.WaitAsync(left < _options.RetryBackoff ? left : _options.RetryBackoff, cancellationToken);
+            }
         }
         finally
         {
-            _membership.Polls.Leave();
-            _membership.Polled();
+            _fetcher.Membership.Polls.Leave();
         }
     }
 
-    private async ValueTask WaitAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    /// <summary>Marks the next record as returned. Until then, a cancelled call leaves it for the next call.</summary>
+    private ShareDelivery Deliver(in ShareConsumeResult<TKey, TValue> result)
     {
-        var start = _cluster.Time.GetTimestamp();
-        while (true)
+        var delivery = _undelivered.Dequeue();
+        (delivery.Type, delivery.IsFinished, delivery.HasDeserializationError) = (null, false, result.Record.Error is not null);
+        _delivered[(result.Record.TopicPartition, result.Record.Offset)] = delivery;
+        return delivery;
+    }
+
+    private async ValueTask<ShareConsumeResult<TKey, TValue>> DeserializeAsync(ShareDelivery delivery, CancellationToken cancellationToken)
+    {
+        var raw = delivery.Record;
+        var context = new SerializationContext(raw.Topic, IsKey: true) { Headers = (RecordHeader[])raw.Headers };
+        try
         {
+            var key = await _keyDeserializer.ReadAsync(raw.Key, raw.Key is null, context, cancellationToken);
+            context = context with { IsKey = false };
+            var value = await _valueDeserializer.ReadAsync(raw.Value, raw.Value is null, context, cancellationToken);
+            return new(ConsumeResult<TKey, TValue>.FromRaw(raw, key, value), delivery.DeliveryCount);
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // Deserializers are user code. Any exception affects only this record.
             cancellationToken.ThrowIfCancellationRequested();
-            ObjectDisposedException.ThrowIf(_disposed != 0, this);
-            if (Interlocked.Exchange(ref _reported, null) is { } error)
-                throw error;
-            _membership.ThrowIfFailed();
-            // Metadata is requested only for subscribed topics.
-            if (_cluster.Metadata.TakeFatalError(static _ => true) is { } refusal)
-                throw refusal;
-            foreach (var session in _sessions.Values)
-                Receive(session);
-            if (_received.Count > 0)
-                return;
-            SendFetches();
-            var left = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.FromSeconds(1) : timeout - _cluster.Time.GetElapsedTime(start);
-            if (left <= TimeSpan.Zero)
-                return;
-            // A response or a new assignment wakes the poll; a metadata update or an expired backoff does not.
-            await _signal.WaitAsync(left < _options.RetryBackoff ? left : _options.RetryBackoff, cancellationToken);
+            var error = new RecordDeserializationException(raw.TopicPartition, raw.Offset, context.IsKey ? "key" : "value", cause);
+            return new(WithError(raw, error), delivery.DeliveryCount);
         }
     }
 
-    private List<ShareConsumeResult<TKey, TValue>> DeliverRecords()
+    // A result with an error can be created only from an encoded record.
+    private static ConsumeResult<TKey, TValue> WithError(in ConsumeResult<byte[]?, byte[]?> raw, RecordDeserializationException error)
     {
-        var results = new List<ShareConsumeResult<TKey, TValue>>(Math.Min(_received.Count, _options.MaxPollRecords));
-        while (results.Count < _options.MaxPollRecords && _received.TryDequeue(out var delivery))
+        using var builder = new RecordBatchBuilder(new RecordBatchOptions { BaseOffset = raw.Offset, MaxUncompressedBytes = int.MaxValue });
+        builder.Append(raw.Timestamp, raw.Key is not null, raw.Key, raw.Value is not null, raw.Value, raw.Headers);
+        foreach (var batch in RecordBatches.EnumerateComplete(builder.Build()))
         {
-            _delivered[delivery.Key] = delivery;
-            results.Add(delivery.Result);
+            foreach (ref readonly var record in batch.Records())
+                return new(raw.TopicPartition, in record, raw.TimestampType, raw.LeaderEpoch, default!, default!, error);
         }
 
-        return results;
+        throw new UnreachableException();
     }
 
-    private List<ShareConsumeResult<TKey, TValue>> HandOutRenewed()
+    private void AcceptIfImplicit(ShareDelivery? except)
     {
-        foreach (var delivery in _renewed)
-        {
-            delivery.Type = null;
-            _delivered[delivery.Key] = delivery;
-        }
-
-        var results = _renewed.ConvertAll(static delivery => delivery.Result);
-        _renewed.Clear();
-        return results;
-    }
-
-    private void AcceptIfImplicit()
-    {
+        if (!IsImplicit)
+            return;
         foreach (var delivery in _delivered.Values)
-            AcceptIfImplicit(delivery);
+        {
+            if (delivery != except)
+                delivery.Type ??= ImplicitTypeOf(delivery);
+        }
     }
 
-    // Records that failed to deserialize are not accepted.
-    private void AcceptIfImplicit(ShareDelivery<TKey, TValue> delivery)
-    {
-        if (_options.ShareAcknowledgementMode == ShareAcknowledgementMode.Implicit)
-            delivery.Type ??= delivery.Result.Record.Error is null ? AcknowledgeType.Accept : AcknowledgeType.Release;
-    }
+    private static AcknowledgeType ImplicitTypeOf(ShareDelivery delivery) =>
+        delivery.HasDeserializationError ? AcknowledgeType.Release : AcknowledgeType.Accept;
 
     // After this call, the caller can no longer change its acknowledgements.
     private void TakeAcknowledgements()
@@ -100,30 +124,29 @@ public sealed partial class ShareConsumer<TKey, TValue>
         {
             if (delivery.Type is not { } type)
                 continue;
-            delivery.Session.Pending.Add(delivery.Partition, key.Offset, (sbyte)type);
-            if (type == AcknowledgeType.Renew)
-                _renewing[key] = delivery;
             _delivered.Remove(key);
+            _isRenewing |= type == AcknowledgeType.Renew;
+            _fetcher.Acknowledge(delivery, type);
         }
+
+        // Otherwise, each enumeration would visit the free entries of the largest poll.
+        if (_delivered.Count == 0)
+            _delivered.Clear();
     }
 
-    private void ReportAcknowledgements(Acknowledgements acknowledgements, KafkaException? error)
+    private void ReportOutcomes(Dictionary<TopicPartition, KafkaException?>? results)
     {
-        foreach (var partition in acknowledgements.Partitions)
-            ReportAcknowledgements(acknowledgements, partition, error);
-    }
-
-    private void ReportAcknowledgements(Acknowledgements acknowledgements, SharedPartition partition, KafkaException? error)
-    {
-        if (acknowledgements.IsAutomatic || acknowledgements.Offsets(partition) is not { Count: > 0 } offsets)
-            return;
-        foreach (var offset in offsets)
+        while (_fetcher.TryTakeOutcome(out var outcome))
         {
-            // If the renewal failed, this member no longer holds the record.
-            if (_renewing.Remove((partition.Partition, offset), out var delivery) && error is null)
-                _renewed.Add(delivery);
-        }
+            foreach (var delivery in outcome.Deliveries)
+            {
+                // If the renewal failed, this member no longer holds the record.
+                if (delivery.Type == AcknowledgeType.Renew && outcome.Error is null)
+                    _undelivered.Enqueue(delivery);
+            }
 
-        AcknowledgementsCommitted?.Invoke(partition.Partition, offsets, error);
+            results?[outcome.Partition] = results.GetValueOrDefault(outcome.Partition) ?? outcome.Error;
+            AcknowledgementsCommitted?.Invoke(outcome.Partition, outcome.Deliveries.ConvertAll(static delivery => delivery.Record.Offset), outcome.Error);
+        }
     }
 }

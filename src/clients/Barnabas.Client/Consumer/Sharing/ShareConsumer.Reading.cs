@@ -6,78 +6,89 @@ namespace Barnabas.Client.Consumer.Sharing;
 // The loop over single records. A record is delivered only when the loop returns it.
 public sealed partial class ShareConsumer<TKey, TValue>
 {
-    // Half of the shortest lock duration that a broker allows.
-    private static readonly TimeSpan ReadAllCommitInterval = TimeSpan.FromMilliseconds(500);
-
-    // When the oldest lock of the received records was acquired or renewed.
-    private long _lockTimestamp;
+    // In explicit mode, how long the loop waits for more records before it concludes that the caller will not acknowledge the previous ones.
+    private static readonly TimeSpan UnacknowledgedTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Returns records until cancelled. In implicit mode, a record is accepted when the loop moves past it. If the loop ends in its body, by an exception or
-    /// <c>break</c>, that record is released unless it has been acknowledged or committed. Between records, the loop sends the acknowledgements and renews the
-    /// locks of the records that it has not returned yet, so only the time for one record must be shorter than the lock duration.
+    /// <c>break</c>, that record is released unless it has been acknowledged or committed. The loop acquires only as many records as it expects to finish soon,
+    /// up to <c>max.poll.records</c>. It sends acknowledgements and renews locks in the background, so a record can take up to <c>max.poll.interval.ms</c>.
     /// </summary>
+    /// <exception cref="InvalidOperationException">Not subscribed; or, in explicit mode, the returned records are not acknowledged.</exception>
+    /// <exception cref="Protocol.KafkaException">A non-retriable error occurred.</exception>
     public async IAsyncEnumerable<ShareConsumeResult<TKey, TValue>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        while (true)
+        // An earlier enumerator may have been abandoned without being disposed.
+        using (Enter())
+            ReleaseCurrent();
+        var loop = ++_loops;
+        _fetcher.KeepLocks(isEnabled: true);
+        try
         {
-            OneThread.LeaveCallersContext();
-            var delivery = await NextAsync(cancellationToken);
-            var isHandled = false;
-            try
+            while (true)
             {
-                yield return delivery.Result;
-                isHandled = true;
-                AcceptIfImplicit(delivery);
+                OneThread.LeaveCallersContext();
+                var result = await NextAsync(cancellationToken);
+                var (delivery, start) = (_current!, _fetcher.Now);
+                yield return result;
+                MovePast(delivery, _fetcher.Now - start);
             }
-            finally
+        }
+        finally
+        {
+            if (_disposed == 0 && loop == _loops)
             {
-                if (!isHandled)
-                    delivery.Type ??= AcknowledgeType.Release;
+                _fetcher.KeepLocks(isEnabled: false);
+                ReleaseCurrent();
+                _fetcher.Flush();
             }
         }
     }
 
-    private async ValueTask<ShareDelivery<TKey, TValue>> NextAsync(CancellationToken cancellationToken)
+    private async ValueTask<ShareConsumeResult<TKey, TValue>> NextAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         using var entry = Enter();
-        var needsRecords = _received.Count == 0;
-        if (needsRecords)
-            await FillAsync(Timeout.InfiniteTimeSpan, cancellationToken);
-        foreach (var renewed in _renewed)
+        await AcknowledgeDeliveredAsync(cancellationToken);
+        // In explicit mode, the caller may collect up to one poll of records before it acknowledges them.
+        if (_delivered.Count < _options.MaxPollRecords)
         {
-            renewed.Type = null;
-            _received.Enqueue(renewed);
+            var size = _fetcher.Window.Size;
+            var timeout = _delivered.Count > 0 ? UnacknowledgedTimeout : Timeout.InfiniteTimeSpan;
+            await FillAsync(maxRecords: 1, size < _options.MaxPollRecords ? size : null, timeout, cancellationToken);
         }
 
-        _renewed.Clear();
-        if (needsRecords)
-            _lockTimestamp = _received.Min(static received => received.Session.FetchedTimestamp);
-        if (_cluster.Time.GetElapsedTime(_lockTimestamp) >= ReadAllCommitInterval)
-            CommitAndRenew();
-        var delivery = _received.Dequeue();
-        _delivered[delivery.Key] = delivery;
-        return delivery;
+        if (!_undelivered.TryPeek(out var next))
+            throw new InvalidOperationException(UnacknowledgedRecords);
+        var result = await DeserializeAsync(next, cancellationToken);
+        _current = Deliver(result);
+        return result;
     }
 
-    private void CommitAndRenew()
+    private void MovePast(ShareDelivery delivery, TimeSpan duration)
     {
-        _lockTimestamp = _cluster.Time.GetTimestamp();
-        _membership.Polls.Enter();
-        _membership.Polls.Leave();
-        _membership.Polled();
-        AcceptIfImplicit();
-        StartCommits();
-        // A broker applies a partition's acknowledgements atomically, so a rejected renewal must not share a request with them.
-        foreach (var waiting in _received.GroupBy(static delivery => delivery.Session))
-        {
-            if (waiting.Key is not { SupportsRenewal: true, Epoch: > 0, Commits.Count: <= 1 } session)
-                continue;
-            session.Pending.IsAutomatic = true;
-            foreach (var delivery in waiting)
-                session.Pending.Add(delivery.Partition, delivery.Key.Offset, (sbyte)AcknowledgeType.Renew);
-            StartCommit(session);
-        }
+        using var entry = Enter();
+        _fetcher.Window.RecordFinished(duration, delivery.DeliveryCount);
+        if (_current != delivery)
+            return;
+        _current = null;
+        // A commit in the loop's body has reported the result to the caller, which may rely on a redelivery after a failure.
+        if (!_delivered.ContainsKey((delivery.Partition.Partition, delivery.Record.Offset)))
+            return;
+        if (IsImplicit)
+            delivery.Type ??= ImplicitTypeOf(delivery);
+        delivery.IsFinished = delivery.Type is not null;
+        TakeAcknowledgements();
+    }
+
+    private void ReleaseCurrent()
+    {
+        if (_current is not { } delivery)
+            return;
+        _current = null;
+        delivery.Type ??= AcknowledgeType.Release;
+        // In explicit mode, a catch block outside the loop can still change the acknowledgement.
+        if (IsImplicit)
+            TakeAcknowledgements();
     }
 }

@@ -1,9 +1,6 @@
-using Barnabas.Client.Metadata;
-using Barnabas.Client.Networking;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Client.Consumer.Sharing;
 
@@ -20,17 +17,18 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
     private readonly ConsumerOptions _options;
     private readonly IDeserializer<TKey> _keyDeserializer;
     private readonly IDeserializer<TValue> _valueDeserializer;
-    private readonly ClusterClient _cluster;
-    private readonly ILogger _logger;
-    private readonly Signal _signal;
-    private readonly ShareMembership _membership;
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly Dictionary<int, ShareSession> _sessions = [];
-    private readonly Dictionary<(TopicPartition Partition, long Offset), ShareDelivery<TKey, TValue>> _delivered = [];
-    private readonly Dictionary<(TopicPartition Partition, long Offset), ShareDelivery<TKey, TValue>> _renewing = [];
-    private readonly List<ShareDelivery<TKey, TValue>> _renewed = [];
-    private readonly Queue<ShareDelivery<TKey, TValue>> _received = new();
-    private KafkaException? _reported;
+    private readonly ShareFetcher _fetcher;
+
+    // The records that the caller has received, and whose acknowledgement it can still change.
+    private readonly Dictionary<(TopicPartition Partition, long Offset), ShareDelivery> _delivered = [];
+
+    // The records that are returned next: renewed ones, and those of a call that was cancelled during deserialization.
+    private readonly Queue<ShareDelivery> _undelivered = new();
+
+    // The record that the body of a ReadAllAsync loop is processing.
+    private ShareDelivery? _current;
+    private int _loops;
+    private bool _isRenewing;
     private bool _isSubscribed;
     private int _inUse;
     private int _disposed;
@@ -51,17 +49,16 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
         _options = options;
         _keyDeserializer = keyDeserializer ?? SerializersByType.DeserializerOf<TKey>();
         _valueDeserializer = valueDeserializer ?? SerializersByType.DeserializerOf<TValue>();
-        _cluster = new ClusterClient(options, new ClusterMetadataOptions { AllowAutoTopicCreation = options.AllowAutoCreateTopics }, environment);
-        _logger = environment.LoggerFactory.CreateLogger("Barnabas.Client.ShareConsumer");
-        _signal = new Signal(_cluster.Time);
-        _membership = new ShareMembership(_cluster, options, _logger, _signal, Report);
+        _fetcher = new ShareFetcher(options, environment);
+        foreach (var (name, value) in ShareGroupConfigs.ImpliedBy(options))
+            ShareLogMessages.OptionIgnored(_fetcher.Logger, options.GroupId, name, value);
     }
 
     /// <summary>The consumer's options.</summary>
     public ConsumerOptions Options => _options;
 
     /// <summary>The member's id.</summary>
-    public string MemberId => _membership.MemberId;
+    public string MemberId => _fetcher.Membership.MemberId;
 
     /// <summary>A callback that receives the acknowledged offsets of a partition and the error, if any. Invoked during polls, commits and disposal.</summary>
     public Action<TopicPartition, IReadOnlyList<long>, KafkaException?>? AcknowledgementsCommitted { get; set; }
@@ -79,24 +76,31 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
         ArgumentNullException.ThrowIfNull(topics);
         using var entry = Enter();
         _isSubscribed = topics.Count > 0;
-        _cluster.Metadata.Pin(topics);
-        _membership.Subscribe([.. topics.Order(StringComparer.Ordinal)]);
+        _fetcher.Subscribe(topics);
     }
 
     /// <summary>
     /// Returns up to <c>max.poll.records</c> records, or none if the timeout expires. In implicit mode, accepts the records of the previous poll. After a
     /// renewal, returns only the renewed records.
     /// </summary>
-    /// <param name="timeout">How long to wait for the first record.</param>
-    /// <param name="cancellationToken">Cancels the poll. The next poll returns the records of any in-flight fetch.</param>
+    /// <param name="timeout">How long to wait for the first record. The time of an asynchronous deserializer is additional.</param>
+    /// <param name="cancellationToken">Cancels the poll without losing records.</param>
     /// <exception cref="InvalidOperationException">Not subscribed; or, in the explicit mode, a record of the last poll is not acknowledged.</exception>
     /// <exception cref="KafkaException">A non-retriable error occurred.</exception>
     public async ValueTask<IReadOnlyList<ShareConsumeResult<TKey, TValue>>> PollAsync(TimeSpan timeout, CancellationToken cancellationToken = default)
     {
         OneThread.LeaveCallersContext();
         using var entry = Enter();
-        await FillAsync(timeout, cancellationToken);
-        return _renewed.Count > 0 ? HandOutRenewed() : DeliverRecords();
+        if (!IsImplicit && _delivered.Values.Any(delivery => delivery.Type is null && delivery != _current))
+            throw new InvalidOperationException(UnacknowledgedRecords);
+        await AcknowledgeDeliveredAsync(cancellationToken);
+        await FillAsync(_options.MaxPollRecords, acquisitionLimit: null, timeout, cancellationToken);
+        var results = new List<ShareConsumeResult<TKey, TValue>>(_undelivered.Count);
+        foreach (var delivery in _undelivered)
+            results.Add(await DeserializeAsync(delivery, cancellationToken));
+        foreach (var result in results)
+            Deliver(result);
+        return results;
     }
 
     /// <summary>Acknowledges a record from the last poll in explicit mode. The acknowledgement can be changed until the next poll or commit sends it.</summary>
@@ -108,7 +112,7 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
     public void Acknowledge(TopicPartition partition, long offset, AcknowledgeType type)
     {
         using var entry = Enter();
-        if (_options.ShareAcknowledgementMode == ShareAcknowledgementMode.Implicit)
+        if (IsImplicit)
             throw new InvalidOperationException("Implicit acknowledgement of delivery is being used.");
         if (!_delivered.TryGetValue((partition, offset), out var delivery))
             throw new InvalidOperationException("The record cannot be acknowledged.");
@@ -120,11 +124,29 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
     {
         OneThread.LeaveCallersContext();
         using var entry = Enter();
-        AcceptIfImplicit();
+        AcceptIfImplicit(except: null);
+        // The results of earlier requests go only to the callback.
+        await _fetcher.WaitForRequestsAsync(cancellationToken);
+        ReportOutcomes(results: null);
         TakeAcknowledgements();
+        _fetcher.Flush();
+        await _fetcher.WaitForRequestsAsync(cancellationToken);
         var results = new Dictionary<TopicPartition, KafkaException?>();
-        await SendAcknowledgementsAsync(results, cancellationToken);
+        ReportOutcomes(results);
         return results;
+    }
+
+    /// <summary>
+    /// Sends the acknowledgements without waiting, like Java's <c>commitAsync</c>. <see cref="AcknowledgementsCommitted"/> receives the result during a later
+    /// poll, commit or disposal.
+    /// </summary>
+    public void CommitInBackground()
+    {
+        using var entry = Enter();
+        AcceptIfImplicit(except: null);
+        TakeAcknowledgements();
+        _fetcher.Flush();
+        ReportOutcomes(results: null);
     }
 
     /// <summary>
@@ -135,42 +157,13 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
             return;
         OneThread.LeaveCallersContext();
-        using var deadline = new CancellationTokenSource(
-            TimeSpan.FromTicks(Math.Min(_options.RequestTimeout.Ticks, TimeSpan.FromSeconds(30).Ticks)),
-            _cluster.Time
-        );
-        try
-        {
-            TakeAcknowledgements();
-            foreach (var session in _sessions.Values)
-            {
-                await FinishAsync(session, deadline.Token);
-                await AcknowledgeAsync(session, [], isLast: true, deadline.Token);
-            }
-        }
-        catch (Exception error) when (error is KafkaException or OperationCanceledException or ObjectDisposedException)
-        {
-            ConsumerLogMessages.SessionNotClosed(_logger, error.Message);
-        }
-        finally
-        {
-            await _membership.LeaveAsync(deadline.Token);
-            await _stopping.CancelLaterAsync();
-            await _cluster.DisposeAsync();
-            foreach (var session in _sessions.Values)
-                await session.LastRequest.Ended();
-            _stopping.Dispose();
-        }
+        TakeAcknowledgements();
+        await _fetcher.DisposeAsync();
+        ReportOutcomes(results: null);
     }
 
     /// <summary>Synchronous version of <see cref="DisposeAsync"/>. Blocks the calling thread.</summary>
     public void Dispose() => Blocking.Wait(DisposeAsync());
-
-    private void Report(KafkaException error)
-    {
-        Interlocked.CompareExchange(ref _reported, error, null);
-        _signal.Set();
-    }
 
     private Entry Enter()
     {

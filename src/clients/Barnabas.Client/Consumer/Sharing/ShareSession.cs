@@ -4,10 +4,11 @@ using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Client.Consumer.Sharing;
 
-/// <summary>The share session with one broker: its partitions and unsent acknowledgements.</summary>
+/// <summary>The share session with one broker: its partitions and unsent acknowledgements. Guarded by the fetcher's lock.</summary>
 internal sealed class ShareSession(Node node)
 {
-    private const int FinalEpoch = -1;
+    public const int FinalEpoch = -1;
+
     private readonly HashSet<SharedPartition> _partitions = [];
 
     public Node Node { get; set; } = node;
@@ -18,22 +19,41 @@ internal sealed class ShareSession(Node node)
     /// <summary>The acknowledgements in the in-flight request.</summary>
     public Acknowledgements Sent { get; private set; } = new();
 
-    public Task<ShareFetchResponse>? InFlight { get; set; }
+    /// <summary>The task that sends the session's requests, or null if none is in flight.</summary>
+    public Task? Requests { get; set; }
 
-    /// <summary>Background commits. Each is sent, without a poll, when all earlier requests have completed.</summary>
-    public Queue<ShareCommit> Commits { get; } = new();
+    /// <summary>Whether <see cref="Pending"/> is sent without waiting for the next fetch.</summary>
+    public bool NeedsFlush { get; set; }
 
-    /// <summary>Completes when all outstanding requests have completed.</summary>
-    public Task LastRequest => Commits.Count > 0 ? Commits.Last().Response : InFlight ?? Task.CompletedTask;
+    public bool NeedsRenewal { get; set; }
 
-    public long NotBeforeTimestamp { get; set; }
+    public bool IsFetching { get; set; }
+
+    /// <summary>Whether the last fetch acquired no records.</summary>
+    public bool IsIdle { get; set; }
+
+    public TimeSpan FetchStart { get; set; }
+
+    /// <summary>The end of the backoff after a failed fetch.</summary>
+    public TimeSpan NotBefore { get; set; }
+
+    /// <summary>The end of the backoff after a failed renewal.</summary>
+    public TimeSpan NextRenewal { get; set; }
 
     public int Failures { get; set; }
 
-    /// <summary>When the last fetch response arrived.</summary>
-    public long FetchedTimestamp { get; set; }
+    /// <summary>The group's lock duration; Kafka's default until a response reports it.</summary>
+    public TimeSpan LockDuration { get; private set; } = TimeSpan.FromSeconds(30);
 
     public bool SupportsRenewal { get; set; }
+
+    /// <summary>Whether the last renewal was rejected, usually because of <c>share.renew.acknowledge.enable=false</c>.</summary>
+    public bool IsRenewalRejected { get; set; }
+
+    public bool CanRenew => SupportsRenewal && !IsRenewalRejected;
+
+    /// <summary>The number of times that the session was lost.</summary>
+    public int Generation { get; private set; }
 
     public int Epoch { get; private set; }
 
@@ -54,7 +74,14 @@ internal sealed class ShareSession(Node node)
             .FirstOrDefault();
     }
 
-    public ShareFetchRequest Fetch(ConsumerOptions options, string member, IReadOnlyCollection<SharedPartition> targets)
+    public void SetLockDuration(int reportedMs)
+    {
+        if (reportedMs > 0)
+            LockDuration = TimeSpan.FromMilliseconds(reportedMs);
+    }
+
+    /// <summary>Builds a fetch that carries the pending acknowledgements. A limit overrides the options' record count and acquire mode.</summary>
+    public ShareFetchRequest Fetch(ConsumerOptions options, string member, IReadOnlyCollection<SharedPartition> targets, int? limit, TimeSpan maxWait)
     {
         Sent = TakePending();
         var request = new ShareFetchRequest
@@ -62,13 +89,11 @@ internal sealed class ShareSession(Node node)
             GroupId = options.GroupId,
             MemberId = member,
             ShareSessionEpoch = Epoch,
-            MaxWaitMs = (int)options.FetchMaxWait.TotalMilliseconds,
+            MaxWaitMs = (int)maxWait.TotalMilliseconds,
             MinBytes = options.FetchMinBytes,
-            MaxBytes = options.FetchMaxBytes,
-            MaxRecords = options.MaxPollRecords,
-            BatchSize = options.MaxPollRecords,
-            ShareAcquireMode = (sbyte)options.ShareAcquireMode,
-            IsRenewAck = Sent.HasRenewals,
+            MaxRecords = limit ?? options.MaxPollRecords,
+            BatchSize = limit ?? options.MaxPollRecords,
+            ShareAcquireMode = (sbyte)(limit is null ? options.ShareAcquireMode : ShareAcquireMode.RecordLimit),
         };
         foreach (var partition in targets.Where(target => !_partitions.Contains(target)).Concat(Sent.Partitions).Distinct())
         {
@@ -106,36 +131,21 @@ internal sealed class ShareSession(Node node)
         return request;
     }
 
-    public ShareAcknowledgeRequest Acknowledge(ConsumerOptions options, string member, bool isLast)
-    {
-        Sent = TakePending();
-        return Request(options, member, isLast ? FinalEpoch : Epoch, Sent);
-    }
-
-    /// <summary>Moves the pending acknowledgements into a request, to be sent after all outstanding requests complete.</summary>
-    public (Acknowledgements Taken, ShareAcknowledgeRequest Request) Commit(ConsumerOptions options, string member)
-    {
-        var taken = TakePending();
-        var epoch = InFlight is null ? Epoch : SessionEpoch.Next(Epoch);
-        for (var i = 0; i < Commits.Count; i++)
-            epoch = SessionEpoch.Next(epoch);
-        return (taken, Request(options, member, epoch, taken));
-    }
-
     public Acknowledgements TakePending()
     {
         var taken = Pending;
-        Pending = new Acknowledgements();
+        (Pending, NeedsFlush) = (new Acknowledgements(), false);
         return taken;
     }
 
-    private static ShareAcknowledgeRequest Request(ConsumerOptions options, string member, int epoch, Acknowledgements acknowledgements)
+    public ShareAcknowledgeRequest Acknowledge(ConsumerOptions options, string member, Acknowledgements acknowledgements, bool isLast)
     {
+        Sent = acknowledgements;
         var request = new ShareAcknowledgeRequest
         {
             GroupId = options.GroupId,
             MemberId = member,
-            ShareSessionEpoch = epoch,
+            ShareSessionEpoch = isLast ? FinalEpoch : Epoch,
             IsRenewAck = acknowledgements.HasRenewals,
         };
         foreach (var partition in acknowledgements.Partitions)
@@ -173,11 +183,12 @@ internal sealed class ShareSession(Node node)
         Epoch = SessionEpoch.Next(Epoch);
     }
 
-    /// <summary>Discards a session that the broker may have lost. The pending acknowledgements remain, so that their failure is reported.</summary>
+    /// <summary>Discards a session that the broker may have lost.</summary>
     public void Reset()
     {
         Sent = new Acknowledgements();
         Epoch = 0;
+        Generation++;
         _partitions.Clear();
     }
 }
