@@ -1,0 +1,41 @@
+using Barnabas.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Hosting.Sharing;
+
+internal static partial class ShareHandlerLogMessages
+{
+    [LoggerMessage(
+        100,
+        LogLevel.Error,
+        "{TopicPartition} offset {Offset} is on its last delivery ({DeliveryCount}). If this process stops before completing it, the broker archives it."
+    )]
+    public static partial void LastDelivery(ILogger logger, TopicPartition topicPartition, long offset, int deliveryCount);
+
+    [LoggerMessage(
+        101,
+        LogLevel.Error,
+        "Stopped before completing {TopicPartition} offset {Offset} on its last delivery. The broker archives it; read it from the topic to recover it."
+    )]
+    public static partial void Archived(ILogger logger, TopicPartition topicPartition, long offset);
+
+    [LoggerMessage(102, LogLevel.Warning, "Failed to acknowledge {Count} records of {TopicPartition}: {Reason} They may be redelivered.")]
+    public static partial void AcknowledgementFailed(ILogger logger, int count, TopicPartition topicPartition, string reason);
+
+    [LoggerMessage(
+        103,
+        LogLevel.Warning,
+        "Failed to read the delivery limit of group {Group}. Assuming {Limit}. If it is lower, a record that crashes the process is archived unreported. "
+            + "Allow DescribeConfigs on the group, or set ShareHandlerOptions.DeliveryLimit."
+    )]
+    public static partial void DeliveryLimitAssumed(ILogger logger, string group, int limit);
+
+    [LoggerMessage(104, LogLevel.Information, "Set {Name}={Value} for share group {Group}, as the consumer options specify.")]
+    public static partial void GroupConfigSet(ILogger logger, string name, string value, string group);
+
+    [LoggerMessage(105, LogLevel.Warning, "The consumer options specify {Name}={Value}, but the setting of share group {Group} applies. It is {Actual}.")]
+    public static partial void GroupConfigDiffers(ILogger logger, string name, string value, string group, string actual);
+
+    [LoggerMessage(106, LogLevel.Error, "Sent {TopicPartition} offset {Offset} to {DeadLetterTopic} after {Deliveries} deliveries without an acknowledgement.")]
+    public static partial void DeliveriesExhausted(ILogger logger, TopicPartition topicPartition, long offset, string deadLetterTopic, int deliveries);
+}
