@@ -8,13 +8,20 @@ internal static class ExtraCommands
     /// <summary>Removes the subcommand from the arguments and returns it, or returns null. Connection options may precede it.</summary>
     public static VerbEntry? Take(IReadOnlyList<VerbEntry> extras, List<string> arguments)
     {
-        var at = 0;
-        while (at < arguments.Count && arguments[at].Split('=', 2) is ["--bootstrap-server" or "--command-config", .. var inlineValue])
-            at += inlineValue.Length > 0 ? 1 : 2;
+        var at = CountConnectionArguments(arguments);
         var found = extras.FirstOrDefault(extra => extra.Name == arguments.ElementAtOrDefault(at));
         if (found is not null)
             arguments.RemoveAt(at);
         return found;
+    }
+
+    /// <summary>Returns the number of leading arguments that are connection options or their values.</summary>
+    public static int CountConnectionArguments(IReadOnlyList<string> arguments)
+    {
+        var at = 0;
+        while (at < arguments.Count && arguments[at].Split('=', 2) is ["--bootstrap-server" or "--command-config", .. var inlineValue])
+            at += inlineValue.Length > 0 ? 1 : 2;
+        return at;
     }
 
     /// <summary>Returns the text to append to a command's usage. It is empty unless the arguments request the top-level usage.</summary>

@@ -1,0 +1,88 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Text;
+using Barnabas.Client.Consumer;
+using Barnabas.Protocol.Records;
+
+namespace Barnabas.Operations.DeadLetters;
+
+/// <summary>A record of a dead letter topic, and the origin and error that its headers describe. Each member is null if its header is missing.</summary>
+internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
+{
+    private const string BarnabasTopic = "errors.topic";
+    private const string ConnectTopic = "__connect.errors.topic";
+    private const string SpringTopic = "kafka_dlt-original-topic";
+
+    // Other names that start with "errors." belong to the application.
+    private static readonly string[] ErrorHeaders =
+    [
+        BarnabasTopic,
+        "errors.partition",
+        "errors.offset",
+        "errors.group",
+        "errors.exception",
+        "errors.message",
+        "errors.cause",
+    ];
+
+    private static readonly string[] DroppedPrefixes = ["retry.", "__connect.errors.", "kafka_dlt-"];
+
+    public string? Topic { get; private init; }
+
+    public int? Partition { get; private init; }
+
+    public long? Offset { get; private init; }
+
+    /// <summary>The group of the Barnabas handler that failed.</summary>
+    public string? Group { get; private init; }
+
+    public string? Exception { get; private init; }
+
+    public string? Message { get; private init; }
+
+    /// <summary>The record's position in the dead letter topic, for messages.</summary>
+    public string Position => $"{Record.TopicPartition} offset {Record.Offset}";
+
+    /// <summary>The headers that the record had before it failed.</summary>
+    public IEnumerable<RecordHeader> ApplicationHeaders =>
+        Record.Headers.Where(static header =>
+            !ErrorHeaders.Contains(header.Key) && !DroppedPrefixes.Any(prefix => header.Key.StartsWith(prefix, StringComparison.Ordinal))
+        );
+
+    /// <summary>Reads the headers of Barnabas handlers, Kafka Connect or Spring for Apache Kafka. If there are several kinds, the latest wins.</summary>
+    public static DeadLetter Parse(ConsumeResult<byte[]?, byte[]?> record)
+    {
+        var headers = record.Headers;
+        return headers.LastOrDefault(static header => header.Key is BarnabasTopic or ConnectTopic or SpringTopic).Key switch
+        {
+            BarnabasTopic => FromText("errors.", "exception", "message") with { Group = Last("errors.group") },
+            ConnectTopic => FromText("__connect.errors.", "exception.class.name", "exception.message"),
+            // Spring appends the origin headers at each failure, and writes numbers in binary.
+            SpringTopic => new(record)
+            {
+                Topic = TextOf(First(SpringTopic)),
+                Partition = First("kafka_dlt-original-partition") is { Length: 4 } partition ? BinaryPrimitives.ReadInt32BigEndian(partition.Span) : null,
+                Offset = First("kafka_dlt-original-offset") is { Length: 8 } offset ? BinaryPrimitives.ReadInt64BigEndian(offset.Span) : null,
+                Exception = Last("kafka_dlt-exception-cause-fqcn") ?? Last("kafka_dlt-exception-fqcn"),
+                Message = Last("kafka_dlt-exception-message"),
+            },
+            _ => new(record),
+        };
+
+        DeadLetter FromText(string prefix, string exception, string message) =>
+            new(record)
+            {
+                Topic = Last(prefix + "topic"),
+                Partition = int.TryParse(Last(prefix + "partition"), NumberStyles.None, CultureInfo.InvariantCulture, out var partition) ? partition : null,
+                Offset = long.TryParse(Last(prefix + "offset"), NumberStyles.None, CultureInfo.InvariantCulture, out var offset) ? offset : null,
+                Exception = Last(prefix + exception),
+                Message = Last(prefix + message),
+            };
+
+        ReadOnlyMemory<byte>? First(string name) => headers.FirstOrDefault(header => header.Key == name).Value;
+
+        string? Last(string name) => TextOf(headers.LastOrDefault(header => header.Key == name).Value);
+    }
+
+    private static string? TextOf(ReadOnlyMemory<byte>? value) => value is { Length: > 0 } bytes ? Encoding.UTF8.GetString(bytes.Span) : null;
+}

@@ -1,0 +1,122 @@
+using System.Globalization;
+using System.Text;
+using Barnabas.Client.Admin;
+using Barnabas.Client.Producer;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
+
+namespace Barnabas.Operations.DeadLetters;
+
+/// <summary>Options for replaying a dead letter topic.</summary>
+/// <param name="Topic">The dead letter topic.</param>
+internal sealed record ReplayOptions(string Topic)
+{
+    /// <summary>The topic that receives all records, or null to use their headers.</summary>
+    public string? Destination { get; init; }
+
+    public bool IsDryRun { get; init; }
+
+    public bool AllowsCompacted { get; init; }
+
+    /// <summary>Whether a record that can never be replayed is reported and skipped. Otherwise, the replay stops at it.</summary>
+    public bool SkipsInvalid { get; init; }
+}
+
+/// <summary>The record to send for a dead letter, or the reason why there is none.</summary>
+/// <param name="Record">The record, if <paramref name="Problem"/> is null.</param>
+/// <param name="MayBeTooLarge">Whether the destination could reject the record if it is not compressed.</param>
+/// <param name="Problem">Why the dead letter is invalid, or null.</param>
+internal readonly record struct ReplayRoute(ProducerRecord<byte[]?, byte[]?> Record, bool MayBeTooLarge, string? Problem);
+
+/// <summary>Chooses the destination of each dead letter. It looks up each topic once, and never creates one.</summary>
+internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
+{
+    private const int MaxTopicNameLength = 249;
+    private const int MaxCachedTopics = 10_000;
+
+    // Upper bounds for the encoding of a batch with one record, and of a header.
+    private const int BatchOverheadBytes = 128;
+    private const int HeaderOverheadBytes = 10;
+
+    private readonly Dictionary<string, Destination?> _destinations = new(StringComparer.Ordinal);
+
+    /// <exception cref="OperationException">The destination may be compacted, or the topic that the options name does not exist.</exception>
+    public async Task<ReplayRoute> RouteAsync(DeadLetter letter, CancellationToken cancellationToken)
+    {
+        if ((options.Destination ?? letter.Topic) is not { } topic)
+            return Invalid("It has no header that names its original topic; --to sets a destination.");
+        List<RecordHeader> headers = [.. letter.ApplicationHeaders];
+        var partition = topic == letter.Topic ? letter.Partition : null;
+        if (options.Destination is null && RetryTopicOf(letter) is { } retryTopic && await FindAsync(retryTopic, cancellationToken) is not null)
+        {
+            // Only the group that failed consumes its retry topic.
+            headers.AddRange([Header("retry.topic", topic), Header("retry.partition", $"{letter.Partition}"), Header("retry.offset", $"{letter.Offset}")]);
+            topic = retryTopic;
+        }
+
+        if (topic == options.Topic)
+            return Invalid("Its destination is the dead letter topic itself.");
+        if (await FindAsync(topic, cancellationToken) is not { } destination)
+            return options.Destination is null ? Invalid($"Topic {topic} does not exist.") : throw new OperationException($"Topic {topic} does not exist.");
+        if (destination.IsCompacted != false && !options.AllowsCompacted)
+        {
+            var state = destination.IsCompacted is null ? "may be compacted (reading its configuration was denied)" : "is compacted";
+            throw new OperationException($"Topic {topic} {state}, so a replayed value could overwrite a newer one. To replay anyway, add --allow-compacted.");
+        }
+
+        var (key, value) = (letter.Record.Key, letter.Record.Value);
+        if (destination.IsCompacted == true && key is null)
+            return Invalid($"It has no key, which the compacted topic {topic} requires.");
+        var headerBytes = headers.Sum(static header => Encoding.UTF8.GetByteCount(header.Key) + (header.Value?.Length ?? 0L) + HeaderOverheadBytes);
+        var record = new ProducerRecord<byte[]?, byte[]?>(topic, key, value)
+        {
+            Partition = partition >= 0 && partition < destination.Partitions ? partition : null,
+            Headers = headers,
+        };
+        return new(record, BatchOverheadBytes + headerBytes + (key?.Length ?? 0) + (value?.Length ?? 0) > destination.MaxMessageBytes, null);
+    }
+
+    private static ReplayRoute Invalid(string problem) => new(default, false, problem);
+
+    private static RecordHeader Header(string name, string text) => new(name, Encoding.UTF8.GetBytes(text));
+
+    private static bool IsLegal(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-';
+
+    private static string? RetryTopicOf(DeadLetter letter) =>
+        letter is { Topic: { } topic, Group: { } group, Partition: not null, Offset: not null }
+            ? $"{topic}.{string.Concat(group.Select(static letter => IsLegal(letter) ? letter : '_'))}.retry.1"
+            : null;
+
+    private async Task<Destination?> FindAsync(string topic, CancellationToken cancellationToken)
+    {
+        if (_destinations.TryGetValue(topic, out var known))
+            return known;
+        if (_destinations.Count == MaxCachedTopics)
+            _destinations.Clear();
+        return _destinations[topic] = topic.Length <= MaxTopicNameLength && topic.All(IsLegal) ? await DescribeAsync(topic, cancellationToken) : null;
+    }
+
+    private async Task<Destination?> DescribeAsync(string topic, CancellationToken cancellationToken)
+    {
+        var description = (await admin.DescribeTopicsAsync([topic], cancellationToken: cancellationToken))[topic];
+        if (description.Error?.ErrorCode is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException)
+            return null;
+        // The topic may exist. Falling back from a retry topic to the original one would make every group process the record again.
+        if (description.Error?.ErrorCode is ErrorCode.TopicAuthorizationFailed)
+            throw new OperationException($"Not authorized to describe topic {topic}. Grant access to it, or set a destination with --to.");
+        var partitions = description.Value.Partitions.Count;
+        var resource = new ConfigResource(ConfigResourceType.Topic, topic);
+        var configs = (await admin.DescribeConfigsAsync([resource], cancellationToken: cancellationToken))[resource];
+        if (configs.Error?.ErrorCode is ErrorCode.TopicAuthorizationFailed)
+            return new(partitions, IsCompacted: null, MaxMessageBytes: 0);
+        return new(
+            partitions,
+            ValueOf("cleanup.policy")?.Contains("compact", StringComparison.OrdinalIgnoreCase),
+            int.TryParse(ValueOf("max.message.bytes"), CultureInfo.InvariantCulture, out var bytes) ? bytes : 0
+        );
+
+        string? ValueOf(string name) => configs.Value.FirstOrDefault(entry => entry.Name == name)?.Value;
+    }
+
+    private sealed record Destination(int Partitions, bool? IsCompacted, int MaxMessageBytes);
+}

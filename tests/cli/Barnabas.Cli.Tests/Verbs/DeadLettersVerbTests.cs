@@ -1,0 +1,159 @@
+using System.Text;
+using System.Text.Json;
+using Barnabas.Cli.Tests.Support;
+using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
+using Barnabas.Client.Producer;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
+
+namespace Barnabas.Cli.Tests.Verbs;
+
+public sealed class DeadLettersVerbTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
+{
+    [Fact]
+    public async Task Replay_restores_each_record_once_in_its_original_partition()
+    {
+        await CreateAsync("orders");
+        await CreateAsync("orders-failed");
+        RecordHeader[] own = [new("trace", new byte[] { 0xFF, 0 }), new("empty", null), Text("errors.mine", "kept")];
+        await ProduceAsync("orders-failed", [0xC3], [own[0], Text("retry.due", "1"), .. Origin("orders", 1), own[1], own[2]]);
+        await ProduceAsync("orders-failed", null, [Text("__connect.errors.topic", "orders"), Text("__connect.errors.partition", "1")]);
+        await ProduceAsync("orders-failed", [3], [Text("kafka_dlt-original-topic", "orders"), new("kafka_dlt-original-partition", new byte[] { 0, 0, 0, 1 })]);
+
+        Assert.Contains("orders-1@7               my group         System.TimeoutException: too slow", (await RunAsync("list", "orders-failed")).Out);
+        Assert.Equal("Would replay 3 records to orders.\n", (await RunAsync("replay", "orders-failed", "--dry-run")).Out);
+        Assert.Equal("Replayed 3 records to orders.\n", (await RunAsync("replay", "orders-failed")).Out);
+        Assert.Equal("Topic orders-failed has no records to replay.\n", (await RunAsync("replay", "orders-failed")).Out);
+
+        var records = await ReadAsync("orders");
+        Assert.Equal(
+            [
+                [0xC3],
+                null,
+                [3],
+            ],
+            records.Select(record => record.Value)
+        );
+        Assert.All(records, record => Assert.Equal((1, "key"), (record.Partition, Encoding.UTF8.GetString(record.Key!))));
+        Assert.Equal(Describe(own), Describe(records.SelectMany(record => record.Headers)));
+        Assert.Equal("[]\n", (await RunAsync("list", "orders-failed", "--json")).Out);
+        using var all = JsonDocument.Parse((await RunAsync("list", "orders-failed", "--json", "--all")).Out);
+        Assert.Equal([1, 1, 1], all.RootElement.EnumerateArray().Select(row => row.GetProperty("originalPartition").GetInt32()));
+    }
+
+    [Fact]
+    public async Task Replay_prefers_the_retry_topic_of_the_group_unless_a_destination_is_given()
+    {
+        foreach (var topic in (string[])["bills", "bills-failed", "bills.my_group.retry.1", "bills-copy"])
+            await CreateAsync(topic);
+        await ProduceAsync("bills-failed", [1], Origin("bills", 5));
+
+        Assert.Equal("Replayed 1 record to bills.my_group.retry.1.\n", (await RunAsync("replay", "bills-failed")).Out);
+        Assert.Equal(
+            Describe([Text("retry.topic", "bills"), Text("retry.partition", "5"), Text("retry.offset", "7")]),
+            Describe(Assert.Single(await ReadAsync("bills.my_group.retry.1")).Headers)
+        );
+        Assert.Equal(0, (await RunAsync("replay", "bills-failed", "--group", "other", "--to", "bills-copy")).Status);
+        Assert.Empty(Assert.Single(await ReadAsync("bills-copy")).Headers);
+        Assert.Empty(await ReadAsync("bills"));
+    }
+
+    [Fact]
+    public async Task Replay_stops_at_an_invalid_record_unless_skipping_is_enabled_and_compresses_a_large_one()
+    {
+        await CreateAsync("small", "max.message.bytes", "2000");
+        await CreateAsync("small-failed");
+        var incompressible = new byte[5000];
+        new Random(1).NextBytes(incompressible);
+        await ProduceAsync("small-failed", new byte[50_000], Origin("small", 0));
+        await ProduceAsync("small-failed", incompressible, Origin("small", 0));
+        await ProduceAsync("small-failed", [1], Origin("small", 0));
+        await ProduceAsync("small-failed", [2], []);
+        await ProduceAsync("small-failed", [3], Origin("deleted", 0));
+
+        var stopped = await RunAsync("replay", "small-failed");
+        Assert.Equal((1, "Replayed 1 record to small.\n"), (stopped.Status, stopped.Out));
+        Assert.Contains("Cannot replay small-failed-0 offset 1. Topic small rejected it", stopped.Error);
+        var skipped = await RunAsync("replay", "small-failed", "--skip-invalid");
+        Assert.Equal((0, "Replayed 1 record to small.\n"), (skipped.Status, skipped.Out));
+        Assert.All([1, 3, 4], offset => Assert.Contains($"Skipped small-failed-0 offset {offset}.", skipped.Error));
+        Assert.Equal([50_000, 1], (await ReadAsync("small")).Select(record => record.Value!.Length));
+    }
+
+    [Fact]
+    public async Task Replay_rejects_a_compacted_destination_without_the_flag()
+    {
+        await CreateAsync("prices", "cleanup.policy", "compact,delete");
+        await CreateAsync("prices-failed");
+        await ProduceAsync("prices-failed", [1], Origin("prices", 0));
+
+        var rejected = await RunAsync("replay", "prices-failed", "--skip-invalid");
+        Assert.Equal(1, rejected.Status);
+        Assert.Contains("Topic prices is compacted", rejected.Error);
+        Assert.Empty(await ReadAsync("prices"));
+        Assert.Equal("Replayed 1 record to prices.\n", (await RunAsync("replay", "prices-failed", "--allow-compacted")).Out);
+    }
+
+    [Fact]
+    public async Task Missing_dead_letter_topic_is_an_error()
+    {
+        var run = await RunAsync("replay", "misspelled");
+        Assert.Equal((1, "Topic misspelled does not exist.\n"), (run.Status, run.Error));
+    }
+
+    private static RecordHeader Text(string name, string value) => new(name, Encoding.UTF8.GetBytes(value));
+
+    private static RecordHeader[] Origin(string topic, int partition) =>
+        [
+            Text("errors.topic", topic),
+            Text("errors.partition", $"{partition}"),
+            Text("errors.offset", "7"),
+            Text("errors.group", "my group"),
+            Text("errors.exception", "System.TimeoutException"),
+            Text("errors.message", "too\nslow"),
+        ];
+
+    private static List<string> Describe(IEnumerable<RecordHeader> headers) =>
+        [.. headers.Select(header => $"{header.Key}={(header.Value is { } value ? Convert.ToHexString(value.Span) : "null")}")];
+
+    private Task<VerbRun> RunAsync(string command, string topic, params string[] more) => broker.RunAsync("dead-letters", [command, "--topic", topic, .. more]);
+
+    private async Task CreateAsync(string name, string config = "cleanup.policy", string value = "delete")
+    {
+        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [broker.Servers] });
+        var topic = new NewTopic
+        {
+            Name = name,
+            PartitionCount = 2,
+            Configs = new Dictionary<string, string?> { [config] = value },
+        };
+        Assert.Null((await admin.CreateTopicsAsync([topic]))[name].Error);
+        // Waits until the broker leads the partitions.
+        await ReadAsync(name);
+    }
+
+    private async Task ProduceAsync(string topic, byte[]? value, RecordHeader[] headers)
+    {
+        await using var producer = new Producer<string, byte[]?>(new ProducerOptions { BootstrapServers = [broker.Servers] });
+        await producer.ProduceAsync(new(topic, "key", value) { Partition = 0, Headers = headers });
+    }
+
+    private async Task<List<ConsumeResult<byte[]?, byte[]?>>> ReadAsync(string topic)
+    {
+        var options = new ConsumerOptions
+        {
+            BootstrapServers = [broker.Servers],
+            AutoOffsetReset = OffsetReset.Earliest,
+            FetchMaxWait = TimeSpan.FromMilliseconds(20),
+        };
+        await using var consumer = new Consumer<byte[]?, byte[]?>(options);
+        TopicPartition[] partitions = [new(topic, 0), new(topic, 1)];
+        consumer.Assign(partitions);
+        var count = (await consumer.EndOffsetsAsync(partitions)).Values.Sum();
+        List<ConsumeResult<byte[]?, byte[]?>> records = [];
+        while (records.Count < count)
+            records.AddRange(await consumer.PollAsync(TimeSpan.FromSeconds(1)));
+        return records;
+    }
+}
