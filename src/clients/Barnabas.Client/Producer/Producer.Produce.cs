@@ -163,11 +163,11 @@ public sealed partial class Producer<TKey, TValue>
         try
         {
             var headers = scratch.Headers;
-            if (record.Headers is not null)
+            if (record.Headers is not null && HasCustomSerializer)
                 headers.AddRange(record.Headers);
             var hasKey = Serialize(_keySerializer, record.Key, scratch.Key, new(record.Topic, IsKey: true) { Headers = headers }, out var key);
             var hasValue = Serialize(_valueSerializer, record.Value, scratch.Value, new(record.Topic, IsKey: false) { Headers = headers }, out var value);
-            var sentHeaders = headers.Count == 0 ? null : headers;
+            var sentHeaders = HasCustomSerializer ? headers : record.Headers;
             var serialized = new SerializedRecord
             {
                 Timestamp = record.Timestamp ?? _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds(),

@@ -13,10 +13,15 @@ public sealed partial class Producer<TKey, TValue>
     private const int MinWaitingSends = 1000;
 
     private bool? _isAsynchronous;
+    private bool? _hasCustomSerializer;
     private int _pendingSerializations;
     private int _waitingSends;
 
     private bool IsAsynchronous => _isAsynchronous ??= _keySerializer is IAsynchronousSerializer<TKey> || _valueSerializer is IAsynchronousSerializer<TValue>;
+
+    // The built-in serializers ignore headers, so they need no copy of them.
+    private bool HasCustomSerializer =>
+        _hasCustomSerializer ??= _keySerializer.GetType().Assembly != GetType().Assembly || _valueSerializer.GetType().Assembly != GetType().Assembly;
 
     private Task SerializeAndEnqueueAsync(in ProducerRecord<TKey, TValue> record, IDeliveryHandler? handler, object? state, CancellationToken cancellationToken)
     {
