@@ -18,7 +18,7 @@ public sealed partial class Consumer<TKey, TValue>
     {
         // Mark the record as consumed, so that the final auto-commit includes it if the loop exits now.
         if (_currentFetch is { } fetched && fetched.State.Partition == record.TopicPartition && fetched.Record.Offset == record.Offset)
-            Advance(fetched);
+            _reader.Advance(fetched);
         var commit = CommitOffsets.ByName(
             new Dictionary<TopicPartition, OffsetAndMetadata> { [record.TopicPartition] = new(record.Offset + 1, record.LeaderEpoch) }
         );

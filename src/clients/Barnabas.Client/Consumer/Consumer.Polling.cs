@@ -44,7 +44,8 @@ public sealed partial class Consumer<TKey, TValue>
         using var entry = Enter();
         return await WaitAsync(
             timeout,
-            static consumer => consumer.TakeUndeserialized() is { } fetched ? new FetchedBatches(fetched, consumer._options.GroupId, consumer.Release) : null,
+            static consumer =>
+                consumer._reader.TakeUndeserialized() is { } fetched ? new FetchedBatches(fetched, consumer._options.GroupId, consumer.Release) : null,
             cancellationToken
         );
     }
@@ -68,7 +69,8 @@ public sealed partial class Consumer<TKey, TValue>
         using var entry = Enter();
         return await WaitAsync(
             timeout,
-            static consumer => consumer.TakeUndeserialized() is { } fetched ? new FetchedRecords(fetched, consumer._options, consumer.ReleaseRead) : null,
+            static consumer =>
+                consumer._reader.TakeUndeserialized() is { } fetched ? new FetchedRecords(fetched, consumer._options, consumer.ReleaseRead) : null,
             cancellationToken
         );
     }
@@ -87,7 +89,7 @@ public sealed partial class Consumer<TKey, TValue>
             OneThread.LeaveCallersContext();
             FetchedPartition? fetched;
             using (Enter())
-                fetched = await WaitAsync(Timeout.InfiniteTimeSpan, static consumer => consumer.TakeFetched(), cancellationToken);
+                fetched = await WaitAsync(Timeout.InfiniteTimeSpan, static consumer => consumer._reader.Take(), cancellationToken);
             if (fetched is null)
                 continue;
             var isDone = false;
@@ -101,20 +103,20 @@ public sealed partial class Consumer<TKey, TValue>
                     // Check before advancing, or the next record would be lost.
                     cancellationToken.ThrowIfCancellationRequested();
                     // A seek or rebalance in the loop body invalidates previously fetched data.
-                    if (!fetched.IsCurrent || fetched.State.IsPaused || !MoveNext(fetched))
+                    if (!fetched.IsCurrent || fetched.State.IsPaused || !_reader.MoveNext(fetched))
                     {
                         isDone = !fetched.State.IsPaused;
                         break;
                     }
 
-                    if (!TryDeserialize(fetched, out var result))
+                    if (!_reader.TryDeserialize(fetched, out var result))
                         break;
                     isDelivering = true;
                     _currentFetch = fetched;
                     yield return result;
                     _currentFetch = null;
                     isDelivering = false;
-                    Advance(fetched);
+                    _reader.Advance(fetched);
                 }
             }
             finally
@@ -122,7 +124,7 @@ public sealed partial class Consumer<TKey, TValue>
                 _currentFetch = null;
                 ClientTelemetry.CountConsumed(fetched.State.Partition, isDelivering ? count + 1 : count, _options.GroupId);
                 if (isDelivering)
-                    GoBack(fetched);
+                    _reader.GoBack(fetched);
                 Release(fetched, isDone);
             }
         }
@@ -196,7 +198,7 @@ public sealed partial class Consumer<TKey, TValue>
         var limit = Math.Min(_options.MaxPollRecords, maxRecords);
         var count = 0;
         var bytesLeft = _options.MaxPollBytes;
-        while (count < limit && bytesLeft > 0 && TakeFetched() is { } fetched)
+        while (count < limit && bytesLeft > 0 && _reader.Take() is { } fetched)
         {
             var isDone = false;
             var isRead = false;
@@ -205,13 +207,13 @@ public sealed partial class Consumer<TKey, TValue>
             {
                 while (count < limit && bytesLeft > 0)
                 {
-                    if (!MoveNext(fetched))
+                    if (!_reader.MoveNext(fetched))
                     {
                         isDone = true;
                         break;
                     }
 
-                    if (!TryDeserialize(fetched, out var result))
+                    if (!_reader.TryDeserialize(fetched, out var result))
                         break;
                     // Presize from the previous poll to avoid resizing.
                     (results ??= new List<ConsumeResult<TKey, TValue>>(Math.Min(_lastPollCount, limit))).Add(result);
@@ -230,7 +232,7 @@ public sealed partial class Consumer<TKey, TValue>
                 ClientTelemetry.CountConsumed(fetched.State.Partition, count - before, _options.GroupId);
                 // Advance once for all records, because the lock is shared with the fetcher.
                 if (isRead && !isDone)
-                    Advance(fetched);
+                    _reader.Advance(fetched);
                 Release(fetched, isDone);
             }
         }
@@ -241,35 +243,17 @@ public sealed partial class Consumer<TKey, TValue>
         return results;
     }
 
-    private void Advance(FetchedPartition fetched)
-    {
-        lock (_context.Subscription.Gate)
-        {
-            if (fetched.IsCurrent)
-                fetched.State.Advance(_deferred?.Fetched == fetched ? fetched.Record.Offset : fetched.NextOffset, fetched.LeaderEpoch);
-        }
-    }
-
-    private void GoBack(FetchedPartition fetched)
-    {
-        lock (_context.Subscription.Gate)
-        {
-            if (fetched.IsCurrent)
-                fetched.State.SeekTo(fetched.State.Position, fetched.State.PositionEpoch);
-        }
-    }
-
     private void ReleaseRead(FetchedPartition fetched, bool isDone)
     {
         if (!isDone)
-            Advance(fetched);
+            _reader.Advance(fetched);
         Release(fetched, isDone);
     }
 
     private void Release(FetchedPartition fetched, bool isDone)
     {
         if (isDone)
-            Advance(fetched);
+            _reader.Advance(fetched);
         if (isDone || !fetched.IsCurrent)
         {
             _fetcher.Finish(fetched);

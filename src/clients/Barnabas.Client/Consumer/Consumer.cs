@@ -23,8 +23,7 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
 {
     private readonly ConsumerContext _context;
     private readonly ConsumerOptions _options;
-    private readonly IDeserializer<TKey> _keyDeserializer;
-    private readonly IDeserializer<TValue> _valueDeserializer;
+    private readonly RecordReader<TKey, TValue> _reader;
     private readonly Fetcher _fetcher;
     private readonly OffsetLookup _lookup;
     private readonly PositionUpdater _positions;
@@ -61,8 +60,8 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
         ArgumentNullException.ThrowIfNull(options);
         environment ??= ClientEnvironment.ForProgram();
         _options = options;
-        _keyDeserializer = keyDeserializer ?? SerializersByType.DeserializerOf<TKey>();
-        _valueDeserializer = valueDeserializer ?? SerializersByType.DeserializerOf<TValue>();
+        keyDeserializer ??= SerializersByType.DeserializerOf<TKey>();
+        valueDeserializer ??= SerializersByType.DeserializerOf<TValue>();
         var cluster = new ClusterClient(options, new ClusterMetadataOptions { AllowAutoTopicCreation = options.AllowAutoCreateTopics }, environment);
         _context = new ConsumerContext(options, cluster, environment.LoggerFactory.CreateLogger("Barnabas.Client.Consumer"));
         _membership =
@@ -71,6 +70,7 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
             : options.GroupProtocol == GroupProtocol.Consumer ? new ConsumerGroupMembership(_context)
             : new GroupMembership(_context);
         _fetcher = new Fetcher(_context);
+        _reader = new(_context, _fetcher, keyDeserializer, valueDeserializer);
         _lookup = new OffsetLookup(_context);
         _positions = new PositionUpdater(
             _context,

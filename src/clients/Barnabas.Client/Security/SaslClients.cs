@@ -61,8 +61,10 @@ internal sealed record SaslClients(string Mechanism, Func<string, ISaslClient> N
 
     /// <summary>Creates a token source for an OAUTHBEARER login, or returns null for another mechanism.</summary>
     /// <exception cref="ConfigException">The login is missing or malformed.</exception>
-    public static (Func<CancellationToken, ValueTask<string>> Get, Action<string>? Reject)? FindTokenSource(SaslOptions options, ClientEnvironment environment) =>
-        options.Mechanism == SaslMechanisms.OAuthBearer ? TokenSourceOf(options, OAuthLoginOf(options), environment) : null;
+    public static (Func<CancellationToken, ValueTask<string>> Get, Action<string>? Reject)? FindTokenSource(
+        SaslOptions options,
+        ClientEnvironment environment
+    ) => options.Mechanism == SaslMechanisms.OAuthBearer ? TokenSourceOf(options, OAuthLoginOf(options), environment) : null;
 
     private static JaasEntry OAuthLoginOf(SaslOptions options) =>
         options[JaasKey] is null ? new JaasEntry(LoginModules.ModuleOf(options.Mechanism), new Dictionary<string, string>()) : LoginOf(options);

@@ -73,14 +73,8 @@ internal sealed partial class ByteConsumer : IDisposable
         var environment = events.CreateEnvironment(retriesLogin: true);
         try
         {
-            _client = Blocking.Start(() =>
-                new Barnabas.Client.Consumer.Consumer<MessageBytes, MessageBytes>(
-                    options,
-                    deserializers?.Keys ?? _fetched,
-                    deserializers?.Values ?? _fetched,
-                    environment
-                )
-            );
+            var (keys, values) = deserializers ?? new(_fetched, _fetched);
+            _client = Blocking.Start(() => new Barnabas.Client.Consumer.Consumer<MessageBytes, MessageBytes>(options, keys, values, environment));
         }
         catch (Barnabas.Configuration.ConfigException error)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Barnabas.Client.Consumer.Fetching;
 using Barnabas.Client.Serialization;
@@ -6,42 +7,44 @@ using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Client.Consumer;
 
-// Deserialization inside polls. If a deserializer has to wait, its record is deferred: the position stays at the record, and polls continue to serve the group
-// but return no records until the result arrives. The deserializer is independent of any one poll, so a timeout or cancellation loses nothing.
-public sealed partial class Consumer<TKey, TValue>
+/// <summary>
+/// Turns a consumer's fetched data into records, inside its polls. If a deserializer has to wait, its record is deferred: the position stays at the record, and
+/// polls continue to serve the group but return no records until the result arrives. The deserializer is independent of any one poll, so a timeout or
+/// cancellation loses nothing. Not thread-safe.
+/// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and a deserializer may still hold its token.")]
+internal sealed class RecordReader<TKey, TValue>(ConsumerContext consumer, Fetcher fetcher, IDeserializer<TKey> keys, IDeserializer<TValue> values)
 {
     private const int KeptCopyBytes = 1024 * 1024;
 
-    private bool? _isAsynchronous;
+    private readonly bool _isAsynchronous = keys.IsAsynchronous() || values.IsAsynchronous();
     private DeferredRecord? _deferred;
 
     // Reused until a deserializer has to wait, which then owns them. The bytes are a copy, because a seek or a rebalance releases the fetched data.
     private byte[] _recordCopy = [];
     private CancellationTokenSource? _deserialization;
 
-    private bool IsAsynchronous => _isAsynchronous ??= _keyDeserializer.IsAsynchronous() || _valueDeserializer.IsAsynchronous();
-
-    private FetchedPartition? TakeFetched()
+    public FetchedPartition? Take()
     {
         if (_deferred is { Fetched: var fetched } deferred)
         {
             bool isWanted;
-            lock (_context.Subscription.Gate)
-                isWanted = fetched.IsCurrent && !fetched.State.IsPaused && _context.Subscription.Find(fetched.State.Partition) == fetched.State;
+            lock (consumer.Subscription.Gate)
+                isWanted = fetched.IsCurrent && !fetched.State.IsPaused && consumer.Subscription.Find(fetched.State.Partition) == fetched.State;
             if (!isWanted)
                 DropDeferred();
             else if (!deferred.Result.IsCompleted)
                 return null;
         }
 
-        return _fetcher.Take();
+        return fetcher.Take();
     }
 
     // Readers of raw data would skip a deferred record, so it is fetched again.
-    private FetchedPartition? TakeUndeserialized()
+    public FetchedPartition? TakeUndeserialized()
     {
         DropDeferred();
-        return _fetcher.Take();
+        return fetcher.Take();
     }
 
     private void DropDeferred()
@@ -53,16 +56,34 @@ public sealed partial class Consumer<TKey, TValue>
         _ = deferred.CancelAsync();
     }
 
-    private bool MoveNext(FetchedPartition fetched) => _deferred?.Fetched == fetched || fetched.MoveNext();
+    public bool MoveNext(FetchedPartition fetched) => _deferred?.Fetched == fetched || fetched.MoveNext();
 
     // Returns false if the record was deferred.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private bool TryDeserialize(FetchedPartition fetched, out ConsumeResult<TKey, TValue> result)
+    public bool TryDeserialize(FetchedPartition fetched, out ConsumeResult<TKey, TValue> result)
     {
-        if (IsAsynchronous)
+        if (_isAsynchronous)
             return TryDeserializeWithoutBlocking(fetched, out result);
         result = Deserialize(fetched);
         return true;
+    }
+
+    public void Advance(FetchedPartition fetched)
+    {
+        lock (consumer.Subscription.Gate)
+        {
+            if (fetched.IsCurrent)
+                fetched.State.Advance(_deferred?.Fetched == fetched ? fetched.Record.Offset : fetched.NextOffset, fetched.LeaderEpoch);
+        }
+    }
+
+    public void GoBack(FetchedPartition fetched)
+    {
+        lock (consumer.Subscription.Gate)
+        {
+            if (fetched.IsCurrent)
+                fetched.State.SeekTo(fetched.State.Position, fetched.State.PositionEpoch);
+        }
     }
 
     private ConsumeResult<TKey, TValue> Deserialize(FetchedPartition fetched)
@@ -76,9 +97,9 @@ public sealed partial class Consumer<TKey, TValue>
         var part = "key";
         try
         {
-            key = _keyDeserializer.Deserialize(record.KeyBytes.Span, !record.HasKey, new SerializationContext(topic, true) { Headers = headers });
+            key = keys.Deserialize(record.KeyBytes.Span, !record.HasKey, new SerializationContext(topic, true) { Headers = headers });
             part = "value";
-            value = _valueDeserializer.Deserialize(record.ValueBytes.Span, !record.HasValue, new SerializationContext(topic, false) { Headers = headers });
+            value = values.Deserialize(record.ValueBytes.Span, !record.HasValue, new SerializationContext(topic, false) { Headers = headers });
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
@@ -138,9 +159,9 @@ public sealed partial class Consumer<TKey, TValue>
         TKey key = default!;
         try
         {
-            key = await _keyDeserializer.ReadAsync(keyBytes, raw.KeySizeInBytes < 0, context, cancellationToken);
+            key = await keys.ReadAsync(keyBytes, raw.KeySizeInBytes < 0, context, cancellationToken);
             context = context with { IsKey = false };
-            var value = await _valueDeserializer.ReadAsync(valueBytes, raw.ValueSizeInBytes < 0, context, cancellationToken);
+            var value = await values.ReadAsync(valueBytes, raw.ValueSizeInBytes < 0, context, cancellationToken);
             return new(ConsumeResult<TKey, TValue>.FromRaw(raw, key, value), "", null);
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
@@ -160,9 +181,9 @@ public sealed partial class Consumer<TKey, TValue>
 
     private async Task WakePollAsync(DeferredRecord deferred)
     {
-        using (_context.Stopping.Token.UnsafeRegister(static record => _ = ((DeferredRecord)record!).CancelAsync(), deferred))
+        using (consumer.Stopping.Token.UnsafeRegister(static record => _ = ((DeferredRecord)record!).CancelAsync(), deferred))
             await deferred.Result.Ended();
-        _context.Signal.Set();
+        consumer.Signal.Set();
     }
 
     // Deserializers are user code. Any exception affects only this record.
@@ -170,11 +191,11 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ref readonly var record = ref fetched.Record;
         var error = new RecordDeserializationException(fetched.State.Partition, record.Offset, part, cause);
-        if (!_options.StopOnDeserializationError)
+        if (!consumer.Options.StopOnDeserializationError)
             return new(fetched.State.Partition, in record, fetched.TimestampType, fetched.LeaderEpoch, key, default!, error);
 
         // Rewind to this record so that the caller can retry or seek past it.
-        lock (_context.Subscription.Gate)
+        lock (consumer.Subscription.Gate)
             fetched.State.SeekTo(record.Offset, fetched.State.PositionEpoch);
         throw error;
     }
