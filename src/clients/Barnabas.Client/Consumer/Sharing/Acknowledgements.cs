@@ -6,7 +6,8 @@ internal sealed class Acknowledgements
     /// <summary>There is no record at that offset.</summary>
     public const sbyte Gap = 0;
 
-    private readonly Dictionary<SharedPartition, SortedDictionary<long, (sbyte Type, ShareDelivery? Delivery)>> _partitions = [];
+    // Offsets are mostly added in ascending order, which appends to the list.
+    private readonly Dictionary<SharedPartition, SortedList<long, (sbyte Type, ShareDelivery? Delivery)>> _partitions = [];
 
     public bool IsEmpty => _partitions.Count == 0;
 

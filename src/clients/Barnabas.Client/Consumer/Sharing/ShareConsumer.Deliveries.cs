@@ -125,13 +125,18 @@ public sealed partial class ShareConsumer<TKey, TValue>
             if (delivery.Type is not { } type)
                 continue;
             _delivered.Remove(key);
-            _isRenewing |= type == AcknowledgeType.Renew;
-            _fetcher.Acknowledge(delivery, type);
+            Send(delivery, type);
         }
 
         // Otherwise, each enumeration would visit the free entries of the largest poll.
         if (_delivered.Count == 0)
             _delivered.Clear();
+    }
+
+    private void Send(ShareDelivery delivery, AcknowledgeType type)
+    {
+        _isRenewing |= type == AcknowledgeType.Renew;
+        _fetcher.Acknowledge(delivery, type);
     }
 
     private void ReportOutcomes(Dictionary<TopicPartition, KafkaException?>? results)

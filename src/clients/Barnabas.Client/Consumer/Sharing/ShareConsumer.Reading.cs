@@ -49,6 +49,25 @@ public sealed partial class ShareConsumer<TKey, TValue>
     {
         cancellationToken.ThrowIfCancellationRequested();
         using var entry = Enter();
+        if (_delivered.Count == 0 && _undelivered.Count == 0 && !_isRenewing && _fetcher.TryTake(out var next))
+        {
+            _undelivered.Enqueue(next);
+            _fetcher.Membership.Polls.Touch();
+            _fetcher.Membership.Polled();
+            ReportOutcomes(results: null);
+        }
+        else
+        {
+            next = await WaitForNextAsync(cancellationToken);
+        }
+
+        var result = await DeserializeAsync(next, cancellationToken);
+        _current = Deliver(result);
+        return result;
+    }
+
+    private async ValueTask<ShareDelivery> WaitForNextAsync(CancellationToken cancellationToken)
+    {
         await AcknowledgeDeliveredAsync(cancellationToken);
         // In explicit mode, the caller may collect up to one poll of records before it acknowledges them.
         if (_delivered.Count < _options.MaxPollRecords)
@@ -58,11 +77,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
             await FillAsync(maxRecords: 1, size < _options.MaxPollRecords ? size : null, timeout, cancellationToken);
         }
 
-        if (!_undelivered.TryPeek(out var next))
-            throw new InvalidOperationException(UnacknowledgedRecords);
-        var result = await DeserializeAsync(next, cancellationToken);
-        _current = Deliver(result);
-        return result;
+        return _undelivered.TryPeek(out var next) ? next : throw new InvalidOperationException(UnacknowledgedRecords);
     }
 
     private void MovePast(ShareDelivery delivery, TimeSpan duration)
@@ -72,13 +87,13 @@ public sealed partial class ShareConsumer<TKey, TValue>
         if (_current != delivery)
             return;
         _current = null;
-        // A commit in the loop's body has reported the result to the caller, which may rely on a redelivery after a failure.
-        if (!_delivered.ContainsKey((delivery.Partition.Partition, delivery.Record.Offset)))
-            return;
         if (IsImplicit)
             delivery.Type ??= ImplicitTypeOf(delivery);
-        delivery.IsFinished = delivery.Type is not null;
-        TakeAcknowledgements();
+        // A commit in the loop's body has taken the record and reported the result to the caller, which may rely on a redelivery after a failure.
+        if (delivery.Type is not { } type || !_delivered.Remove((delivery.Partition.Partition, delivery.Record.Offset)))
+            return;
+        delivery.IsFinished = true;
+        Send(delivery, type);
     }
 
     private void ReleaseCurrent()

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Barnabas.Client.Metadata;
 using Barnabas.Client.Networking;
@@ -32,7 +33,7 @@ internal sealed partial class ShareFetcher : IAsyncDisposable
     private readonly CancellationTokenSource _stopping = new();
     private readonly Dictionary<int, ShareSession> _sessions = [];
     private readonly HeldRecords _records = new();
-    private readonly Queue<AcknowledgementOutcome> _outcomes = new();
+    private readonly ConcurrentQueue<AcknowledgementOutcome> _outcomes = new();
     private KafkaException? _reported;
     private bool _isClosing;
 
@@ -143,11 +144,7 @@ internal sealed partial class ShareFetcher : IAsyncDisposable
             await request.WaitAsync(cancellationToken);
     }
 
-    public bool TryTakeOutcome([NotNullWhen(true)] out AcknowledgementOutcome? outcome)
-    {
-        lock (_gate)
-            return _outcomes.TryDequeue(out outcome);
-    }
+    public bool TryTakeOutcome([NotNullWhen(true)] out AcknowledgementOutcome? outcome) => _outcomes.TryDequeue(out outcome);
 
     /// <summary>Sends the queued acknowledgements, closes the sessions, which releases all other records, and leaves the group.</summary>
     public async ValueTask DisposeAsync()
