@@ -1,6 +1,7 @@
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Acls;
 using Barnabas.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -148,6 +149,45 @@ public sealed class ShareHandlerTests
             Assert.Equal(Enumerable.Range(0, 10), service.Finished.Order());
         });
 
+    [Fact]
+    public Task Handler_that_may_not_set_the_starting_offset_waits_instead_of_skipping_the_backlog() => ShareService.RunAsync(1, async service =>
+        {
+            await AddAclAsync(service, ResourceType.Group, "workers", AclOperation.Read);
+            await AddAclAsync(service, ResourceType.Group, "workers", AclOperation.DescribeConfigs);
+            await service.RunInstanceAsync(
+                new(),
+                (_, _) => Task.CompletedTask,
+                async () =>
+                {
+                    await service.DelayAsync(20);
+                    Assert.Contains("Failed to set share.auto.offset.reset=earliest", await service.DescribeProblemsAsync(), StringComparison.Ordinal);
+                    await AddAclAsync(service, ResourceType.Group, "workers", AclOperation.AlterConfigs);
+                    await service.UntilAsync(() => service.Finished.Count == 1);
+                }
+            );
+        });
+
+    [Fact]
+    public Task Handler_that_may_not_read_any_configuration_runs_once_it_may_join_the_group() => ShareService.RunAsync(1, async service =>
+        {
+            await ConfigureAsync(service, new(ConfigResourceType.Group, "workers"), "share.auto.offset.reset", "earliest");
+            await AddAclAsync(service, ResourceType.Group, "workers", AclOperation.Describe);
+            await AddAclAsync(service, ResourceType.Cluster, "kafka-cluster", AclOperation.All);
+            await AddAclAsync(service, ResourceType.Cluster, "kafka-cluster", AclOperation.DescribeConfigs, isAllowed: false);
+            await service.RunInstanceAsync(
+                WithDeadLetters,
+                (_, _) => Task.CompletedTask,
+                async () =>
+                {
+                    await service.DelayAsync(20);
+                    Assert.Contains("Not authorized to access group", await service.DescribeProblemsAsync(), StringComparison.Ordinal);
+                    await AddAclAsync(service, ResourceType.Group, "workers", AclOperation.Read);
+                    await service.UntilAsync(() => service.Finished.Count == 1);
+                    Assert.Empty(await service.DescribeProblemsAsync());
+                }
+            );
+        });
+
     [Theory]
     [MemberData(nameof(Seeds))]
     public Task Faults_lose_no_record(int seed) =>
@@ -205,6 +245,13 @@ public sealed class ShareHandlerTests
         );
         Assert.Contains("both use group billing", error.Message, StringComparison.Ordinal);
     }
+
+    private static Task AddAclAsync(ShareService service, ResourceType type, string name, AclOperation operation, bool isAllowed = true) =>
+        service.AdministerAsync(admin =>
+            admin.CreateAclsAsync([
+                new(type, name, PatternType.Literal, "User:ANONYMOUS", "*", operation, isAllowed ? AclPermissionType.Allow : AclPermissionType.Deny),
+            ])
+        );
 
     private static Task ConfigureAsync(ShareService service, ConfigResource resource, string name, string value) =>
         service.AdministerAsync(admin =>

@@ -36,6 +36,8 @@ internal sealed class ShareService(Simulation simulation) : ILoggerFactory, ILog
                 ["share.coordinator.state.topic.num.partitions"] = "1",
                 ["group.share.record.lock.duration.ms"] = "15000",
                 ["auto.create.topics.enable"] = "false",
+                ["authorizer.class.name"] = nodes == 1 ? "org.apache.kafka.metadata.authorizer.StandardAuthorizer" : "",
+                ["allow.everyone.if.no.acl.found"] = "true",
             },
         };
         return Simulation.RunAsync(faultSeed ?? 1, options, async simulation =>
