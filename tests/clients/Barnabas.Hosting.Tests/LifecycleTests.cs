@@ -169,7 +169,7 @@ public sealed class LifecycleTests
             kafka =>
                 kafka.AddHandler<string, string>(
                     "orders",
-                    (record, _, token) => Task.Delay(record.Value == "stuck" ? Timeout.Infinite : 0, token),
+                    (record, _, token) => record.Value == "stuck" ? Task.Delay(Timeout.Infinite, token) : Task.CompletedTask,
                     new() { MaxBufferedRecords = 1, CancelOnShutdown = true }
                 ),
             $"GroupId={group}"
