@@ -1,6 +1,7 @@
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Options;
 using Barnabas.Client.Producer;
 using Barnabas.Configuration;
 
@@ -94,9 +95,9 @@ internal sealed class ClientSettings
 
     private static string NameOf(ClientOptions client, int thread) => $"{client.ClientId}-StreamThread-{thread}";
 
-    private static bool IsOfProviders(string name) => name.StartsWith("config.providers", StringComparison.Ordinal);
+    private static bool IsOfEveryClient(string name) => name.StartsWith("config.providers", StringComparison.Ordinal) || LibrdkafkaKeys.Find(name) is not null;
 
-    private static bool IsUsed(string name) => HasPrefix(name) || IsOfProviders(name) || Definitions.Any(definition => definition.Contains(name));
+    private static bool IsUsed(string name) => HasPrefix(name) || IsOfEveryClient(name) || Definitions.Any(definition => definition.Contains(name));
 
     private ConsumerOptions Consumer(string prefix)
     {
@@ -134,7 +135,7 @@ internal sealed class ClientSettings
 
     private Dictionary<string, string> Properties(ConfigDefinition definition, params string[] prefixes)
     {
-        var properties = _options.Properties.Where(property => definition.Contains(property.Key) || IsOfProviders(property.Key)).ToDictionary();
+        var properties = _options.Properties.Where(property => definition.Contains(property.Key) || IsOfEveryClient(property.Key)).ToDictionary();
         foreach (var (name, value) in prefixes.SelectMany(_options.PropertiesWith))
             properties[name] = value;
         properties["bootstrap.servers"] = string.Join(',', _options.BootstrapServers);
