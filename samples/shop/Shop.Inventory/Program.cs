@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Barnabas.EntityFrameworkCore;
 using Barnabas.Hosting;
 using Microsoft.EntityFrameworkCore;
 using Shop;
@@ -11,7 +12,7 @@ builder
     .UseHandlerMiddleware<LoggingMiddleware>()
     .AddMessageType<StockReserved>()
     .AddMessageType<OutOfStock>()
-    .AddOutbox<InventoryContext>()
+    .AddOutbox<InventoryContext>(builder.Configuration.GetSection("Outbox").Get<OutboxOptions>())
     .AddInbox<InventoryContext>("orders")
     .AddHandler<ReserveStock, string, OrderPlaced>(
         "orders",

@@ -8,9 +8,10 @@ builder.AddDatabase<OrdersContext>();
 builder
     .AddBarnabasClient("kafka")
     .UseHandlerMiddleware<LoggingMiddleware>()
-    .AddOutbox<OrdersContext>()
+    .AddOutbox<OrdersContext>(builder.Configuration.GetSection("Outbox").Get<OutboxOptions>())
     .AddInbox<OrdersContext>("stock")
-    .AddHandlersByType<string>("stock", types => types.On<StockReserved, ConfirmOrder>().On<OutOfStock, RejectOrder>());
+    .AddHandlersByType<string>("stock", types => types.On<StockReserved, ConfirmOrder>().On<OutOfStock, RejectOrder>())
+    .AddShareHandler<Mailer, string, OrderConfirmed>("confirmations", new() { Concurrency = 10 }, consumer => consumer with { GroupId = "mailer" });
 
 var app = builder.Build();
 app.MapHealthChecks("/health");

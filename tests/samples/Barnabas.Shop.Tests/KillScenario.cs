@@ -130,9 +130,8 @@ internal sealed class KillScenario
         Assert.NotEmpty(rejected);
         Assert.All(rejected, order => Assert.InRange(stock[order.Product], 0, order.Quantity - 1));
 
-        await VerifyTopicAsync("orders", committed);
-        await VerifyTopicAsync("stock", committed);
-        await VerifyTopicAsync("confirmations", confirmed);
+        await Task.WhenAll(VerifyTopicAsync("orders", committed), VerifyTopicAsync("stock", committed), VerifyTopicAsync("confirmations", confirmed));
+        await VerifyMailAsync(confirmed);
         Assert.Equal([Malformed], (await _shop.ReadAsync("orders-failed")).Select(record => record.Key).Distinct());
         var skips = _shop.OrdersProcess.Output.Concat(_shop.InventoryProcess.Output).Count(line => line.Contains("has already handled"));
         Report($"The inboxes skipped {skips} records.");
@@ -146,6 +145,16 @@ internal sealed class KillScenario
         var messages = records.DistinctBy(record => Encoding.UTF8.GetString(record.Headers.Single(header => header.Key == "Message-Id").Value!.Value.Span));
         AssertSameIds(expected.Select(order => order.Id), messages.Select(record => record.Key));
         Report($"The topic {topic} has {records.Count - expected.Count} duplicates.");
+    }
+
+    private async Task VerifyMailAsync(List<Order> confirmed)
+    {
+        await Poll.UntilAsync(() => Mailed().Distinct().Count() >= confirmed.Count, "an e-mail for each confirmed order");
+        AssertSameIds(confirmed.Select(order => order.Id), Mailed().Distinct());
+        Report($"{Mailed().Count() - confirmed.Count} e-mails were sent again.");
+
+        IEnumerable<string> Mailed() =>
+            _shop.OrdersProcess.Output.Where(line => line.StartsWith("E-mail: ", StringComparison.Ordinal)).Select(line => line.Split(' ')[^1]);
     }
 
     private static void AssertSameIds(IEnumerable<string> expected, IEnumerable<string> actual) =>

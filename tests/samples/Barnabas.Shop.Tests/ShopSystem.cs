@@ -24,8 +24,18 @@ internal sealed class ShopSystem : IAsyncDisposable
     public ShopSystem(Distribution distribution)
     {
         (_distribution, Database) = (distribution, new PostgreSqlServer());
-        // The members of a killed service expire after three seconds instead of 45.
-        _folder = new DataFolder("group.min.session.timeout.ms=3000", "offsets.topic.num.partitions=2", "share.coordinator.state.topic.num.partitions=2");
+        // The sessions and locks of a killed service expire after a few seconds, as does its outbox lease.
+        _folder = new DataFolder(
+            "group.min.session.timeout.ms=3000",
+            "group.share.min.session.timeout.ms=3000",
+            "group.share.session.timeout.ms=3000",
+            "group.share.min.heartbeat.interval.ms=500",
+            "group.share.heartbeat.interval.ms=500",
+            "group.share.min.record.lock.duration.ms=5000",
+            "group.share.record.lock.duration.ms=5000",
+            "offsets.topic.num.partitions=2",
+            "share.coordinator.state.topic.num.partitions=2"
+        );
         OrdersProcess = DescribeService("Orders", Orders);
         InventoryProcess = DescribeService("Inventory", Inventory);
     }
@@ -160,6 +170,7 @@ internal sealed class ShopSystem : IAsyncDisposable
                 $"--ConnectionStrings:database={Database.ConnectionTo(name.ToLowerInvariant())}",
                 "--Kafka:Consumer:SessionTimeout=00:00:03",
                 "--Kafka:Consumer:HeartbeatInterval=00:00:00.5",
+                "--Outbox:LeaseDuration=00:00:03",
                 "--Logging:LogLevel:Shop.LoggingMiddleware=Warning",
                 "--Logging:LogLevel:Barnabas.EntityFrameworkCore=Debug",
                 "--Logging:Console:FormatterName=simple",
