@@ -92,6 +92,7 @@ internal sealed class KillScenario
             await _shop.WaitForFinishedOrdersAsync(_orders.Take(point).Count(order => !order.IsRolledBack));
             await _shop.KillAsync(component);
             Report($"Killed {component} after order {point}.");
+            // The duration of the outage.
             await Task.Delay(_random.Next(500), Token);
             await _shop.StartAsync(component);
         }
