@@ -85,7 +85,7 @@ public readonly struct ConsumeResult<TKey, TValue>
     public IReadOnlyList<RecordHeader> Headers { get; }
 
     /// <summary>The key or value deserialization error, or null on success.</summary>
-    public RecordDeserializationException? Error { get; }
+    public RecordDeserializationException? Error { get; private init; }
 
     /// <summary>The key.</summary>
     /// <exception cref="RecordDeserializationException">Deserialization failed.</exception>
@@ -103,7 +103,12 @@ public readonly struct ConsumeResult<TKey, TValue>
     public Activity? StartActivity(string? groupId = null) => StartActivity(ClientTelemetry.Source, groupId);
 
     /// <summary>Combines the metadata of a record that was read as bytes with its deserialized key and value.</summary>
-    internal static ConsumeResult<TKey, TValue> FromRaw(in ConsumeResult<byte[]?, byte[]?> raw, TKey key, TValue value) => new(raw, key, value);
+    internal static ConsumeResult<TKey, TValue> FromRaw(
+        in ConsumeResult<byte[]?, byte[]?> raw,
+        TKey key,
+        TValue value,
+        RecordDeserializationException? error = null
+    ) => new(raw, key, value) { Error = error };
 
     /// <summary>The same key and value at another position.</summary>
     internal ConsumeResult<TKey, TValue> At(TopicPartition partition, long offset, long timestamp, IReadOnlyList<RecordHeader> headers) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
@@ -85,22 +84,8 @@ public sealed partial class ShareConsumer<TKey, TValue>
             // Deserializers are user code. Any exception affects only this record.
             cancellationToken.ThrowIfCancellationRequested();
             var error = new RecordDeserializationException(raw.TopicPartition, raw.Offset, context.IsKey ? "key" : "value", cause);
-            return new(WithError(raw, error), delivery.DeliveryCount);
+            return new(ConsumeResult<TKey, TValue>.FromRaw(raw, default!, default!, error), delivery.DeliveryCount);
         }
-    }
-
-    // A result with an error can be created only from an encoded record.
-    private static ConsumeResult<TKey, TValue> WithError(in ConsumeResult<byte[]?, byte[]?> raw, RecordDeserializationException error)
-    {
-        using var builder = new RecordBatchBuilder(new RecordBatchOptions { BaseOffset = raw.Offset, MaxUncompressedBytes = int.MaxValue });
-        builder.Append(raw.Timestamp, raw.Key is not null, raw.Key, raw.Value is not null, raw.Value, raw.Headers);
-        foreach (var batch in RecordBatches.EnumerateComplete(builder.Build()))
-        {
-            foreach (ref readonly var record in batch.Records())
-                return new(raw.TopicPartition, in record, raw.TimestampType, raw.LeaderEpoch, default!, default!, error);
-        }
-
-        throw new UnreachableException();
     }
 
     private void AcceptIfImplicit(ShareDelivery? except)
