@@ -40,12 +40,12 @@ build() { # build VERB ARGUMENT...
     || { grep -E 'error' "$work/log" | sort -u | sed -n 1,10p >&2 || tail -n 10 "$work/log" >&2; fail "dotnet $1 $2 failed"; }
 }
 
-# Sets release (0.2.0), version (0.2.0.31440323) and build_time, the commit time in Unix epoch seconds by which the installers order releases.
+# Sets release (0.2.0), version (0.2.0.31440323), nuget_version (0.2.0.128) and build_time, the commit time by which the installers order releases.
 read_version() {
   local properties
-  properties=$(dotnet msbuild src/server/Barnabas.Server -t:GetBuildVersion -getProperty:Version,BuildVersion,BuildTime \
+  properties=$(dotnet msbuild src/server/Barnabas.Server -t:GetBuildVersion -getProperty:Version,BuildVersion,BuildPackageVersion,BuildTime \
     | python3 -c 'import json, sys; print(*json.load(sys.stdin)["Properties"].values())')
-  read -r release version build_time <<< "$properties"
+  read -r release version nuget_version build_time <<< "$properties"
 }
 
 # A distribution without its programs: launchers, configuration, documents, samples.
@@ -151,7 +151,7 @@ nuget() {
   cp LICENSE "$work/tool/"
   add_pages "$work/tool/libexec"
   add_licences "$work/tool"
-  build msbuild tools/Packages.proj -m -p:PackageVersion="$version" -p:PackageOutputPath="$(cd "$out" && pwd)" -p:ToolFiles="$work/tool"
+  build msbuild tools/Packages.proj -m -p:PackageVersion="$nuget_version" -p:PackageOutputPath="$(cd "$out" && pwd)" -p:ToolFiles="$work/tool"
   for package in "$out"/*.nupkg; do made "${package##*/}"; done
 }
 

@@ -59,6 +59,29 @@ public sealed partial class VersionTests : IDisposable
         Assert.Equal([$"1.2.3.9+{first}", $"1.2.3.100+{second}", $"1.2.3.100+{second}", second, first, $"1.2.3.100+{second}", "1.2.3.600+unknown"], lines);
     }
 
+    [Fact]
+    public async Task The_version_of_the_NuGet_packages_is_ordered_and_is_a_valid_assembly_version()
+    {
+        var targets = Path.Combine(Repository.Root, "src", "BuildVersion.targets");
+        var start = long.Parse(XDocument.Load(targets).Descendants("CycleStart").Single().Value, System.Globalization.CultureInfo.InvariantCulture);
+        List<string> versions = [];
+        foreach (var seconds in (long[])[1799, 1_000_000_000])
+        {
+            string[] arguments =
+            [
+                "msbuild",
+                targets,
+                "-p:Version=1.2.3",
+                $"-p:SOURCE_DATE_EPOCH={start + seconds}",
+                "-t:GetBuildVersion",
+                "-getProperty:BuildPackageVersion",
+            ];
+            versions.AddRange((await Command.RunAsync("dotnet", arguments)).EnsureSuccess().Lines);
+        }
+
+        Assert.Equal(["1.2.3.2", "1.2.3.65534"], versions);
+    }
+
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     // An image tag, a package reference or the changelog's first heading.
