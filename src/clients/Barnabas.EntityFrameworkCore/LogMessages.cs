@@ -33,6 +33,13 @@ internal static partial class LogMessages
     [LoggerMessage(9, LogLevel.Warning, "Failed to renew the outbox lease of {Context}: {Reason} Retrying.")]
     public static partial void RenewalFailed(ILogger logger, string context, string reason);
 
+    [LoggerMessage(
+        10,
+        LogLevel.Warning,
+        "Discarded an outbox record for {Topic}, because the scope ended before its {Context} was saved. If you saved another instance, pass that one to AddAsync."
+    )]
+    public static partial void RowNotSaved(ILogger logger, string topic, string context);
+
     /// <summary>Describes an error as a sentence. EF Core wraps the provider's exception in one with generic advice.</summary>
     public static string ReasonOf(Exception error) => (error is Protocol.KafkaException ? error : error.GetBaseException()).Message.TrimEnd('.') + ".";
 }

@@ -50,8 +50,8 @@ public sealed partial class BarnabasBuilder
                 names,
                 handle,
                 valid,
-                keyDeserializer ?? Cluster.DeserializerOf<TKey>(services),
-                valueDeserializer ?? Cluster.DeserializerOf<TValue>(services)
+                keyDeserializer ?? Cluster.Serializers.DeserializerOf<TKey>(services),
+                valueDeserializer ?? Cluster.Serializers.DeserializerOf<TValue>(services)
             )
         );
     }
@@ -130,8 +130,8 @@ public sealed partial class BarnabasBuilder
                 names,
                 handle,
                 valid,
-                keyDeserializer ?? Cluster.DeserializerOf<TKey>(services),
-                valueDeserializer ?? Cluster.DeserializerOf<TValue>(services)
+                keyDeserializer ?? Cluster.Serializers.DeserializerOf<TKey>(services),
+                valueDeserializer ?? Cluster.Serializers.DeserializerOf<TValue>(services)
             )
         );
     }
@@ -204,7 +204,7 @@ public sealed partial class BarnabasBuilder
         var routes = new MessageRoutes<TKey>(this);
         route(routes);
         var (names, valid) = (ValidateTopics(topics), (options ?? new()).Validate(isBatched: false));
-        return Add(names, valid, configure, services => routes.Define(names, valid, Cluster.DeserializerOf<TKey>(services), services));
+        return Add(names, valid, configure, services => routes.Define(names, valid, Cluster.Serializers.DeserializerOf<TKey>(services), services));
     }
 
     /// <summary>Adds middleware to this cluster's handlers, including those that were added earlier. The middleware that is added first runs first.</summary>

@@ -38,7 +38,10 @@ public sealed partial class BarnabasBuilder
         ClaimMemory(1);
         Services.AddSingleton<IHostedService>(services =>
         {
-            var (keys, values) = (keyDeserializer ?? Cluster.DeserializerOf<TKey>(services), valueDeserializer ?? Cluster.DeserializerOf<TValue>(services));
+            var (keys, values) = (
+                keyDeserializer ?? Cluster.Serializers.DeserializerOf<TKey>(services),
+                valueDeserializer ?? Cluster.Serializers.DeserializerOf<TValue>(services)
+            );
             var handler = HandlerDefinition.ForRecords(topics, handle, valid, keys, values) with { Pipeline = Cluster.HandlerPipeline };
             return new ShareHandlerService(handler, options.DeliveryLimit, Cluster, Apply(configure, Cluster.Consumer(services)), services);
         });

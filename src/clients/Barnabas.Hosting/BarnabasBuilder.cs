@@ -41,12 +41,15 @@ public sealed partial class BarnabasBuilder
         return this;
     }
 
-    /// <summary>Sets the serializer of a type for this cluster's producers and outbox, unless a producer is given its own.</summary>
+    /// <summary>
+    /// Sets the serializer of a type for this cluster's producers and outbox, unless a producer is given its own. It also applies to values that are declared
+    /// as a base type.
+    /// </summary>
     /// <param name="create">Creates it from the host's services.</param>
     public BarnabasBuilder AddSerializer<T>(Func<IServiceProvider, ISerializer<T>> create)
     {
         ArgumentNullException.ThrowIfNull(create);
-        Cluster.Serializers[typeof(ISerializer<T>)] = create;
+        Cluster.Serializers.Add(create);
         return this;
     }
 
@@ -55,7 +58,7 @@ public sealed partial class BarnabasBuilder
     public BarnabasBuilder AddDeserializer<T>(Func<IServiceProvider, IDeserializer<T>> create)
     {
         ArgumentNullException.ThrowIfNull(create);
-        Cluster.Serializers[typeof(IDeserializer<T>)] = create;
+        Cluster.Serializers.Add(create);
         return this;
     }
 
@@ -104,8 +107,8 @@ public sealed partial class BarnabasBuilder
         {
             var producer = new Producer<TKey, TValue>(
                 services.GetRequiredService<HostMemory>().Limit(Apply(configure, Cluster.Producer(services))),
-                keySerializer ?? Cluster.SerializerOf<TKey>(services),
-                valueSerializer ?? Cluster.SerializerOf<TValue>(services),
+                keySerializer ?? Cluster.Serializers.SerializerOf<TKey>(services),
+                valueSerializer ?? Cluster.Serializers.SerializerOf<TValue>(services),
                 ClusterSettings.EnvironmentOf(services)
             );
             return Cluster.ProducerPipeline.IsEmpty ? producer : new MiddlewareProducer<TKey, TValue>(producer, Cluster.ProducerPipeline, services);

@@ -22,7 +22,7 @@ public static class BarnabasHostBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionName);
-        var cluster = new ClusterSettings(isKeyed ? connectionName : null, () => NamedConnection.Read(builder.Configuration, connectionName), "");
+        var cluster = new ClusterSettings(isKeyed ? connectionName : null, () => NamedConnection.Read(builder.Configuration, connectionName, isKeyed), "");
         if (!builder.Services.Any(service => !service.IsKeyedService && service.ImplementationInstance is ClusterSettings other && other.Name == cluster.Name))
             BarnabasServices.AddCheck(builder.Services.AddHealthChecks(), $"barnabas.{connectionName}", new(cluster.Name), null, null);
         return BarnabasServices.Add(builder.Services, cluster);

@@ -2,7 +2,6 @@ using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
-using Barnabas.Client.Serialization;
 using Barnabas.Hosting.Handlers;
 using Barnabas.Hosting.Producing;
 using Microsoft.Extensions.Configuration;
@@ -30,8 +29,7 @@ internal sealed class ClusterSettings(string? name, Func<IConfiguration?> readSe
     /// <summary>Checks that throw to fail the start of the host. They receive the services of a scope.</summary>
     public List<Action<IServiceProvider>> Checks { get; } = [];
 
-    /// <summary>Factories of serializers and deserializers, by their interface type.</summary>
-    public Dictionary<Type, Func<IServiceProvider, object>> Serializers { get; } = [];
+    public ClusterSerializers Serializers { get; } = new();
 
     /// <summary>The topics of all handlers.</summary>
     public HashSet<string> HandledTopics { get; } = [];
@@ -63,16 +61,6 @@ internal sealed class ClusterSettings(string? name, Func<IConfiguration?> readSe
             return new(Consumer(services));
         return Has("Producer") ? new(Producer(services)) : Admin(services);
     }
-
-    /// <summary>
-    /// The registered serializer of a type, or else the default one. Pass the root services, and keep the result: it has its own schema cache.
-    /// </summary>
-    public ISerializer<T> SerializerOf<T>(IServiceProvider services) =>
-        (ISerializer<T>?)Serializers.GetValueOrDefault(typeof(ISerializer<T>))?.Invoke(services) ?? Client.Serialization.Serializers.For<T>();
-
-    /// <inheritdoc cref="SerializerOf"/>
-    public IDeserializer<T> DeserializerOf<T>(IServiceProvider services) =>
-        (IDeserializer<T>?)Serializers.GetValueOrDefault(typeof(IDeserializer<T>))?.Invoke(services) ?? Deserializers.For<T>();
 
     /// <summary>Reads the sections of all client kinds, including those that no registered client uses.</summary>
     /// <exception cref="Barnabas.Configuration.ConfigException">A setting is unknown or invalid.</exception>

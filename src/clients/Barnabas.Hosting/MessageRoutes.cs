@@ -31,7 +31,7 @@ public sealed class MessageRoutes<TKey>
     public MessageRoutes<TKey> On<TMessage>(Func<ConsumeResult<TKey, TMessage>, IServiceProvider, CancellationToken, Task> handle, string? name = null)
     {
         ArgumentNullException.ThrowIfNull(handle);
-        _routes.Add((typeof(TMessage), name, (services, keys) => Route.For(handle, keys, _builder.Cluster.DeserializerOf<TMessage>(services))));
+        _routes.Add((typeof(TMessage), name, (services, keys) => Route.For(handle, keys, _builder.Cluster.Serializers.DeserializerOf<TMessage>(services))));
         return this;
     }
 

@@ -13,16 +13,17 @@ internal static class NamedConnection
     private static readonly string[] Subsections = ["Producer", "Consumer", "Admin", "Streams"];
 
     /// <exception cref="ConfigException">The connection has no addresses, or its connection string is malformed.</exception>
-    public static IConfiguration Read(IConfiguration configuration, string name)
+    public static IConfiguration Read(IConfiguration configuration, string name, bool isKeyed)
     {
         var section = configuration.GetSection(SectionName);
         var merged = new ConfigurationBuilder();
-        AddLayers(section, section.GetChildren().Where(child => !IsConnection(child)));
-        AddLayers(section.GetSection(name), section.GetSection(name).GetChildren());
-        if (configuration.GetConnectionString(name) is { Length: > 0 } text)
-            merged.AddInMemoryCollection(
-                Parse(text, name).Select(static entry => KeyValuePair.Create<string, string?>($"{SectionName}:{entry.Key}", entry.Value))
-            );
+        var text = configuration.GetConnectionString(name);
+        var explicitSettings = string.IsNullOrEmpty(text) ? [] : Parse(text, name);
+        // The shared addresses are those of the default cluster. A keyed connection that lacks its own must not write there.
+        var inheritsAddresses = !isKeyed && !HasAddresses(section.GetSection(name)) && !explicitSettings.Keys.Any(IsAddresses);
+        AddLayers(section, section.GetChildren().Where(child => !IsConnection(child)), inheritsAddresses);
+        AddLayers(section.GetSection(name), section.GetSection(name).GetChildren(), !explicitSettings.Keys.Any(IsAddresses));
+        merged.AddInMemoryCollection(explicitSettings.Select(static entry => KeyValuePair.Create<string, string?>($"{SectionName}:{entry.Key}", entry.Value)));
         var result = merged.Build().GetSection(SectionName);
         return HasAddresses(result)
             ? result
@@ -34,9 +35,11 @@ internal static class NamedConnection
             && (child.Key.Equals(name, StringComparison.OrdinalIgnoreCase) || configuration.GetConnectionString(child.Key) is not null || HasAddresses(child));
 
         // A layer per provider, because the order of the providers decides between two spellings of a setting.
-        void AddLayers(IConfigurationSection parent, IEnumerable<IConfigurationSection> children)
+        void AddLayers(IConfigurationSection parent, IEnumerable<IConfigurationSection> children, bool includesAddresses)
         {
-            var entries = children.SelectMany(static child => child.AsEnumerable()).Where(static entry => entry.Value is not null);
+            var entries = children
+                .SelectMany(static child => child.AsEnumerable())
+                .Where(entry => entry.Value is not null && (includesAddresses || !IsAddresses(entry.Key)));
             foreach (
                 var layer in entries
                     .GroupBy(entry => ConfigurationRoots.PrecedenceOf(configuration as IConfigurationRoot, entry.Key))
@@ -47,9 +50,9 @@ internal static class NamedConnection
     }
 
     private static bool HasAddresses(IConfigurationSection section) =>
-        section
-            .AsEnumerable()
-            .Any(static entry => entry.Value is not null && SettingNames.Normalize(entry.Key).Contains("bootstrapservers", StringComparison.Ordinal));
+        section.AsEnumerable().Any(static entry => entry.Value is not null && IsAddresses(entry.Key));
+
+    private static bool IsAddresses(string path) => SettingNames.Normalize(path).Contains("bootstrapservers", StringComparison.Ordinal);
 
     private static Dictionary<string, string> Parse(string text, string name)
     {

@@ -1,3 +1,5 @@
+using System.Buffers;
+using Barnabas.Client.Serialization;
 using Barnabas.Hosting;
 
 namespace Barnabas.EntityFrameworkCore.Tests;
@@ -72,6 +74,47 @@ public sealed class RegistrationTests(PostgreSql server)
         Assert.Contains($"Call modelBuilder.{method}() in OnModelCreating", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory, InlineData(ServiceLifetime.Transient), InlineData(ServiceLifetime.Singleton)]
+    public async Task A_context_that_is_not_scoped_fails_the_start(ServiceLifetime lifetime)
+    {
+        await using var shop = await CreateAsync(Provider.Sqlite, server);
+        var host = shop.Build(kafka => kafka.AddInbox<ShopContext>().Services.AddDbContext<ShopContext>(options => shop.Use(options), lifetime, lifetime));
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+        Assert.Contains("ServiceLifetime.Scoped", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_scope_that_ends_with_an_unsaved_record_logs_a_warning()
+    {
+        await using var shop = await CreateAsync(Provider.Sqlite, server);
+        var host = shop.BuildRelay();
+        await CommitAsync(host, "a1");
+        Assert.Empty(shop.Logged);
+
+        await using (var scope = host.Services.CreateAsyncScope())
+            await scope.ServiceProvider.GetRequiredService<IOutbox<ShopContext>>().AddAsync(Record("a2"));
+
+        Assert.StartsWith("Discarded an outbox record for orders", Assert.Single(shop.Logged), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Calls_that_wait_for_a_serializer_keep_their_order()
+    {
+        await using var shop = await CreateAsync(Provider.Sqlite, server);
+        var release = new TaskCompletionSource();
+        var host = await shop.StartAsync(kafka => kafka.AddOutbox<ShopContext>(Fast).AddSerializer<string>(_ => new SlowSerializer("a1", release.Task)));
+        await using var scope = host.Services.CreateAsyncScope();
+        var outbox = scope.ServiceProvider.GetRequiredService<IOutbox<ShopContext>>();
+
+        var adding = Task.WhenAll(outbox.AddAsync(Record("a1")), outbox.AddAsync(Record("a2")));
+        release.SetResult();
+        await adding;
+        await scope.ServiceProvider.GetRequiredService<ShopContext>().SaveChangesAsync();
+
+        await shop.UntilBacklogAsync(0);
+        Assert.Equal(["a1", "a2"], await shop.ValuesAsync());
+    }
+
     [Fact]
     public void Invalid_options_and_conflicting_registrations_are_rejected()
     {
@@ -82,6 +125,16 @@ public sealed class RegistrationTests(PostgreSql server)
         kafka.AddOutbox<ShopContext>().AddInbox<ShopContext>("orders");
         Assert.Throws<InvalidOperationException>(() => kafka.AddOutbox<ShopContext>());
         Assert.Throws<InvalidOperationException>(() => kafka.AddInbox<ShopContext>(new InboxOptions { Retention = TimeSpan.FromDays(1) }));
+    }
+
+    private sealed class SlowSerializer(string slowValue, Task release) : IAsynchronousSerializer<string>
+    {
+        public async ValueTask<bool> SerializeAsync(string data, IBufferWriter<byte> output, SerializationContext context, CancellationToken cancellationToken)
+        {
+            if (data == slowValue)
+                await release;
+            return Serializers.Utf8.Serialize(data, output, context);
+        }
     }
 
     private sealed class EmptyContext(DbContextOptions<EmptyContext> options) : DbContext(options);

@@ -69,7 +69,10 @@ public sealed class LifecycleTests
                 "deserializer" => kafka.AddHandler(
                     "orders",
                     (_, _, _) => Task.CompletedTask,
-                    SkipsAtOnce,
+                    SkipsAtOnce with
+                    {
+                        DeadLetterTopic = "failed",
+                    },
                     null,
                     Deserializers.Utf8,
                     new Unreachable(() => calls < 4)

@@ -171,8 +171,10 @@ public sealed class MiddlewareTests
         Assert.Contains("no Message-Type header", reasons[1], StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Otherwise_receives_tombstones_and_registered_serializers_apply()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Otherwise_receives_tombstones_and_the_serializer_of_the_runtime_type_applies(bool isAsynchronous)
     {
         await using var application = await CreateAsync();
         var events = new ConcurrentQueue<string>();
@@ -180,10 +182,9 @@ public sealed class MiddlewareTests
         {
             kafka.Services.AddSingleton(events);
             kafka
-                .AddProducer<string, Placed>()
-                .AddProducer<string, string?>()
+                .AddProducer<string, object?>()
                 .AddMessageType<Placed>("com.example.Placed", "__TypeId__")
-                .AddSerializer<Placed>(_ => new PlacedSerializer())
+                .AddSerializer<Placed>(_ => isAsynchronous ? new WaitingSerializer() : new PlacedSerializer())
                 .AddDeserializer<Placed>(_ => new PlacedSerializer())
                 .AddHandlersByType<string>("orders", types =>
                 {
@@ -200,8 +201,8 @@ public sealed class MiddlewareTests
                 });
         });
 
-        await application.Host.Services.GetRequiredService<IProducer<string, Placed>>().ProduceAsync(new("orders", "a", new(65)));
-        await application.Host.Services.GetRequiredService<IProducer<string, string?>>().ProduceAsync(new("orders", "a", null));
+        await application.Host.Services.GetRequiredService<IProducer<string, object?>>().ProduceAsync(new("orders", "a", new Placed(65)));
+        await application.Host.Services.GetRequiredService<IProducer<string, object?>>().ProduceAsync(new("orders", "a", null));
 
         await UntilAsync(() => events.Count == 2);
         Assert.Equal(["placed 65", "a is deleted: True"], events);
@@ -232,6 +233,23 @@ public sealed class MiddlewareTests
         {
             events.Enqueue($"placed {record.Value.Id}");
             return Task.CompletedTask;
+        }
+    }
+
+    private sealed class WaitingSerializer : IAsynchronousSerializer<Placed>
+    {
+        public bool Serialize(Placed data, System.Buffers.IBufferWriter<byte> output, SerializationContext context) =>
+            throw new NotSupportedException("This would block.");
+
+        public async ValueTask<bool> SerializeAsync(
+            Placed data,
+            System.Buffers.IBufferWriter<byte> output,
+            SerializationContext context,
+            CancellationToken cancellationToken
+        )
+        {
+            await Task.Yield();
+            return new PlacedSerializer().Serialize(data, output, context);
         }
     }
 

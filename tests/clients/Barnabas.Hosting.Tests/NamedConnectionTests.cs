@@ -17,7 +17,14 @@ public sealed class NamedConnectionTests
         builder.AddBarnabasClient("kafka").AddProducer<string, string>();
         builder.AddKeyedBarnabasClient("audit").AddProducer<string, string>();
         builder.AddKeyedBarnabasClient("archive").AddProducer<string, string>();
-        Add(builder, "Kafka:bootstrap.servers=127.0.0.1:9", "Kafka:ClientId=shared", "Kafka:Producer:linger.ms=1", "Kafka:audit:client.id=auditor");
+        Add(
+            builder,
+            "Kafka:bootstrap.servers=127.0.0.1:9",
+            "Kafka:Producer:BootstrapServers=127.0.0.1:8",
+            "Kafka:ClientId=shared",
+            "Kafka:Producer:linger.ms=1",
+            "Kafka:audit:client.id=auditor"
+        );
         Add(builder, "Kafka:Producer:Linger=2", "Kafka:archive:BootstrapServers=127.0.0.1:4", "Kafka:kafka:SchemaRegistry:Url=http://127.0.0.1:5");
         Add(builder, "ConnectionStrings:kafka=127.0.0.1:1,127.0.0.1:2", "ConnectionStrings:audit=BootstrapServers=127.0.0.1:3;Producer:Linger='3'");
         List<string> seen = [];
@@ -61,6 +68,20 @@ public sealed class NamedConnectionTests
 
         Assert.Contains(message, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_keyed_connection_does_not_inherit_the_addresses_of_the_default_cluster()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.AddBarnabasClient("kafka").AddProducer<string, string>();
+        builder.AddKeyedBarnabasClient("audit").AddProducer<string, string>();
+        Add(builder, "Kafka:BootstrapServers=127.0.0.1:1");
+        using var host = builder.Build();
+
+        var error = await Assert.ThrowsAsync<ConfigException>(() => host.StartAsync());
+
+        Assert.Contains("Set ConnectionStrings:audit", error.Message, StringComparison.Ordinal);
     }
 
     private static void Add(HostApplicationBuilder builder, params string[] settings) =>

@@ -4,6 +4,7 @@ using Barnabas.Client.Consumer;
 using Barnabas.Hosting.Dispatching;
 using Barnabas.Hosting.Retrying;
 using Barnabas.Protocol;
+using Barnabas.Testing;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static Barnabas.Hosting.Tests.TestApplication;
 
@@ -68,18 +69,48 @@ public sealed class RetryTopicTests
         );
         var letter = letters.Single(record => record.Value == "bad");
         Assert.Equal(
-            ["errors.topic", "errors.partition", "errors.offset", "errors.group", "errors.exception", "errors.message"],
+            ["errors.topic", "errors.partition", "errors.offset", "errors.timestamp", "errors.group", "errors.exception", "errors.message"],
             letter.Headers.Select(header => header.Key)
         );
-        Assert.Equal(["orders", "1", "1", "billing"], letter.Headers.Take(4).Select(header => HeaderOf(letter, header.Key)));
+        Assert.Equal(["orders", "1", "1"], letter.Headers.Take(3).Select(header => HeaderOf(letter, header.Key)));
         var configs = await application.Admin.DescribeConfigsAsync([new(ConfigResourceType.Topic, "orders.billing.retry.2")]);
         Assert.Equal("5032768", configs.Values.Single().Value.Single(entry => entry.Name == "max.message.bytes").Value);
     }
 
     [Fact]
-    public async Task The_topic_of_a_removed_delay_is_drained_from_its_start_although_the_group_starts_at_the_end()
+    public Task A_retry_topic_is_as_durable_as_its_original() => Simulation.RunAsync(1, new() { HasFaults = false, Nodes = 3 }, async simulation =>
+        {
+            await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [simulation.BootstrapServers] }, simulation.Environment);
+            var configs = new Dictionary<string, string?> { ["min.insync.replicas"] = "2", ["cleanup.policy"] = "compact" };
+            (
+                await admin.CreateTopicsAsync([
+                    new NewTopic
+                    {
+                        Name = "orders",
+                        PartitionCount = 5,
+                        ReplicationFactor = 2,
+                        Configs = configs,
+                    },
+                ])
+            ).ThrowIfAnyFailed();
+            await Task.Delay(TimeSpan.FromSeconds(1), simulation.Time);
+
+            var name = Assert.Single(await RetryTopics.EnsureAsync(admin, new(["orders"], "billing", [Short]), default));
+
+            await Task.Delay(TimeSpan.FromSeconds(1), simulation.Time);
+            var partitions = (await admin.DescribeTopicsAsync([name]))[name].Value.Partitions;
+            var entries = (await admin.DescribeConfigsAsync([new(ConfigResourceType.Topic, name)])).Values.Single().Value;
+            var own = entries.Where(entry => entry.Source == ConfigEntrySource.DynamicTopicConfig).ToDictionary(entry => entry.Name, entry => entry.Value);
+            Assert.Equal((5, 2, "2", "delete"), (partitions.Count, partitions[0].Replicas.Count, own["min.insync.replicas"], own["cleanup.policy"]));
+        });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task The_topic_of_a_removed_delay_is_drained_from_its_start_although_the_group_starts_at_the_end(int delays)
     {
         await using var application = await CreateAsync();
+        await application.CreateTopicAsync("orders.billing.retry.1");
         await application.CreateTopicAsync("orders.billing.retry.3");
         await application.ProduceAsync("orders.billing.retry.3", 0, "stranded");
         var handled = new TaskCompletionSource<string>();
@@ -88,7 +119,7 @@ public sealed class RetryTopicTests
                 kafka.AddHandler<string, string>(
                     "orders",
                     (record, _, _) => Task.FromResult(handled.TrySetResult($"{record.Value} from {record.Topic}")),
-                    new() { RetryDelays = [TimeSpan.FromHours(1)], DeadLetterTopic = "failed" }
+                    new() { RetryDelays = [.. Enumerable.Repeat(TimeSpan.FromHours(1), delays)], DeadLetterTopic = "failed" }
                 ),
             "AutoOffsetReset=Latest"
         );

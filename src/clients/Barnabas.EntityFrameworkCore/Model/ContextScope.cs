@@ -16,12 +16,17 @@ internal static class ContextScope
         return await work(created);
     }
 
-    /// <summary>Checks the model without connecting to the database.</summary>
-    /// <exception cref="InvalidOperationException">The context is not registered, or its model lacks the entity type.</exception>
+    /// <summary>Checks the registration and the model without connecting to the database.</summary>
+    /// <exception cref="InvalidOperationException">The context is not registered as a scoped service, or its model lacks the entity type.</exception>
     public static void RequireEntity<TContext, TEntity>(IServiceProvider scope, string method)
         where TContext : DbContext
     {
         var scoped = scope.GetService<TContext>();
+        using var otherScope = scope.CreateScope();
+        if (scoped is not null && (scoped != scope.GetService<TContext>() || scoped == otherScope.ServiceProvider.GetService<TContext>()))
+            throw new InvalidOperationException(
+                $"{method} needs one {typeof(TContext).Name} per scope, so that it shares the application's transaction. Register it with ServiceLifetime.Scoped."
+            );
         using var created = scoped is null ? FactoryOf<TContext>(scope).CreateDbContext() : null;
         if ((scoped ?? created)!.Model.FindEntityType(typeof(TEntity)) is null)
             throw new InvalidOperationException(

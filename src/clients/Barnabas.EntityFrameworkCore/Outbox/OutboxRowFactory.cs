@@ -61,7 +61,7 @@ internal sealed class OutboxRowFactory<TContext>(ClusterSettings cluster, IServi
     }
 
     // A schema serializer caches its schema IDs, so each type keeps one.
-    private ISerializer<T> SerializerOf<T>() => (ISerializer<T>)_serializers.GetOrAdd(typeof(T), _ => cluster.SerializerOf<T>(services));
+    private ISerializer<T> SerializerOf<T>() => (ISerializer<T>)_serializers.GetOrAdd(typeof(T), _ => cluster.Serializers.SerializerOf<T>(services));
 
     // Records without a key are ordered by their partition. Without a partition they have no order, so a failure blocks no other record.
     private static long HashKey(in ProducerRecord<byte[]?, byte[]?> record, Guid id)

@@ -67,7 +67,7 @@ internal sealed class HandlerService(HandlerDefinition handler, ClusterSettings 
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(shutdown.Stopping);
         await using (deadLetters)
         {
-            var retryTopics = handler.Options.RetryDelays.Count == 0 ? [] : await EnsureRetryTopicsAsync(environment, stopping.Token);
+            var retryTopics = deadLetters is null ? [] : await EnsureRetryTopicsAsync(environment, stopping.Token);
             await Task.WhenAll(_consumers.Select(consumer => RunConsumerAsync(consumer, retryTopics)));
         }
 

@@ -35,8 +35,7 @@ internal sealed partial class RetryRouting(IReadOnlyList<string> origins, string
 
     /// <summary>Null if the topic is not one of the handler's retry topics. Includes the topics of delays that were removed.</summary>
     public RetryStage? StageOf(string topic) =>
-        Delays.Count > 0
-        && topic.LastIndexOf(_infix, StringComparison.Ordinal) is > 0 and var end
+        topic.LastIndexOf(_infix, StringComparison.Ordinal) is > 0 and var end
         && int.TryParse(topic.AsSpan(end + _infix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         && number > 0
         && Origins.Contains(topic[..end])
@@ -50,7 +49,7 @@ internal sealed partial class RetryRouting(IReadOnlyList<string> origins, string
     public TimeSpan WaitOf(in ConsumeResult<byte[]?, byte[]?> record, RetryStage stage, DateTimeOffset now)
     {
         var left = (double)(NumberOf(record, DueHeader) ?? 0) - now.ToUnixTimeMilliseconds();
-        return TimeSpan.FromMilliseconds(Math.Clamp(left, 0, Delays[Math.Min(stage.Number, Delays.Count) - 1].TotalMilliseconds));
+        return TimeSpan.FromMilliseconds(Math.Clamp(left, 0, Delays.Take(stage.Number).LastOrDefault().TotalMilliseconds));
     }
 
     /// <summary>Returns a record of a retry topic as it was first consumed, and any other record unchanged.</summary>

@@ -21,6 +21,8 @@ internal static class RetryTopics
     /// <exception cref="KafkaException">The cluster is unreachable, or a topic could not be created.</exception>
     public static async Task<List<string>> EnsureAsync(AdminClient admin, RetryRouting routing, CancellationToken cancellationToken)
     {
+        if (routing.Delays.Count == 0 && !await HasLeftoversAsync(admin, routing, cancellationToken))
+            return [];
         var listed = await admin.ListTopicsAsync(cancellationToken: cancellationToken);
         var existing = listed.Select(static topic => topic.Name).Where(name => routing.StageOf(name) is not null).ToList();
         List<NewTopic> missing = [];
@@ -29,8 +31,8 @@ internal static class RetryTopics
             var stages = Enumerable.Range(1, routing.Delays.Count).Select(number => new RetryStage(origin, number));
             if (stages.Where(stage => !existing.Contains(routing.NameOf(stage))).ToList() is not { Count: > 0 } absent)
                 continue;
-            var (partitions, maxBytes) = await DescribeAsync(admin, origin, cancellationToken);
-            missing.AddRange(absent.Select(stage => Define(routing.NameOf(stage), partitions, maxBytes, routing.Delays[stage.Number - 1])));
+            var template = await CopyAsync(admin, origin, cancellationToken);
+            missing.AddRange(absent.Select(stage => Define(template, routing.NameOf(stage), routing.Delays[stage.Number - 1])));
         }
 
         foreach (var (name, outcome) in await admin.CreateTopicsAsync(missing, cancellationToken: cancellationToken))
@@ -46,26 +48,59 @@ internal static class RetryTopics
         return [.. existing, .. missing.Select(static topic => topic.Name)];
     }
 
-    private static NewTopic Define(string name, int partitions, long? maxBytes, TimeSpan delay)
+    // Most handlers have never had retry topics, and listing all topics of a large cluster is expensive.
+    private static async Task<bool> HasLeftoversAsync(AdminClient admin, RetryRouting routing, CancellationToken cancellationToken)
     {
-        var configs = new Dictionary<string, string?> { ["cleanup.policy"] = "delete", ["retention.ms"] = Text((long)(delay + Retention).TotalMilliseconds) };
-        if (maxBytes is { } bytes)
-            configs[MaxMessageBytes] = Text(Math.Min(bytes + AddedBytes, int.MaxValue));
-        return new()
+        List<string> first = [.. routing.Origins.Select(origin => routing.NameOf(new(origin, 1)))];
+        try
         {
-            Name = name,
-            PartitionCount = partitions,
-            Configs = configs,
-        };
+            return (await admin.DescribeTopicsAsync(first, cancellationToken: cancellationToken)).Values.Any(static topic => topic.IsSuccess);
+        }
+        catch (KafkaException error) when (error.ErrorCode == ErrorCode.UnsupportedVersion)
+        {
+            return false;
+        }
     }
 
-    // The cluster's defaults apply if the topic does not exist yet, or the application may not describe its configuration.
-    private static async Task<(int Partitions, long? MaxBytes)> DescribeAsync(AdminClient admin, string topic, CancellationToken cancellationToken)
+    private static NewTopic Define(NewTopic template, string name, TimeSpan delay) =>
+        template with
+        {
+            Name = name,
+            Configs = new Dictionary<string, string?>(template.Configs)
+            {
+                ["cleanup.policy"] = "delete",
+                ["retention.ms"] = Text((long)(delay + Retention).TotalMilliseconds),
+            },
+        };
+
+    // A retry topic has the only copy of a record that the group will read, so it must be as durable as the original. The cluster's defaults apply if the
+    // original does not exist yet, or the application may not describe its configuration.
+    private static async Task<NewTopic> CopyAsync(AdminClient admin, string topic, CancellationToken cancellationToken)
     {
         var described = (await admin.DescribeTopicsAsync([topic], cancellationToken: cancellationToken))[topic];
+        if (described.Error?.ErrorCode == ErrorCode.UnknownTopicOrPartition)
+            return new() { Name = topic };
         var configs = (await admin.DescribeConfigsAsync([new(ConfigResourceType.Topic, topic)], cancellationToken: cancellationToken)).Values.Single();
-        var size = configs.IsSuccess ? configs.Value.FirstOrDefault(static entry => entry.Name == MaxMessageBytes)?.Value : null;
-        return (described.IsSuccess ? described.Value.Partitions.Count : -1, long.TryParse(size, CultureInfo.InvariantCulture, out var bytes) ? bytes : null);
+        Dictionary<string, string?> copied = [];
+        foreach (var entry in configs.IsSuccess ? configs.Value : [])
+        {
+            if (entry.Name == MaxMessageBytes && long.TryParse(entry.Value, CultureInfo.InvariantCulture, out var bytes))
+                copied[entry.Name] = Text(Math.Min(bytes + AddedBytes, int.MaxValue));
+            else if (
+                entry is { Name: "min.insync.replicas" or "unclean.leader.election.enable" or "flush.messages", Source: ConfigEntrySource.DynamicTopicConfig }
+            )
+                copied[entry.Name] = entry.Value;
+        }
+
+        // A partition has additional replicas while it is reassigned.
+        var partitions = described.Value.Partitions;
+        return new()
+        {
+            Name = topic,
+            PartitionCount = partitions.Count,
+            ReplicationFactor = (short)partitions.Min(static one => one.Replicas.Count),
+            Configs = copied,
+        };
     }
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);

@@ -19,6 +19,7 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
         BarnabasTopic,
         "errors.partition",
         "errors.offset",
+        "errors.timestamp",
         "errors.group",
         "errors.exception",
         "errors.message",
@@ -35,6 +36,9 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
 
     /// <summary>The group of the Barnabas handler that failed.</summary>
     public string? Group { get; private init; }
+
+    /// <summary>The original timestamp, as text.</summary>
+    public string? Timestamp { get; private init; }
 
     public string? Exception { get; private init; }
 
@@ -55,7 +59,7 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
         var headers = record.Headers;
         return headers.LastOrDefault(static header => header.Key is BarnabasTopic or ConnectTopic or SpringTopic).Key switch
         {
-            BarnabasTopic => FromText("errors.", "exception", "message") with { Group = Last("errors.group") },
+            BarnabasTopic => FromText("errors.", "exception", "message") with { Group = Last("errors.group"), Timestamp = Last("errors.timestamp") },
             ConnectTopic => FromText("__connect.errors.", "exception.class.name", "exception.message"),
             // Spring appends the origin headers at each failure, and writes numbers in binary.
             SpringTopic => new(record)

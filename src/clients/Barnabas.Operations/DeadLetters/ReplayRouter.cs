@@ -39,6 +39,7 @@ internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
     private const int HeaderOverheadBytes = 10;
 
     private readonly Dictionary<string, Destination?> _destinations = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, bool> _consumedRetryTopics = new(StringComparer.Ordinal);
 
     /// <exception cref="OperationException">The destination may be compacted, or the topic that the options name does not exist.</exception>
     public async Task<ReplayRoute> RouteAsync(DeadLetter letter, CancellationToken cancellationToken)
@@ -47,10 +48,12 @@ internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
             return Invalid("It has no header that names its original topic; --to sets a destination.");
         List<RecordHeader> headers = [.. letter.ApplicationHeaders];
         var partition = topic == letter.Topic ? letter.Partition : null;
-        if (options.Destination is null && RetryTopicOf(letter) is { } retryTopic && await FindAsync(retryTopic, cancellationToken) is not null)
+        if (options.Destination is null && RetryTopicOf(letter) is { } retryTopic && await IsConsumedAsync(retryTopic, letter.Group!, cancellationToken))
         {
             // Only the group that failed consumes its retry topic.
             headers.AddRange([Header("retry.topic", topic), Header("retry.partition", $"{letter.Partition}"), Header("retry.offset", $"{letter.Offset}")]);
+            if (letter.Timestamp is { } timestamp)
+                headers.Add(Header("retry.timestamp", timestamp));
             topic = retryTopic;
         }
 
@@ -86,6 +89,18 @@ internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
         letter is { Topic: { } topic, Group: { } group, Partition: not null, Offset: not null }
             ? $"{topic}.{string.Concat(group.Select(static letter => IsLegal(letter) ? letter : '_'))}.retry.1"
             : null;
+
+    // A handler reads its retry topics for as long as it has a dead letter topic. Only a running group can show that it no longer does.
+    private async Task<bool> IsConsumedAsync(string retryTopic, string groupId, CancellationToken cancellationToken)
+    {
+        if (await FindAsync(retryTopic, cancellationToken) is null)
+            return false;
+        if (_consumedRetryTopics.TryGetValue(retryTopic, out var isConsumed))
+            return isConsumed;
+        var group = (await admin.DescribeConsumerGroupsAsync([groupId], cancellationToken: cancellationToken))[groupId];
+        var assigned = group.IsSuccess ? group.Value.Members.SelectMany(static member => member.Assignment).ToList() : [];
+        return _consumedRetryTopics[retryTopic] = assigned.Count == 0 || assigned.Exists(partition => partition.Topic == retryTopic);
+    }
 
     private async Task<Destination?> FindAsync(string topic, CancellationToken cancellationToken)
     {

@@ -37,7 +37,12 @@ public sealed class MetricsReferenceTests
         AddSamples(page, broker.ReadMetrics());
         page.AddBlock("## Schema registry");
         AddSamples(page, await ReadRegistryMetricsAsync(broker, http));
-        AddMeter(page, ClientTelemetry.Name, typeof(ClientTelemetry));
+        AddMeter(
+            page,
+            ClientTelemetry.Name,
+            typeof(ClientTelemetry),
+            typeof(ClientTelemetry).Assembly.GetType("Barnabas.Client.Telemetry.LagReporter", throwOnError: true)!
+        );
         var storeMetrics = typeof(StreamsTelemetry).Assembly.GetType("Barnabas.Streams.State.StoreMetrics", throwOnError: true)!;
         AddMeter(page, StreamsTelemetry.Name, typeof(StreamsTelemetry), storeMetrics);
         page.Verify();

@@ -51,12 +51,19 @@ public sealed class DeadLettersVerbTests(BrokerFixture broker) : IClassFixture<B
 
         Assert.Equal("Replayed 1 record to bills.my_group.retry.1.\n", (await RunAsync("replay", "bills-failed")).Out);
         Assert.Equal(
-            Describe([Text("retry.topic", "bills"), Text("retry.partition", "5"), Text("retry.offset", "7")]),
+            Describe([Text("retry.topic", "bills"), Text("retry.partition", "5"), Text("retry.offset", "7"), Text("retry.timestamp", "9")]),
             Describe(Assert.Single(await ReadAsync("bills.my_group.retry.1")).Headers)
         );
         Assert.Equal(0, (await RunAsync("replay", "bills-failed", "--group", "other", "--to", "bills-copy")).Status);
         Assert.Empty(Assert.Single(await ReadAsync("bills-copy")).Headers);
         Assert.Empty(await ReadAsync("bills"));
+
+        // The group no longer reads its retry topic.
+        await using var member = new Consumer<string, string>(new ConsumerOptions { BootstrapServers = [broker.Servers], GroupId = "my group" });
+        member.Subscribe("bills");
+        while (member.Assignment.Count == 0)
+            await member.PollAsync(TimeSpan.FromMilliseconds(50));
+        Assert.Equal("Replayed 1 record to bills.\n", (await RunAsync("replay", "bills-failed", "--group", "third")).Out);
     }
 
     [Fact]
@@ -109,6 +116,7 @@ public sealed class DeadLettersVerbTests(BrokerFixture broker) : IClassFixture<B
             Text("errors.topic", topic),
             Text("errors.partition", $"{partition}"),
             Text("errors.offset", "7"),
+            Text("errors.timestamp", "9"),
             Text("errors.group", "my group"),
             Text("errors.exception", "System.TimeoutException"),
             Text("errors.message", "too\nslow"),

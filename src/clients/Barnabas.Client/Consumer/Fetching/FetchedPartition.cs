@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Numerics;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Buffers;
 using Barnabas.Protocol.Compression;
@@ -13,7 +14,6 @@ namespace Barnabas.Client.Consumer.Fetching;
 internal sealed class FetchedPartition : IDisposable
 {
     private const int MaxWholeBatchBytes = 8 * 1024 * 1024;
-    private const int MaxSmallBatchBytes = 1024 * 1024;
 
     // A chunk, and the window of its decompressor.
     private const int ChunkerBytes = 10 * 1024 * 1024;
@@ -86,17 +86,14 @@ internal sealed class FetchedPartition : IDisposable
     /// <summary>The approximate memory that a copy of <see cref="Record"/> takes.</summary>
     public long RecordMemoryBytes => Record.SizeInBytes + RecordOverheadBytes + ((long)Record.HeaderCount * HeaderOverheadBytes);
 
-    /// <summary>The approximate memory that <see cref="Suspend"/> would release; zero if the batch is too small to be worth releasing.</summary>
-    public long ReleasableBytes => DecompressedBytes > MaxSmallBatchBytes ? DecompressedBytes : 0;
-
     /// <summary>The response, which stays in memory as a whole while this part of it is buffered.</summary>
     public SharedFrame Frame => _frame;
 
-    /// <summary>The approximate memory of the current batch, in addition to the frame.</summary>
+    /// <summary>The approximate memory of the current batch, in addition to the frame. <see cref="Suspend"/> releases it.</summary>
     public long DecompressedBytes =>
         !_inBatch || _isSuspended || Batch.Compression == CompressionType.None ? 0
         : _chunker is not null ? ChunkerBytes
-        : _records.UncompressedBytes;
+        : BitOperations.RoundUpToPowerOf2((uint)_records.UncompressedBytes);
 
     /// <summary>Whether the data is still valid, meaning that no seek or reset has happened since the fetch.</summary>
     public bool IsCurrent => PositionVersion == State.PositionVersion;
@@ -202,10 +199,10 @@ internal sealed class FetchedPartition : IDisposable
     /// <summary>Advances the offset past the current batch. Used by batch readers, which do not iterate records.</summary>
     public void SkipBatch() => NextOffset = Math.Max(NextOffset, Batch.NextOffset);
 
-    /// <summary>Releases a large decompressed batch while its partition is paused. The next move decompresses it again.</summary>
+    /// <summary>Releases the decompressed batch between polls. The next move decompresses it again.</summary>
     public void Suspend()
     {
-        if (ReleasableBytes == 0)
+        if (DecompressedBytes == 0)
             return;
         ReleaseRecords();
         _isSuspended = true;

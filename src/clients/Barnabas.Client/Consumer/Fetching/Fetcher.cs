@@ -13,6 +13,7 @@ namespace Barnabas.Client.Consumer.Fetching;
 internal sealed partial class Fetcher(ConsumerContext context)
 {
     private const long MinPausedBytes = 32 * 1024 * 1024;
+    private const long MaxSmallBatchBytes = 1024 * 1024;
 
     private static readonly TimeSpan ResponseAllowance = TimeSpan.FromSeconds(2);
 
@@ -86,6 +87,7 @@ internal sealed partial class Fetcher(ConsumerContext context)
                 node = next;
             }
 
+            LimitPausedBatches(before: null);
             EvictPaused();
             return null;
         }
@@ -94,6 +96,9 @@ internal sealed partial class Fetcher(ConsumerContext context)
     /// <summary>Requeues a fetch result that still has unread records.</summary>
     public void Requeue(FetchedPartition fetched)
     {
+        // Decompressing the batch again for each poll is slow, but many consumers that each kept one would exhaust the heap.
+        if (fetched.DecompressedBytes / 4 > context.Options.FetchMemoryBytes)
+            fetched.Suspend();
         lock (context.Subscription.Gate)
             _buffered.AddFirst(fetched);
     }
@@ -200,15 +205,20 @@ internal sealed partial class Fetcher(ConsumerContext context)
     }
 
     // Each paused partition could keep a decompressed batch. The most recently read ones do, because a suspended batch is decompressed from its start.
-    private void LimitPausedBatches(LinkedListNode<FetchedPartition> before)
+    private void LimitPausedBatches(LinkedListNode<FetchedPartition>? before)
     {
-        var bytesLeft = Math.Min(Math.Max(MinPausedBytes, context.Options.MaxPollBytes), context.Options.FetchMemoryBytes / 2);
-        for (var paused = _buffered.First!; paused != before; paused = paused.Next!)
+        var bytesLeft = Math.Min(Math.Max(MinPausedBytes, context.Options.MaxPollBytes), context.Options.FetchMemoryBytes / 4);
+        // Small batches are not worth releasing, unless memory is scarce.
+        var keptBytes = bytesLeft < MinPausedBytes ? 0 : MaxSmallBatchBytes;
+        for (var paused = _buffered.First; paused != before; paused = paused.Next)
         {
-            if (paused.Value.ReleasableBytes > bytesLeft)
+            var bytes = paused!.Value.DecompressedBytes;
+            if (bytes <= keptBytes)
+                continue;
+            if (bytes > bytesLeft)
                 paused.Value.Suspend();
             else
-                bytesLeft -= paused.Value.ReleasableBytes;
+                bytesLeft -= bytes;
         }
     }
 
