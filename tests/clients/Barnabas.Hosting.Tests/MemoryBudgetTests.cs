@@ -46,6 +46,56 @@ public sealed class MemoryBudgetTests
     }
 
     [Theory]
+    [InlineData(CompressionType.None, 100_000)]
+    [InlineData(CompressionType.Lz4, 600_000)]
+    [InlineData(CompressionType.Lz4, 5_000_000)]
+    public Task Paused_partitions_keep_no_more_than_the_fetch_memory(CompressionType compression, int batchBytes)
+    {
+        var cluster = new SimulationOptions
+        {
+            HasFaults = false,
+            Nodes = 1,
+            Topics = new Dictionary<string, int> { ["orders"] = Partitions },
+        };
+        return Simulation.RunAsync(1, cluster, async simulation =>
+        {
+            var writing = new ProducerOptions
+            {
+                BootstrapServers = [simulation.BootstrapServers],
+                BatchSizeBytes = batchBytes,
+                MaxRequestSizeBytes = 2 * batchBytes,
+                BufferMemoryBytes = 128 * MiB,
+                Linger = TimeSpan.FromSeconds(1),
+                Compression = compression,
+            };
+            await using (var producer = new Producer<byte[]?, byte[]>(writing, environment: simulation.Environment))
+            {
+                var value = new byte[10_000];
+                for (var number = 0; number < Partitions * Math.Max(60, batchBytes / value.Length); number++)
+                    await producer.EnqueueAsync(new("orders", null, value) { Partition = number % Partitions });
+            }
+
+            var reading = new ConsumerOptions
+            {
+                BootstrapServers = [simulation.BootstrapServers],
+                AutoOffsetReset = OffsetReset.Earliest,
+                MaxPollRecords = 1,
+            };
+            await using var consumer = new Consumer<byte[]?, byte[]>(reading with { FetchMemoryBytes = MiB }, environment: simulation.Environment);
+            consumer.Assign([.. Enumerable.Range(0, Partitions).Select(partition => new Protocol.TopicPartition("orders", partition))]);
+            while (consumer.Paused.Count < Partitions)
+            {
+                consumer.Pause([Assert.Single(await consumer.PollAsync(TimeSpan.FromSeconds(30))).TopicPartition]);
+                // The partition that was read last can keep its batch until the next poll.
+                Assert.InRange(consumer.HeldBytes, 0, 2 * MiB);
+            }
+
+            Assert.Empty(await consumer.PollAsync(TimeSpan.FromSeconds(1)));
+            Assert.InRange(consumer.HeldBytes, 0, MiB);
+        });
+    }
+
+    [Theory]
     [MemberData(nameof(Seeds))]
     public Task With_a_small_share_stuck_partitions_neither_block_the_others_nor_lose_records(int seed)
     {

@@ -86,6 +86,9 @@ public sealed partial class Consumer<TKey, TValue> : IConsumer<TKey, TValue>
 
     internal LagReporter Lag { get; }
 
+    /// <inheritdoc cref="Fetcher.HeldBytes"/>
+    internal long HeldBytes => _fetcher.HeldBytes;
+
     /// <summary>The member id, or empty if the consumer is not in a group.</summary>
     public string MemberId => _membership?.Current.MemberId ?? "";
 

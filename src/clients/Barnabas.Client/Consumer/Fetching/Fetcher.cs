@@ -35,6 +35,27 @@ internal sealed partial class Fetcher(ConsumerContext context)
         }
     }
 
+    /// <summary>The memory of the buffered responses and of their decompressed batches.</summary>
+    public long HeldBytes
+    {
+        get
+        {
+            lock (context.Subscription.Gate)
+            {
+                // The parts of one response are adjacent, except for a few that were requeued.
+                var sum = 0L;
+                SharedFrame? previous = null;
+                foreach (var fetched in _buffered)
+                {
+                    sum += fetched.DecompressedBytes + (fetched.Frame == previous ? 0 : fetched.Frame.SizeInBytes);
+                    previous = fetched.Frame;
+                }
+
+                return sum;
+            }
+        }
+    }
+
     /// <summary>Sends any fetches that are due. Never blocks.</summary>
     public void SendFetches()
     {
@@ -188,21 +209,8 @@ internal sealed partial class Fetcher(ConsumerContext context)
         context.Signal.Set();
     }
 
-    // The other half is for the fetches in flight. The parts of one response are adjacent, except for a few that were requeued.
-    private bool IsMemoryFull()
-    {
-        if (context.Options.FetchMemoryBytes == long.MaxValue)
-            return false;
-        var sum = 0L;
-        SharedFrame? previous = null;
-        foreach (var fetched in _buffered)
-        {
-            sum += fetched.DecompressedBytes + (fetched.Frame == previous ? 0 : fetched.Frame.SizeInBytes);
-            previous = fetched.Frame;
-        }
-
-        return sum >= context.Options.FetchMemoryBytes / 2;
-    }
+    // The other half is for the fetches in flight.
+    private bool IsMemoryFull() => context.Options.FetchMemoryBytes != long.MaxValue && HeldBytes >= context.Options.FetchMemoryBytes / 2;
 
     // Each paused partition could keep a decompressed batch. The most recently read ones do, because a suspended batch is decompressed from its start.
     private void LimitPausedBatches(LinkedListNode<FetchedPartition>? before)
