@@ -55,7 +55,7 @@ internal sealed class ShareFetchDecoder(SharedPartition partition, ShareFetchRes
                     continue;
                 _nextOffset = record.Offset + 1;
                 var (key, value) = (record.Key?.ToArray(), record.Value?.ToArray());
-                var raw = new ConsumeResult<byte[]?, byte[]?>(partition.Partition, in record, batch.TimestampType, batch.PartitionLeaderEpoch, key, value, null);
+                ConsumeResult<byte[]?, byte[]?> raw = new(partition.Partition, in record, batch.TimestampType, batch.PartitionLeaderEpoch, key, value, null);
                 Deliveries.Add(new ShareDelivery(partition, raw, _ranges[_range].DeliveryCount, acquired));
             }
         }
