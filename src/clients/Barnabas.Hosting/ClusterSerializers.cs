@@ -17,6 +17,8 @@ internal sealed class ClusterSerializers
 
     public void Add<T>(Func<IServiceProvider, IDeserializer<T>> create) => _deserializers[typeof(T)] = create;
 
+    public bool Contains(Type type) => _serializers.ContainsKey(type) || _deserializers.ContainsKey(type);
+
     /// <summary>The registered serializer of each value's runtime type, or else of <typeparamref name="T"/>, or else the default one.</summary>
     public ISerializer<T> SerializerOf<T>(IServiceProvider services)
     {

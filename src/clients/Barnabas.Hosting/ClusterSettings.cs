@@ -50,6 +50,22 @@ internal sealed class ClusterSettings(string? name, Func<IConfiguration?> readSe
         Change(Section is null ? new() { BootstrapServers = [bootstrapServers] } : AdminClientOptions.Read(Section), services);
 
     /// <summary>
+    /// Returns the options of a handler's dead letter producer. It uses the consumer's login if only the consumer has one for the same brokers.
+    /// </summary>
+    public ProducerOptions ProducerFor(ConsumerOptions consumer, IServiceProvider services)
+    {
+        var producer = Producer(services);
+        return producer.SecurityProtocol == SecurityProtocol.Plaintext && producer.BootstrapServers.SequenceEqual(consumer.BootstrapServers)
+            ? producer with
+            {
+                SecurityProtocol = consumer.SecurityProtocol,
+                Sasl = consumer.Sasl,
+                SslProperties = consumer.SslProperties,
+            }
+            : producer;
+    }
+
+    /// <summary>
     /// Returns the options of the library's own admin clients. If there is no <c>Admin</c> subsection, uses the consumer's or producer's settings, because the
     /// addresses or the login may be configured only there.
     /// </summary>

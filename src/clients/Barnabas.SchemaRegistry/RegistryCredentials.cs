@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using System.Text;
+using Barnabas.Client.Serialization;
 
 namespace Barnabas.SchemaRegistry;
 
@@ -36,5 +37,16 @@ public sealed class RegistryCredentials
     internal static RegistryCredentials Renewable(Func<CancellationToken, ValueTask<string>> token, Action<string>? reject) =>
         new(Bearer(token)._header) { RejectToken = reject };
 
-    internal ValueTask<AuthenticationHeaderValue> HeaderAsync(CancellationToken cancellationToken) => _header(cancellationToken);
+    internal async ValueTask<AuthenticationHeaderValue> HeaderAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await _header(cancellationToken);
+        }
+        catch (Exception error)
+        {
+            SerializerOutages.Mark(error);
+            throw;
+        }
+    }
 }

@@ -79,7 +79,9 @@ internal sealed class RegistryProperties(IReadOnlyDictionary<string, string> pro
         {
             Credentials = basic ?? bearer,
             TokenEndpoint = tokenEndpoint,
-            Headers = ReadHeader("target-sr-cluster", "bearer.auth.logical.cluster").Concat(ReadHeader("Confluent-Identity-Pool-Id", "bearer.auth.identity.pool.id")).ToDictionary(),
+            Headers = ReadHeader("target-sr-cluster", "bearer.auth.logical.cluster")
+                .Concat(ReadHeader("Confluent-Identity-Pool-Id", "bearer.auth.identity.pool.id"))
+                .ToDictionary(),
             RequestTimeout = FindTimeout("http.read.timeout.ms") ?? defaults.RequestTimeout,
             MaxRetries = FindNumber("max.retries", 0) ?? defaults.MaxRetries,
             MaxCachedSchemas = FindNumber("max.schemas.per.subject", 1) ?? defaults.MaxCachedSchemas,

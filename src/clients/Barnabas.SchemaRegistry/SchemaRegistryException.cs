@@ -10,10 +10,16 @@ public sealed class SchemaRegistryException : KafkaException, IRegistryError
     private const int MaxQuotedCharacters = 500;
 
     internal SchemaRegistryException(string message, Exception? inner = null, ErrorCode code = ErrorCode.NetworkException)
-        : base(code, message, inner) { }
+        : base(code, message, inner) => SerializerOutages.Mark(this);
 
     internal SchemaRegistryException(string message, HttpStatusCode status, int registryErrorCode, Exception? inner = null)
-        : base(ErrorCode.UnknownServerError, message, inner) => (Status, RegistryErrorCode) = (status, registryErrorCode);
+        : base(ErrorCode.UnknownServerError, message, inner)
+    {
+        (Status, RegistryErrorCode) = (status, registryErrorCode);
+        // Only these are the registry's verdict on a schema. Without the registry's own error code, they can come from a proxy or a wrong URL.
+        if (status is not (HttpStatusCode.NotFound or HttpStatusCode.Conflict or HttpStatusCode.UnprocessableEntity) || registryErrorCode is 0 or 404)
+            SerializerOutages.Mark(this);
+    }
 
     /// <summary>Truncates untrusted text for use in an error message.</summary>
     internal static string Quote(string text) => text.Length <= MaxQuotedCharacters ? text : text[..MaxQuotedCharacters] + "…";

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
+using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
 using Barnabas.Streams.Processing;
@@ -81,11 +82,12 @@ internal sealed class FailedRecordHandler(StreamsOptions options, ILogger logger
     public bool AreHandled => options.OnFailedRecord is not null || options.DeadLetterTopic is not null;
 
     /// <summary>
-    /// Whether an exception or its cause is an out-of-memory error, a state store failure or an async void function. Skipping the current record would
-    /// only hide such a failure.
+    /// Whether an exception or its cause is an out-of-memory error, a state store failure, a schema registry outage or an async void function. Skipping
+    /// the current record would only hide such a failure.
     /// </summary>
     public static bool IsFatal(Exception error) =>
         error is StateStoreException or OutOfMemoryException or TopologyException { IsFatal: true }
+        || SerializerOutages.IsOutage(error)
         || (error is AggregateException all ? all.InnerExceptions.Any(IsFatal) : error.InnerException is { } cause && IsFatal(cause));
 
     /// <returns>True to skip the record and continue.</returns>

@@ -112,6 +112,7 @@ public static class KafkaStreamsServices
         KafkaStreams Create(IServiceProvider provider)
         {
             var builder = new StreamsBuilder();
+            builder.Topology.IsRegistered = type => cluster?.Serializers.Contains(type) is true;
             define(provider, builder);
             var options = Resolve<ConfiguredOptions>(provider).Value with { HostMemory = provider.GetRequiredService<HostMemory>() };
             return new(builder.Build(options), options, ClusterSettings.EnvironmentOf(provider));

@@ -82,7 +82,10 @@ public sealed class StreamsBuilder
     {
         if (materialized?.HistoryRetention is not null)
             throw new TopologyException($"The global table of {topic} cannot be versioned.");
-        var (keys, values) = (consumed?.Keys ?? materialized?.Keys ?? Serdes.For<TKey>(), consumed?.Values ?? materialized?.Values ?? Serdes.For<TValue>());
+        var (keys, values) = (
+            consumed?.Keys ?? materialized?.Keys ?? Topology.RequireUnregistered(Serdes.For<TKey>),
+            consumed?.Values ?? materialized?.Values ?? Topology.RequireUnregistered(Serdes.For<TValue>)
+        );
         var store = new StoreDefinition<TKey, TValue>(materialized?.Name ?? NewStoreName($"{topic}-"), keys, values)
         {
             IsLogged = false,

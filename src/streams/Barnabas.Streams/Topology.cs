@@ -23,6 +23,9 @@ public sealed class Topology
     /// <summary>The processor instances that are open, in any task of any thread.</summary>
     internal ConcurrentDictionary<object, StreamTask> ProcessorOwners { get; } = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>Whether the host has a serializer for a type; null without a host.</summary>
+    internal Func<Type, bool>? IsRegistered { get; set; }
+
     internal HiddenTombstones HiddenTombstones { get; } = new();
 
     /// <summary>Adds a source node that reads the given topics.</summary>
@@ -149,7 +152,7 @@ public sealed class Topology
     )
     {
         ArgumentNullException.ThrowIfNull(topicOf);
-        var (keys, values) = (produced?.Keys ?? Serdes.ForTopic<TKey>(), produced?.Values ?? Serdes.ForTopic<TValue>());
+        var (keys, values) = (produced?.Keys ?? DefaultSerde<TKey>([]), produced?.Values ?? DefaultSerde<TValue>([]));
         var partitioner = produced?.RecordPartitioner ?? WindowBytes.Partitioner<TKey, TValue>(keys);
         return Add(
             new NodeDefinition(NodeKind.Sink, name, parents, _ => new SinkNode<TKey, TValue>(
@@ -390,8 +393,16 @@ public sealed class Topology
     internal IEnumerable<NodeDefinition> SourcesBefore(string name) =>
         _nodes[name] is { Kind: NodeKind.Source } source ? [source] : _nodes[name].Parents.SelectMany(SourcesBefore).Distinct();
 
+    /// <summary>Creates the default serde of an application's topic, unless the host's producers and handlers use another format for the type.</summary>
+    internal Serde<T> RequireUnregistered<T>(Func<Serde<T>> createDefault) =>
+        IsRegistered?.Invoke(typeof(T)) is true
+            ? throw new TopologyException(
+                $"{typeof(T).Name} has a serializer from AddSerializer or AddDeserializer, which Streams does not use. Pass a serde in Consumed or Produced."
+            )
+            : createDefault();
+
     // The application reads back what it writes to a repartition topic.
-    private Serde<T> DefaultSerde<T>(IReadOnlyList<string> topics) => topics.Any(IsInternal) ? Serdes.For<T>() : Serdes.ForTopic<T>();
+    private Serde<T> DefaultSerde<T>(IReadOnlyList<string> topics) => topics.Any(IsInternal) ? Serdes.For<T>() : RequireUnregistered(Serdes.ForTopic<T>);
 
     private Topology AddSource<TKey, TValue>(string name, Consumed<TKey, TValue>? consumed, IReadOnlyList<string> topics, TopicPattern? pattern)
     {

@@ -1,4 +1,5 @@
 using Barnabas.Client.Consumer;
+using Barnabas.Client.Consumer.Sharing;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Hosting.Handlers;
@@ -94,6 +95,46 @@ public sealed class MemoryBudgetTests
             Assert.InRange(consumer.HeldBytes, 0, MiB);
         });
     }
+
+    [Fact]
+    public Task A_share_fetch_keeps_the_records_beyond_its_memory_compressed() =>
+        SharedTopic.RunAsync(
+            async (simulation, options) =>
+            {
+                const int Records = 60;
+                var writing = new ProducerOptions
+                {
+                    BootstrapServers = options.BootstrapServers,
+                    BatchSizeBytes = 350_000,
+                    Compression = CompressionType.Lz4,
+                };
+                await using (var producer = new Producer<int, byte[]>(writing, environment: simulation.Environment))
+                {
+                    for (var number = 0; number < Records; number++)
+                        await producer.EnqueueAsync(new("jobs", number, new byte[100_000]));
+                }
+
+                await using var fetcher = new ShareFetcher(options with { FetchMemoryBytes = MiB }, simulation.Environment);
+                fetcher.Subscribe(["jobs"]);
+                List<ShareDelivery> taken = [];
+                Assert.True(await simulation.WaitUntilAsync(TakeAll, TimeSpan.FromSeconds(20)));
+
+                Assert.InRange(taken.Count(delivery => delivery.Batch is null), 1, Records / 4);
+                Assert.Equal(
+                    Enumerable.Range(0, Records).Select(number => (number, 100_000)),
+                    taken.Select(delivery => ((int)delivery.Record.Key![3], delivery.Record.Value!.Length))
+                );
+
+                bool TakeAll()
+                {
+                    fetcher.Membership.Polled();
+                    fetcher.Fetch(limit: null);
+                    while (fetcher.TryTake(out var delivery))
+                        taken.Add(delivery);
+                    return taken.Count == Records;
+                }
+            }
+        );
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Barnabas.Client.Producer;
 using Barnabas.Configuration;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -101,6 +102,39 @@ public sealed class RegistrationTests
         Assert.StartsWith("audit: orders-0 offset 0 has been failing", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
         Assert.Equal(["named"], handled.Distinct());
         Assert.Equal("default", Assert.Single(await application.ReadAsync("orders", 1)).Value);
+    }
+
+    [Fact]
+    public void A_dead_letter_producer_uses_the_login_that_only_the_consumer_has()
+    {
+        var services = new ServiceCollection();
+        var cluster = services.AddBarnabas("localhost:1").Cluster;
+        using var provider = services.BuildServiceProvider();
+        var consumer = cluster.Consumer(provider) with
+        {
+            SecurityProtocol = Client.SecurityProtocol.SaslSsl,
+            Sasl = new() { Username = "billing" },
+        };
+
+        Assert.Equal("billing", cluster.ProducerFor(consumer, provider).Sasl.Username);
+        Assert.Equal(Client.SecurityProtocol.Plaintext, cluster.ProducerFor(consumer with { BootstrapServers = ["localhost:2"] }, provider).SecurityProtocol);
+    }
+
+    [Fact]
+    public void Streams_rejects_the_default_serde_for_a_type_that_has_a_registered_serializer()
+    {
+        var services = new ServiceCollection();
+        services
+            .AddBarnabas(
+                new ConfigurationBuilder().AddInMemoryCollection([new("BootstrapServers", "localhost:1"), new("Streams:ApplicationId", "linker")]).Build()
+            )
+            .AddSerializer<Uri>(_ => Client.Serialization.Serializers.Json<Uri>())
+            .AddStreams(streams => streams.Stream<string, string>("orders").MapValues(text => new Uri(text)).To("links"));
+        using var provider = services.BuildServiceProvider();
+
+        var error = Assert.Throws<Streams.TopologyException>(provider.GetRequiredService<Streams.KafkaStreams>);
+
+        Assert.Contains("Uri has a serializer from AddSerializer", error.Message, StringComparison.Ordinal);
     }
 
     private sealed class MetadataHandler : IRecordHandler<string, string>

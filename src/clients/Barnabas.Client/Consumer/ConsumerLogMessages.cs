@@ -66,4 +66,7 @@ internal static partial class ConsumerLogMessages
 
     [LoggerMessage(120, LogLevel.Error, "Member {Member} of group {Group} failed with a fatal error: {Reason}. Every poll will throw this error.")]
     public static partial void MembershipFailed(ILogger logger, string group, string member, string reason);
+
+    [LoggerMessage(150, LogLevel.Warning, "Failed to deserialize {Partition} offset {Offset}: {Reason} Retrying.")]
+    public static partial void DeserializerUnavailable(ILogger logger, TopicPartition partition, long offset, string reason);
 }

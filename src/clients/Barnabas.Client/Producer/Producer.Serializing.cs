@@ -111,7 +111,7 @@ public sealed partial class Producer<TKey, TValue>
                 call.Abandon();
                 var error = new KafkaTimeoutException($"{limit} sends are already waiting for a serializer. Await earlier sends, or increase buffer.memory.");
                 OnRecordRejected(error);
-                throw error;
+                throw SerializerOutages.Mark(error);
             }
             await EnqueueSlowlyAsync(topic, partition, SerializeAsync, cancellationToken);
         }
@@ -139,9 +139,11 @@ public sealed partial class Producer<TKey, TValue>
         }
         catch (OperationCanceledException) when (block.IsExpired)
         {
-            throw new KafkaTimeoutException(
-                $"Failed to serialize a record for topic {topic} within the configured max blocking time {_options.MaxBlock.TotalMilliseconds:0} ms. "
-                    + "If the serializer uses a schema registry, the registry may be unreachable."
+            throw SerializerOutages.Mark(
+                new KafkaTimeoutException(
+                    $"Failed to serialize a record for topic {topic} within the configured max blocking time {_options.MaxBlock.TotalMilliseconds:0} ms. "
+                        + "If the serializer uses a schema registry, the registry may be unreachable."
+                )
             );
         }
         catch (Exception error) when (isLate && error is not KafkaException && !block.Token.IsCancellationRequested)

@@ -29,10 +29,8 @@ internal static class DeserializationErrors
         return isMalformed;
     }
 
-    /// <summary>Whether a deserializer failed because of a schema registry or the network, so that valid records fail too.</summary>
-    public static bool IsUnavailable(Exception error) =>
-        error is IRegistryError registry ? !registry.IsSchemaNotFound
-            : IsOutage(error) || (error.InnerException is { } cause && IsUnavailable(cause));
+    /// <summary>Whether an application's own deserializer failed because of the network, so that valid records fail too.</summary>
+    public static bool IsUnavailable(Exception error) => IsOutage(error) || (error.InnerException is { } cause && IsUnavailable(cause));
 
     // The exceptions of parsers, and of constructors and setters that validate their arguments.
     private static bool IsDataError(Exception error) =>

@@ -74,7 +74,12 @@ internal sealed record HandlerDefinition(IReadOnlyList<string> Topics, HandlerOp
     /// <summary>Classifies an exception of the handler, of middleware or of a deserializer.</summary>
     public FailureKind Classify(Exception error, bool isDeserialization)
     {
-        if (error is ActivationException || IsOutage(error) || (isDeserialization && DeserializationErrors.IsUnavailable(error)))
+        if (
+            error is ActivationException
+            || SerializerOutages.IsOutage(error)
+            || IsOutage(error)
+            || (isDeserialization && DeserializationErrors.IsUnavailable(error))
+        )
             return FailureKind.Outage;
         // Without a dead letter topic, the last attempt drops the record, which must not happen if the deployment is at fault.
         if (Options.DeadLetterTopic is null && Dependencies.IsContainerError(error))

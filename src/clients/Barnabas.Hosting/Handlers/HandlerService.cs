@@ -45,7 +45,7 @@ internal sealed class HandlerService(HandlerDefinition handler, ClusterSettings 
         var memory = Services.GetRequiredService<HostMemory>();
         var limited = handler with { Options = memory.Limit(handler.Options) };
         var deadLetters = handler.Options.DeadLetterTopic is { } topic
-            ? new DeadLetterProducer(topic, options.GroupId, Cluster!.Producer(Services), environment)
+            ? new DeadLetterProducer(topic, options.GroupId, Cluster!.ProducerFor(options, Services), environment)
             : null;
         try
         {

@@ -50,7 +50,7 @@ internal sealed class ShareHandlerService(
         try
         {
             var topic = handler.Options.DeadLetterTopic;
-            return RunAsync(fetcher, topic is null ? null : new(topic, group, Cluster!.Producer(Services), environment), environment, shutdown);
+            return RunAsync(fetcher, topic is null ? null : new(topic, group, Cluster!.ProducerFor(options, Services), environment), environment, shutdown);
         }
         catch
         {
@@ -82,7 +82,7 @@ internal sealed class ShareHandlerService(
             {
                 var limit = await setup.ConfigureAsync(deliveryLimit, shutdown.Stopping);
                 if (deadLetters is not null)
-                    await setup.RequireTopicAsync(deadLetters.Topic, Cluster!.Producer(Services), shutdown.Stopping);
+                    await setup.RequireTopicAsync(deadLetters.Topic, Cluster!.ProducerFor(options, Services), shutdown.Stopping);
                 var jobs = new ShareJobRunner(fetcher, memory.Limit(handler.Options), limit, invoker, deadLetters, logger);
                 _member = new ShareMember(fetcher, jobs, handler, options, logger);
                 await _member.RunAsync(shutdown);

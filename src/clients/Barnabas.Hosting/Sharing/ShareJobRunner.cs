@@ -233,7 +233,7 @@ internal sealed class ShareJobRunner(
     private void LogIfArchived(ShareDelivery delivery)
     {
         if (delivery.DeliveryCount >= deliveryLimit)
-            ShareHandlerLogMessages.Archived(logger, delivery.Record.TopicPartition, delivery.Record.Offset);
+            ShareHandlerLogMessages.Archived(logger, delivery.Partition.Partition, delivery.Offset);
     }
 
     // The token's callbacks are application code, which must not run on the member's loop.

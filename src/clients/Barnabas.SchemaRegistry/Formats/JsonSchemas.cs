@@ -13,17 +13,17 @@ internal static class JsonSchemas
         // The exporter visits a property before the object that declares it.
         var optional = new HashSet<JsonNode>(ReferenceEqualityComparer.Instance);
         return Export(type, (context, schema) =>
+        {
+            if (schema is JsonObject members && members["required"] is JsonArray required && members["properties"] is JsonObject properties)
             {
-                if (schema is JsonObject members && members["required"] is JsonArray required && members["properties"] is JsonObject properties)
-                {
-                    required.RemoveAll(name => properties[(string)name!] is { } property && optional.Contains(property));
-                    if (required.Count == 0)
-                        members.Remove("required");
-                }
-                if (context.PropertyInfo is { IsRequired: false, AssociatedParameter.IsNullable: true })
-                    optional.Add(schema);
-                return Close(context, schema);
-            });
+                required.RemoveAll(name => properties[(string)name!] is { } property && optional.Contains(property));
+                if (required.Count == 0)
+                    members.Remove("required");
+            }
+            if (context.PropertyInfo is { IsRequired: false, AssociatedParameter.IsNullable: true })
+                optional.Add(schema);
+            return Close(context, schema);
+        });
     }
 
     /// <summary>The schema that earlier versions registered, in which every constructor parameter without a default is required. It must not change.</summary>

@@ -19,7 +19,7 @@ internal sealed class Acknowledgements
 
     public IEnumerable<SharedPartition> Partitions => _partitions.Keys;
 
-    public void Add(ShareDelivery delivery, AcknowledgeType type) => Add(delivery.Partition, delivery.Record.Offset, (sbyte)type, delivery);
+    public void Add(ShareDelivery delivery, AcknowledgeType type) => Add(delivery.Partition, delivery.Offset, (sbyte)type, delivery);
 
     public void Add(SharedPartition partition, long offset, sbyte type, ShareDelivery? delivery = null)
     {

@@ -1,6 +1,7 @@
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Client.Consumer.Sharing;
 
@@ -68,7 +69,22 @@ public sealed partial class ShareConsumer<TKey, TValue>
         return delivery;
     }
 
+    // Returning an outage as the record's error would release valid records until the broker archives them.
     private async ValueTask<ShareConsumeResult<TKey, TValue>> DeserializeAsync(ShareDelivery delivery, CancellationToken cancellationToken)
+    {
+        for (var failures = 1; ; failures++)
+        {
+            var result = await TryDeserializeAsync(delivery, cancellationToken);
+            if (result.Record.Error is not { } error || !SerializerOutages.IsOutage(error))
+                return result;
+            ConsumerLogMessages.DeserializerUnavailable(_fetcher.Logger, result.Record.TopicPartition, delivery.Offset, error.InnerException!.Message);
+            _fetcher.Membership.Polls.Touch();
+            await Task.Delay(ExponentialBackoff.After(failures, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10)), _fetcher.Time, cancellationToken);
+            ObjectDisposedException.ThrowIf(_disposed != 0, this);
+        }
+    }
+
+    private async ValueTask<ShareConsumeResult<TKey, TValue>> TryDeserializeAsync(ShareDelivery delivery, CancellationToken cancellationToken)
     {
         var raw = delivery.Record;
         var context = new SerializationContext(raw.Topic, IsKey: true) { Headers = (RecordHeader[])raw.Headers };
@@ -136,7 +152,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
             }
 
             results?[outcome.Partition] = results.GetValueOrDefault(outcome.Partition) ?? outcome.Error;
-            AcknowledgementsCommitted?.Invoke(outcome.Partition, outcome.Deliveries.ConvertAll(static delivery => delivery.Record.Offset), outcome.Error);
+            AcknowledgementsCommitted?.Invoke(outcome.Partition, outcome.Deliveries.ConvertAll(static delivery => delivery.Offset), outcome.Error);
         }
     }
 }

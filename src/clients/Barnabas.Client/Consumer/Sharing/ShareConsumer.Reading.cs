@@ -90,7 +90,7 @@ public sealed partial class ShareConsumer<TKey, TValue>
         if (IsImplicit)
             delivery.Type ??= ImplicitTypeOf(delivery);
         // A commit in the loop's body has taken the record and reported the result to the caller, which may rely on a redelivery after a failure.
-        if (delivery.Type is not { } type || !_delivered.Remove((delivery.Partition.Partition, delivery.Record.Offset)))
+        if (delivery.Type is not { } type || !_delivered.Remove((delivery.Partition.Partition, delivery.Offset)))
             return;
         delivery.IsFinished = true;
         Send(delivery, type);

@@ -16,13 +16,34 @@ internal readonly record struct AcquisitionLock(ShareSession Session, int Genera
 internal readonly record struct ShareRecordId(Uuid TopicId, int Partition, long Offset, int LeaderEpoch);
 
 /// <summary>An acquired record that awaits its final acknowledgement.</summary>
-internal sealed class ShareDelivery(SharedPartition partition, ConsumeResult<byte[]?, byte[]?> record, int deliveryCount, AcquisitionLock acquired)
+internal sealed class ShareDelivery(
+    SharedPartition partition,
+    ConsumeResult<byte[]?, byte[]?> record,
+    int leaderEpoch,
+    int deliveryCount,
+    AcquisitionLock acquired
+)
 {
+    private ConsumeResult<byte[]?, byte[]?> _record = record;
+
     public SharedPartition Partition => partition;
 
-    public ConsumeResult<byte[]?, byte[]?> Record => record;
+    /// <summary>The record. If it is still compressed, this decompresses its batch.</summary>
+    public ConsumeResult<byte[]?, byte[]?> Record
+    {
+        get
+        {
+            Batch?.Load();
+            return _record;
+        }
+    }
 
-    public ShareRecordId Id => new(partition.TopicId, partition.Partition.Partition, record.Offset, record.LeaderEpoch);
+    /// <summary>The compressed batch that has the key and the value; null if they were copied at once.</summary>
+    public DeferredBatch? Batch { get; init; }
+
+    public long Offset { get; } = record.Offset;
+
+    public ShareRecordId Id { get; } = new(partition.TopicId, partition.Partition.Partition, record.Offset, leaderEpoch);
 
     /// <summary>Increases if the lock expires and this member acquires the record again.</summary>
     public int DeliveryCount { get; set; } = deliveryCount;
@@ -37,4 +58,7 @@ internal sealed class ShareDelivery(SharedPartition partition, ConsumeResult<byt
     public bool IsFinished { get; set; }
 
     public bool HasDeserializationError { get; set; }
+
+    /// <summary>Called by <see cref="Batch"/>.</summary>
+    public void Fill(ConsumeResult<byte[]?, byte[]?> loaded) => _record = loaded;
 }

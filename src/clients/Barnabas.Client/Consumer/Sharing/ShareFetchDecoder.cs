@@ -1,11 +1,12 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Messages;
 using Barnabas.Protocol.Records;
 
 namespace Barnabas.Client.Consumer.Sharing;
 
 /// <summary>Extracts the acquired records of one partition from a fetch response, which can also contain records of other members.</summary>
-internal sealed class ShareFetchDecoder(SharedPartition partition, ShareFetchResponse.PartitionData data, AcquisitionLock acquired)
+internal sealed class ShareFetchDecoder(SharedPartition partition, ShareFetchResponse.PartitionData data, AcquisitionLock acquired, long maxBytes)
 {
     private readonly List<ShareFetchResponse.AcquiredRecords> _ranges = [.. data.AcquiredRecords.OrderBy(static range => range.FirstOffset)];
     private int _range;
@@ -13,6 +14,9 @@ internal sealed class ShareFetchDecoder(SharedPartition partition, ShareFetchRes
 
     /// <summary>The deliverable records, in offset order.</summary>
     public List<ShareDelivery> Deliveries { get; } = [];
+
+    /// <summary>The remaining memory for copied records. Once it is used up, compressed batches are deferred.</summary>
+    public long BytesLeft { get; private set; } = maxBytes;
 
     /// <summary>The first corruption that was found, or null.</summary>
     public KafkaException? Error { get; private set; }
@@ -46,6 +50,7 @@ internal sealed class ShareFetchDecoder(SharedPartition partition, ShareFetchRes
                 batch.EnsureValid();
             if (batch.IsControl)
                 return;
+            var deferred = BytesLeft <= 0 && batch.Compression != CompressionType.None ? new DeferredBatch(batch) : null;
             foreach (ref readonly var record in batch.Records())
             {
                 SkipTo(record.Offset, Acknowledgements.Gap, pending);
@@ -54,9 +59,10 @@ internal sealed class ShareFetchDecoder(SharedPartition partition, ShareFetchRes
                 if (record.Offset < Math.Max(_nextOffset, _ranges[_range].FirstOffset))
                     continue;
                 _nextOffset = record.Offset + 1;
-                var (key, value) = (record.Key?.ToArray(), record.Value?.ToArray());
-                ConsumeResult<byte[]?, byte[]?> raw = new(partition.Partition, in record, batch.TimestampType, batch.PartitionLeaderEpoch, key, value, null);
-                Deliveries.Add(new ShareDelivery(partition, raw, _ranges[_range].DeliveryCount, acquired));
+                BytesLeft -= record.SizeInBytes;
+                var raw = deferred is null ? DeferredBatch.Copy(partition, batch, record) : new(partition.Partition, record.Offset, null, null);
+                Deliveries.Add(new ShareDelivery(partition, raw, batch.PartitionLeaderEpoch, _ranges[_range].DeliveryCount, acquired) { Batch = deferred });
+                deferred?.Deliveries.Enqueue(Deliveries[^1]);
             }
         }
         catch (Exception error) when (IsCorruption(error))

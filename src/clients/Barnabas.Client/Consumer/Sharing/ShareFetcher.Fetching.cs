@@ -105,6 +105,7 @@ internal sealed partial class ShareFetcher
         session.SetLockDuration(response.AcquisitionLockTimeoutMs);
         var acquired = new AcquisitionLock(session, session.Generation, now + session.LockDuration);
         var (hasRecords, hasErrors) = (false, false);
+        var bytesLeft = _options.MaxPollBytes;
         foreach (var topic in response.Responses)
         {
             foreach (var data in topic.Partitions)
@@ -117,7 +118,7 @@ internal sealed partial class ShareFetcher
                 hasRecords |= data.AcquiredRecords.Count > 0;
                 hasErrors |= data.ErrorCode != ErrorCode.None;
                 if (data.ErrorCode == ErrorCode.None)
-                    Buffer(session, new ShareFetchDecoder(partition, data, acquired));
+                    bytesLeft = Buffer(session, new ShareFetchDecoder(partition, data, acquired, bytesLeft));
                 else if (ErrorClassification.NeedsMetadataRefresh(data.ErrorCode))
                     _cluster.Metadata.RequestUpdate();
                 else if (!ErrorCodes.IsRetriable(data.ErrorCode))
@@ -131,7 +132,7 @@ internal sealed partial class ShareFetcher
         session.Succeeded();
     }
 
-    private void Buffer(ShareSession session, ShareFetchDecoder decoder)
+    private long Buffer(ShareSession session, ShareFetchDecoder decoder)
     {
         decoder.Decode(_options.CheckCrcs, session.Pending);
         if (decoder.Error is { } error)
@@ -141,6 +142,8 @@ internal sealed partial class ShareFetcher
             if (!_records.Add(delivery))
                 session.Pending.Add(delivery, delivery.Type!.Value);
         }
+
+        return decoder.BytesLeft;
     }
 
     private void FailFetch(ShareSession session, KafkaException error)

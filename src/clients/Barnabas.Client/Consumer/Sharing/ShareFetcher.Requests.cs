@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -26,15 +27,29 @@ internal sealed partial class ShareFetcher
         OneThread.LeaveCallersContext();
         // The caller holds the lock.
         await Task.Yield();
-        if (fetch is not null)
-            await FetchAsync(session, fetch);
-        while (true)
+        try
         {
-            var request = NextAcknowledgeRequest(session);
+            if (fetch is not null)
+                await FetchAsync(session, fetch);
+            while (true)
+            {
+                var request = NextAcknowledgeRequest(session);
+                Signal.Set();
+                if (request is null)
+                    return;
+                await AcknowledgeAsync(session, request);
+            }
+        }
+        catch (OutOfMemoryException error)
+        {
+            _fatal = ExceptionDispatchInfo.Capture(error);
+            lock (_gate)
+            {
+                (session.IsFetching, session.Requests) = (false, null);
+                LoseSession(session, ToKafkaException(error));
+            }
+
             Signal.Set();
-            if (request is null)
-                return;
-            await AcknowledgeAsync(session, request);
         }
     }
 

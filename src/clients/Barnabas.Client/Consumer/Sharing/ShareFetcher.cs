@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.ExceptionServices;
 using Barnabas.Client.Metadata;
 using Barnabas.Client.Networking;
 using Barnabas.Protocol;
@@ -35,6 +36,7 @@ internal sealed partial class ShareFetcher : IAsyncDisposable
     private readonly HeldRecords _records = new();
     private readonly ConcurrentQueue<AcknowledgementOutcome> _outcomes = new();
     private KafkaException? _reported;
+    private volatile ExceptionDispatchInfo? _fatal;
     private bool _isClosing;
 
     public ShareFetcher(ConsumerOptions options, ClientEnvironment environment)
@@ -72,6 +74,7 @@ internal sealed partial class ShareFetcher : IAsyncDisposable
     /// <exception cref="KafkaException">A non-retriable error has occurred since the last call, or the membership has failed permanently.</exception>
     public void ThrowIfFailed()
     {
+        _fatal?.Throw();
         if (Interlocked.Exchange(ref _reported, null) is { } error)
             throw error;
         Membership.ThrowIfFailed();
@@ -95,7 +98,7 @@ internal sealed partial class ShareFetcher : IAsyncDisposable
                 _records.Remove(delivery);
                 Window.Reset();
                 if (remaining > TimeSpan.Zero)
-                    delivery.Lock.Session.Pending.Add(delivery.Partition, delivery.Record.Offset, (sbyte)AcknowledgeType.Release);
+                    delivery.Lock.Session.Pending.Add(delivery.Partition, delivery.Offset, (sbyte)AcknowledgeType.Release);
             }
 
             return false;

@@ -103,11 +103,17 @@ public abstract class ReadAllContract
 
     protected abstract Worker NewWorker(JobQueue queue);
 
-    protected Task RunAsync(int jobs, Func<JobQueue, Task> scenario, int nodes = 1) => JobQueue.RunAsync(jobs, async queue =>
+    protected Task RunAsync(int jobs, Func<JobQueue, Task> scenario, int nodes = 1) =>
+        JobQueue.RunAsync(
+            jobs,
+            async queue =>
             {
                 await scenario(queue);
                 queue.AssertEachJobFinishedOnce();
-            }, nodes, GroupConfigs);
+            },
+            nodes,
+            GroupConfigs
+        );
 }
 
 public sealed class ConsumerReadAllTests : ReadAllContract
