@@ -219,7 +219,7 @@ public sealed partial class BarnabasBuilder
         Cluster.Checks.Add(_ =>
         {
             if (names.Except(Cluster.HandledTopics).FirstOrDefault() is { } unused)
-                throw new InvalidOperationException($"Middleware was added for the topic '{unused}', but no handler of the same AddBarnabas call consumes it.");
+                throw new InvalidOperationException($"Middleware was added for the topic '{unused}', but no handler of its cluster consumes it.");
         });
         return this;
     }

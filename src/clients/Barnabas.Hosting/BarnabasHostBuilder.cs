@@ -22,9 +22,21 @@ public static class BarnabasHostBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionName);
-        var cluster = new ClusterSettings(isKeyed ? connectionName : null, () => NamedConnection.Read(builder.Configuration, connectionName, isKeyed), "");
-        if (!builder.Services.Any(service => !service.IsKeyedService && service.ImplementationInstance is ClusterSettings other && other.Name == cluster.Name))
-            BarnabasServices.AddCheck(builder.Services.AddHealthChecks(), $"barnabas.{connectionName}", new(cluster.Name), null, null);
+        var name = isKeyed ? connectionName : null;
+        if (ClusterSettings.Named(name, builder.Services).FirstOrDefault(static other => other.ConnectionName is not null) is { } earlier)
+        {
+            return earlier.ConnectionName == connectionName
+                ? new(builder.Services, earlier)
+                : throw new InvalidOperationException(
+                    $"'{earlier.ConnectionName}' is already the default connection. Add '{connectionName}' with AddKeyedBarnabasClient."
+                );
+        }
+
+        var cluster = new ClusterSettings(name, () => NamedConnection.Read(builder.Configuration, connectionName, isKeyed), "")
+        {
+            ConnectionName = connectionName,
+        };
+        BarnabasServices.AddCheck(builder.Services.AddHealthChecks(), $"barnabas.{connectionName}", new(name), null, null);
         return BarnabasServices.Add(builder.Services, cluster);
     }
 }

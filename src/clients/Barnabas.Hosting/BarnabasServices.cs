@@ -71,6 +71,8 @@ public static class BarnabasServices
     internal static BarnabasBuilder Add(IServiceCollection services, ClusterSettings cluster)
     {
         ArgumentNullException.ThrowIfNull(services);
+        if (ClusterSettings.Named(cluster.Name, services).FirstOrDefault() is { } earlier)
+            cluster.ShareWith(earlier);
         services.AddBarnabasHost().AddSingleton(cluster);
         return new BarnabasBuilder(services, cluster);
     }

@@ -17,26 +17,48 @@ internal sealed class ClusterSerializers
 
     public void Add<T>(Func<IServiceProvider, IDeserializer<T>> create) => _deserializers[typeof(T)] = create;
 
-    public bool Contains(Type type) => _serializers.ContainsKey(type) || _deserializers.ContainsKey(type);
+    /// <summary>Whether a serializer or deserializer is registered for some values of a type.</summary>
+    public bool Contains(Type type) => _serializers.Keys.Concat(_deserializers.Keys).Any(registered => Overlaps(registered, type));
 
-    /// <summary>The registered serializer of each value's runtime type, or else of <typeparamref name="T"/>, or else the default one.</summary>
+    /// <summary>For each value, the serializer of the most specific registered type that it has, or else the default one.</summary>
     public ISerializer<T> SerializerOf<T>(IServiceProvider services)
     {
         var own = ((Func<IServiceProvider, ISerializer<T>>?)_serializers.GetValueOrDefault(typeof(T)).Create)?.Invoke(services);
-        var subtypes = _serializers
-            .Where(static entry => entry.Key != typeof(T) && typeof(T).IsAssignableFrom(entry.Key))
+        var related = _serializers
+            .Where(static entry => entry.Key != typeof(T) && Overlaps(entry.Key, typeof(T)))
             .ToDictionary(static entry => entry.Key, entry => entry.Value.CreateUntyped(services));
-        if (subtypes.Count == 0)
+        if (related.Count == 0)
             return own ?? Serializers.For<T>();
+        if (own is not null)
+            related[typeof(T)] = Untyped(own);
         var others = new Lazy<ISerializer<object?>>(() => Untyped(own ?? Serializers.For<T>()));
-        return own is IAsynchronousSerializer<T> || subtypes.Values.Any(static one => one is IAsynchronousSerializer<object?>)
-            ? new AsynchronousSubtypeSerializer<T>(subtypes, others)
-            : new SubtypeSerializer<T>(subtypes, others);
+        return related.Values.Any(static one => one is IAsynchronousSerializer<object?>)
+            ? new AsynchronousSubtypeSerializer<T>(related, others)
+            : new SubtypeSerializer<T>(related, others);
     }
 
     /// <summary>The registered deserializer of a type, or else the default one.</summary>
-    public IDeserializer<T> DeserializerOf<T>(IServiceProvider services) =>
-        ((Func<IServiceProvider, IDeserializer<T>>?)_deserializers.GetValueOrDefault(typeof(T)))?.Invoke(services) ?? Deserializers.For<T>();
+    /// <exception cref="InvalidOperationException">
+    /// The type's values have another format than the default, but its deserializer returns another type.
+    /// </exception>
+    public IDeserializer<T> DeserializerOf<T>(IServiceProvider services)
+    {
+        if (_deserializers.TryGetValue(typeof(T), out var create))
+            return ((Func<IServiceProvider, IDeserializer<T>>)create)(services);
+        return
+            _deserializers.Keys.FirstOrDefault(static type =>
+                type != typeof(object) && (type.IsAssignableFrom(typeof(T)) || type == Nullable.GetUnderlyingType(typeof(T)))
+            )
+                is { } related
+            ? throw new InvalidOperationException(
+                $"AddDeserializer was called for {related}, but a handler reads {typeof(T)}. Add a deserializer for that type too."
+            )
+            : Deserializers.For<T>();
+    }
+
+    // A serializer for object applies only to values that are declared as object, and not to every string key.
+    private static bool Overlaps(Type registered, Type declared) =>
+        declared.IsAssignableFrom(registered) || (registered != typeof(object) && registered.IsAssignableFrom(declared));
 
     private static ISerializer<object?> Untyped<T>(ISerializer<T> typed) =>
         typed is IAsynchronousSerializer<T> waiting ? new AsynchronousCast<T>(waiting) : new Cast<T>(typed);

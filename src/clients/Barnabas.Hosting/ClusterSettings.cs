@@ -29,16 +29,36 @@ internal sealed class ClusterSettings(string? name, Func<IConfiguration?> readSe
     /// <summary>Checks that throw to fail the start of the host. They receive the services of a scope.</summary>
     public List<Action<IServiceProvider>> Checks { get; } = [];
 
-    public ClusterSerializers Serializers { get; } = new();
+    public ClusterSerializers Serializers { get; private set; } = new();
 
     /// <summary>The topics of all handlers.</summary>
-    public HashSet<string> HandledTopics { get; } = [];
+    public HashSet<string> HandledTopics { get; private set; } = [];
 
-    public HandlerPipeline HandlerPipeline { get; } = new();
+    public HandlerPipeline HandlerPipeline { get; private set; } = new();
 
-    public ProducerPipeline ProducerPipeline { get; } = new();
+    public ProducerPipeline ProducerPipeline { get; private set; } = new();
+
+    /// <summary>The name that was passed to <c>AddBarnabasClient</c>; null if the cluster was added in another way.</summary>
+    public string? ConnectionName { get; init; }
+
+    /// <summary>The earlier registrations that have this name.</summary>
+    public static IEnumerable<ClusterSettings> Named(string? name, IServiceCollection services) =>
+        services
+            .Where(static service => !service.IsKeyedService)
+            .Select(static service => service.ImplementationInstance)
+            .OfType<ClusterSettings>()
+            .Where(cluster => cluster.Name == name);
 
     public static ClientEnvironment EnvironmentOf(IServiceProvider services) => ClientEnvironment.ForProgram(services.GetService<ILoggerFactory>());
+
+    /// <summary>Lets the modules of an application add one cluster separately, and still have the same serializers, message types and middleware.</summary>
+    public void ShareWith(ClusterSettings earlier) =>
+        (Serializers, HandledTopics, HandlerPipeline, ProducerPipeline) = (
+            earlier.Serializers,
+            earlier.HandledTopics,
+            earlier.HandlerPipeline,
+            earlier.ProducerPipeline
+        );
 
     public ProducerOptions Producer(IServiceProvider services) =>
         Change(Section is null ? new() { BootstrapServers = [bootstrapServers] } : ProducerOptions.Read(Section), services);

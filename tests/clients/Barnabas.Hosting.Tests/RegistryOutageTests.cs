@@ -69,6 +69,32 @@ public sealed class RegistryOutageTests
     }
 
     [Fact]
+    public async Task A_send_that_is_cancelled_while_it_waits_for_the_registry_or_behind_such_a_send_is_an_outage()
+    {
+        await using var application = await CreateAsync();
+        using var registry = new FlakyRegistry(0, 503, 50301) { IsUnresponsive = true };
+        var values = SchemaSerializers.Avro<string>(registry.Client);
+        await using var producer = new Producer<string, string?>(
+            new() { BootstrapServers = [application.Servers], CloseTimeout = TimeSpan.Zero },
+            null,
+            values!
+        );
+        using var timeout = new CancellationTokenSource();
+        Task[] sends =
+        [
+            producer.ProduceAsync(new("orders", "a", "one"), timeout.Token),
+            producer.ProduceAsync(new("orders", "a", null), timeout.Token),
+            RecordSerialization.SerializeAsync(new ProducerRecord<string, string>("orders", "a", "one"), Serializers.Utf8, values, timeout.Token).AsTask(),
+        ];
+
+        await timeout.CancelAsync();
+
+        foreach (var send in sends)
+            Assert.True(SerializerOutages.IsOutage(await Assert.ThrowsAnyAsync<OperationCanceledException>(() => send)));
+        registry.Respond.SetResult();
+    }
+
+    [Fact]
     public void Streams_does_not_let_OnFailedRecord_skip_the_record()
     {
         using var registry = new FlakyRegistry(1, 503, 50301);
@@ -87,8 +113,10 @@ public sealed class RegistryOutageTests
         Assert.Equal((true, 0), (error is not null && SerializerOutages.IsOutage(error), failed));
     }
 
-    [Fact]
-    public Task A_share_consumer_keeps_the_record_instead_of_using_up_its_deliveries() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_share_consumer_keeps_the_record_instead_of_using_up_its_deliveries(bool polls) =>
         SharedTopic.RunAsync(
             async (simulation, options) =>
             {
@@ -102,9 +130,14 @@ public sealed class RegistryOutageTests
                 consumer.Subscribe("jobs");
 
                 await using var jobs = consumer.ReadAllAsync().GetAsyncEnumerator();
+                var job =
+                    polls ? (await consumer.PollAsync(TimeSpan.FromMinutes(1)))[0]
+                    : await jobs.MoveNextAsync() ? jobs.Current
+                    : default;
 
-                Assert.True(await jobs.MoveNextAsync());
-                Assert.Equal(("one", 1), (jobs.Current.Record.Value, jobs.Current.DeliveryCount));
+                Assert.Equal(("one", 1), (job.Record.Value, job.DeliveryCount));
+                // The broker rejects the acknowledgement if the lock has expired.
+                Assert.Null(Assert.Single(await consumer.CommitAsync()).Value);
             }
         );
 

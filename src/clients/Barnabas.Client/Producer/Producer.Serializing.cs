@@ -111,9 +111,15 @@ public sealed partial class Producer<TKey, TValue>
                 call.Abandon();
                 var error = new KafkaTimeoutException($"{limit} sends are already waiting for a serializer. Await earlier sends, or increase buffer.memory.");
                 OnRecordRejected(error);
-                throw SerializerOutages.Mark(error);
+                throw error;
             }
             await EnqueueSlowlyAsync(topic, partition, SerializeAsync, cancellationToken);
+        }
+        catch (Exception error) when (isCounted && error is KafkaTimeoutException or OperationCanceledException)
+        {
+            // The send has waited for its own serializer or behind another one, until max.block.ms or the caller's timeout expired.
+            SerializerOutages.Mark(error);
+            throw;
         }
         finally
         {
@@ -139,11 +145,9 @@ public sealed partial class Producer<TKey, TValue>
         }
         catch (OperationCanceledException) when (block.IsExpired)
         {
-            throw SerializerOutages.Mark(
-                new KafkaTimeoutException(
-                    $"Failed to serialize a record for topic {topic} within the configured max blocking time {_options.MaxBlock.TotalMilliseconds:0} ms. "
-                        + "If the serializer uses a schema registry, the registry may be unreachable."
-                )
+            throw new KafkaTimeoutException(
+                $"Failed to serialize a record for topic {topic} within the configured max blocking time {_options.MaxBlock.TotalMilliseconds:0} ms. "
+                    + "If the serializer uses a schema registry, the registry may be unreachable."
             );
         }
         catch (Exception error) when (isLate && error is not KafkaException && !block.Token.IsCancellationRequested)

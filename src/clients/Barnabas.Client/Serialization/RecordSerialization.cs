@@ -19,9 +19,18 @@ internal static class RecordSerialization
         OneThread.LeaveCallersContext();
         cancellationToken.ThrowIfCancellationRequested();
         var call = SerializationCall.Start(record, keys, values);
-        var serialized = await call.WaitAsync(cancellationToken);
-        call.Release();
-        return serialized;
+        try
+        {
+            var serialized = await call.WaitAsync(cancellationToken);
+            call.Release();
+            return serialized;
+        }
+        catch (OperationCanceledException error)
+        {
+            // The caller's timeout expired while the serializer was waiting.
+            SerializerOutages.Mark(error);
+            throw;
+        }
     }
 
     /// <summary>Throws a deserializer's exception unchanged.</summary>

@@ -96,8 +96,24 @@ public sealed partial class ShareConsumer<TKey, TValue> : IShareConsumer<TKey, T
         await AcknowledgeDeliveredAsync(cancellationToken);
         await FillAsync(_options.MaxPollRecords, acquisitionLimit: null, timeout, cancellationToken);
         var results = new List<ShareConsumeResult<TKey, TValue>>(_undelivered.Count);
-        foreach (var delivery in _undelivered)
-            results.Add(await DeserializeAsync(delivery, cancellationToken));
+        var keptLocks = _fetcher.KeepsLocks;
+        try
+        {
+            foreach (var delivery in _undelivered)
+            {
+                // A lock that expires while a deserializer waits would use up a delivery.
+                var reading = DeserializeAsync(delivery, cancellationToken);
+                if (!reading.IsCompleted)
+                    _fetcher.KeepLocks(isEnabled: true);
+                results.Add(await reading);
+            }
+        }
+        finally
+        {
+            if (_fetcher.KeepsLocks != keptLocks && _disposed == 0)
+                _fetcher.KeepLocks(keptLocks);
+        }
+
         foreach (var result in results)
             Deliver(result);
         return results;

@@ -62,6 +62,8 @@ internal sealed partial class ShareFetcher : IAsyncDisposable
 
     public TimeProvider Time => _cluster.Time;
 
+    public bool KeepsLocks => _keepsLocks;
+
     /// <summary>The time since the fetcher was created.</summary>
     public TimeSpan Now => _cluster.Time.GetElapsedTime(_startTimestamp);
 
