@@ -10,8 +10,6 @@ internal static class NamedConnection
 {
     private const string SectionName = "Kafka";
 
-    private static readonly string[] Subsections = ["Producer", "Consumer", "Admin", "Streams"];
-
     /// <exception cref="ConfigException">The connection has no addresses, or its connection string is malformed.</exception>
     public static IConfiguration Read(IConfiguration configuration, string name, bool isKeyed)
     {
@@ -31,7 +29,7 @@ internal static class NamedConnection
 
         bool IsConnection(IConfigurationSection child) =>
             child.Value is null
-            && !Subsections.Contains(child.Key, StringComparer.OrdinalIgnoreCase)
+            && !SectionReader.Kinds.Contains(child.Key, StringComparer.OrdinalIgnoreCase)
             && (child.Key.Equals(name, StringComparison.OrdinalIgnoreCase) || configuration.GetConnectionString(child.Key) is not null || HasAddresses(child));
 
         // A layer per provider, because the order of the providers decides between two spellings of a setting.

@@ -14,7 +14,8 @@ internal sealed partial class SectionReader
 {
     private const string TopicPrefix = "topic.";
 
-    private static readonly string[] Kinds = ["Producer", "Consumer", "Admin", "Streams"];
+    /// <summary>The subsections that apply to one kind of client.</summary>
+    public static readonly string[] Kinds = ["Producer", "Consumer", "Admin", "Streams"];
 
     private readonly IConfigurationRoot? _root;
     private readonly Func<string, bool>? _isPassedThrough;

@@ -6,7 +6,6 @@ using Barnabas.Client.Consumer;
 using Barnabas.Hosting.Dispatching;
 using Barnabas.Hosting.Retrying;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Hosting.Handlers;
@@ -153,7 +152,7 @@ internal sealed class CallRunner : IDisposable
         }
 
         foreach (var source in sources)
-            _ = CancelAsync(source);
+            _ = HandlerInvoker.CancelAsync(source, _logger);
     }
 
     /// <summary>Cancels the partitions' calls and drops their records.</summary>
@@ -204,7 +203,7 @@ internal sealed class CallRunner : IDisposable
         lock (_gate)
             sources = [.. _cancellations.Values];
         foreach (var source in sources)
-            _ = CancelAsync(source);
+            _ = HandlerInvoker.CancelAsync(source, _logger);
         _timer.Dispose();
     }
 
@@ -331,19 +330,6 @@ internal sealed class CallRunner : IDisposable
             lock (_gate)
                 _dispatcher.FailDeadLetter(call, topic, error, Now);
             return false;
-        }
-    }
-
-    // The token's callbacks are application code, which must not run on the poll loop.
-    private async Task CancelAsync(CancellationTokenSource source)
-    {
-        try
-        {
-            await source.CancelLaterAsync();
-        }
-        catch (AggregateException error)
-        {
-            HostingLogMessages.CancellationCallbackFailed(_logger, error);
         }
     }
 }

@@ -2,8 +2,10 @@ using System.Diagnostics;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Telemetry;
 using Barnabas.Hosting.Dispatching;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Hosting.Handlers;
 
@@ -15,6 +17,19 @@ internal sealed class HandlerInvoker(HandlerDefinition handler, string groupId, 
 {
     private readonly IServiceScopeFactory _scopes = services.GetRequiredService<IServiceScopeFactory>();
     private readonly CancellationToken _applicationStopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default;
+
+    /// <summary>Cancels the token of calls. Its callbacks are application code, which must not run on a consumer's loop.</summary>
+    public static async Task CancelAsync(CancellationTokenSource source, ILogger logger)
+    {
+        try
+        {
+            await source.CancelLaterAsync();
+        }
+        catch (AggregateException error)
+        {
+            HostingLogMessages.CancellationCallbackFailed(logger, error);
+        }
+    }
 
     /// <param name="records">One record, or a batch of one partition.</param>
     /// <param name="attempt">The number of the attempt, starting at 1.</param>

@@ -4,7 +4,6 @@ using Barnabas.Client.Consumer.Sharing;
 using Barnabas.Hosting.Dispatching;
 using Barnabas.Hosting.Handlers;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Hosting.Sharing;
@@ -93,7 +92,7 @@ internal sealed class ShareJobRunner(
     {
         lock (_gate)
             _isCancelled = true;
-        _ = CancelAsync();
+        _ = HandlerInvoker.CancelAsync(_cancellation, logger);
     }
 
     /// <summary>Reports the jobs that are incomplete. Closing the share sessions releases their records.</summary>
@@ -234,18 +233,5 @@ internal sealed class ShareJobRunner(
     {
         if (delivery.DeliveryCount >= deliveryLimit)
             ShareHandlerLogMessages.Archived(logger, delivery.Partition.Partition, delivery.Offset);
-    }
-
-    // The token's callbacks are application code, which must not run on the member's loop.
-    private async Task CancelAsync()
-    {
-        try
-        {
-            await _cancellation.CancelLaterAsync();
-        }
-        catch (AggregateException error)
-        {
-            HostingLogMessages.CancellationCallbackFailed(logger, error);
-        }
     }
 }
