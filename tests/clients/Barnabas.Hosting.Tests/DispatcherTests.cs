@@ -169,14 +169,68 @@ public sealed class DispatcherTests
     }
 
     [Fact]
-    public void A_failed_batch_whose_first_record_fills_the_buffer_does_not_pause_other_partitions()
+    public void A_failed_batch_whose_first_record_fills_the_buffer_is_evicted_until_its_retry()
     {
         Create(new() { MaxBufferedBytes = 100_000 }, isBatched: true);
         Add(First, "abc", valueBytes: 100_000);
         Fail(Start());
-        var plan = _dispatcher.PlanFetching(Dispatcher.MaxBlockingTime);
+        var plan = _dispatcher.PlanFetching(_now);
         Assert.Equal([First], plan.Paused);
-        Assert.Equal(1, plan.Seeks[First].Offset);
+        Assert.Equal((0, 0), (plan.Seeks[First].Offset, _dispatcher.SizeBytes));
+        Assert.Equal(0, Assert.Single(_dispatcher.FindFailures()).Offset);
+        Assert.Empty(_dispatcher.PlanFetching(TimeSpan.FromSeconds(1)).Paused);
+
+        // The record is never fetched again if retention has deleted it.
+        _dispatcher.PlanFetching(TimeSpan.FromMinutes(2));
+        Assert.Empty(_dispatcher.FindFailures());
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Many_waiting_partitions_with_large_records_stay_within_the_buffer_and_reach_their_last_attempt(bool isRetryTopic, bool isBatched)
+    {
+        const int Partitions = 50;
+        var value = new byte[90_000];
+        Create(
+            new()
+            {
+                MaxBufferedBytes = 500_000,
+                Attempts = 3,
+                MaxBatchWait = TimeSpan.Zero,
+            },
+            isBatched
+        );
+        for (var index = 2; index < Partitions; index++)
+        {
+            _positions[new("orders", index)] = 0;
+            _dispatcher.Assign(new("orders", index));
+        }
+
+        var (rejected, partitions) = (0, _positions.Keys.ToList());
+        for (var step = 0; rejected < 2 * Partitions; step++)
+        {
+            Assert.True(step < 20_000, $"Only {rejected} records were rejected.");
+            var plan = _dispatcher.PlanFetching(_now += TimeSpan.FromMilliseconds(10));
+            foreach (var (evicted, position) in plan.Seeks)
+                _positions[evicted] = position.Offset;
+            var partition = partitions[step % Partitions];
+            // The delay does not shrink, as if the writer's clock were ahead.
+            while (!plan.DelaysPoll && !plan.Paused.Contains(partition) && _positions[partition] < 2)
+                _dispatcher.Add(new(partition, _positions[partition]++, null, value), Uuid.Zero, _now, isRetryTopic ? TimeSpan.FromSeconds(10) : null);
+            Assert.InRange(_dispatcher.SizeBytes, 0, 700_000);
+            while (_dispatcher.TryStart(_now) is { } call)
+            {
+                Assert.Equal(call.Offset, Committable(call.Partition));
+                Assert.True(!isRetryTopic || _now >= TimeSpan.FromSeconds(10));
+                if (Fail(call) != FailureAction.Reject)
+                    continue;
+                Assert.Equal(3, call.First.Failure!.Attempts);
+                _dispatcher.Complete(call, _now);
+                rejected++;
+            }
+        }
     }
 
     [Fact]
@@ -288,7 +342,7 @@ public sealed class DispatcherTests
         {
             Concurrency = random.Next(1, 6),
             MaxBufferedRecords = 30,
-            MaxBufferedBytes = 20_000,
+            MaxBufferedBytes = random.Next(3) == 0 ? 2000 : 20_000,
             MaxBatchSize = 7,
         };
         Create(options, isBatched: random.Next(3) == 0);

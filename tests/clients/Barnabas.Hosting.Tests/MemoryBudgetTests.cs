@@ -96,8 +96,11 @@ public sealed class MemoryBudgetTests
         });
     }
 
-    [Fact]
-    public Task A_share_fetch_keeps_the_records_beyond_its_memory_compressed() =>
+    [Theory]
+    [InlineData(CompressionType.Lz4, 350_000)]
+    [InlineData(CompressionType.Lz4, 7_000_000)]
+    [InlineData(CompressionType.Zstd, 7_000_000)]
+    public Task A_share_fetch_keeps_the_records_beyond_its_memory_compressed(CompressionType compression, int batchBytes) =>
         SharedTopic.RunAsync(
             async (simulation, options) =>
             {
@@ -105,8 +108,10 @@ public sealed class MemoryBudgetTests
                 var writing = new ProducerOptions
                 {
                     BootstrapServers = options.BootstrapServers,
-                    BatchSizeBytes = 350_000,
-                    Compression = CompressionType.Lz4,
+                    BatchSizeBytes = batchBytes,
+                    MaxRequestSizeBytes = 2 * batchBytes,
+                    Linger = TimeSpan.FromSeconds(1),
+                    Compression = compression,
                 };
                 await using (var producer = new Producer<int, byte[]>(writing, environment: simulation.Environment))
                 {
@@ -120,6 +125,9 @@ public sealed class MemoryBudgetTests
                 Assert.True(await simulation.WaitUntilAsync(TakeAll, TimeSpan.FromSeconds(20)));
 
                 Assert.InRange(taken.Count(delivery => delivery.Batch is null), 1, Records / 4);
+                var deferred = taken.First(delivery => delivery.Batch?.Deliveries.Count > 1);
+                var waiting = deferred.Batch!.Deliveries.Count;
+                Assert.Equal((100_000, waiting - 1), (deferred.Record.Value!.Length, deferred.Batch.Deliveries.Count));
                 Assert.Equal(
                     Enumerable.Range(0, Records).Select(number => (number, 100_000)),
                     taken.Select(delivery => ((int)delivery.Record.Key![3], delivery.Record.Value!.Length))
@@ -159,7 +167,11 @@ public sealed class MemoryBudgetTests
             await using (var producer = new Producer<byte[]?, byte[]>(writing, environment: simulation.Environment))
             {
                 for (var number = 0; number < Partitions * RecordsPerPartition; number++)
-                    await producer.EnqueueAsync(new("orders", null, new byte[number == 500 ? 700_000 : 4000]) { Partition = number % Partitions });
+                {
+                    // One of the large records is a failing one.
+                    var value = new byte[number is 500 or (3 * Partitions) + 1 ? 700_000 : 4000];
+                    await producer.EnqueueAsync(new("orders", null, value) { Partition = number % Partitions });
+                }
             }
 
             var (next, isStuck, memory) = (new long[Partitions], true, new HostMemory(1, 1));

@@ -46,6 +46,7 @@ public sealed class ConfigurationTests
             ("restore.consumer.max.poll.records", "3"),
             ("group.instance.id", "here"),
             ("enable.auto.commit", "true"),
+            ("broker.address.family", "v4"),
             ("default.key.serde", "a class")
         )(new() { ApplicationId = "a", BootstrapServers = ["b:1"] });
         var clients = new Running.ClientSettings(options, "process");
@@ -53,6 +54,7 @@ public sealed class ConfigurationTests
         Assert.Equal(("shop-StreamThread-2-consumer", "here-2", 2, false), (main.ClientId, main.GroupInstanceId, main.MaxPollRecords, main.EnableAutoCommit));
         Assert.Equal(3, clients.RestoreConsumer(1).MaxPollRecords);
         Assert.Equal(TimeSpan.FromMilliseconds(1), clients.Producer(1).Linger);
+        Assert.All<Client.ClientOptions>([main, clients.Producer(1), clients.Admin], client => Assert.Equal("V4", client.BrokerAddressFamily.ToString()));
         Assert.Equal(["default.key.serde"], clients.Unused);
     }
 

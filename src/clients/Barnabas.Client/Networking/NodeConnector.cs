@@ -111,7 +111,7 @@ internal sealed class NodeConnector(ClientOptions options, ClientEnvironment env
     private TimeSpan SetupTimeout(int failures) =>
         Timeouts.Limit(new Backoff(options.ConnectionSetupTimeout, options.ConnectionSetupTimeoutMax, environment.Random).After(failures + 1));
 
-    private static bool IsClosedByPeer(Exception error) => error is DisconnectedException && !error.Message.EndsWith(" in time.", StringComparison.Ordinal);
+    private static bool IsClosedByPeer(Exception error) => error is DisconnectedException { InnerException: not TimeoutException };
 
     private static ITransport TransportOf(ClientOptions options, ITransport transport)
     {

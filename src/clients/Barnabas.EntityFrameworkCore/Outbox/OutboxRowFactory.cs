@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.IO.Hashing;
 using System.Text;
+using Barnabas.Client;
 using Barnabas.Client.Producer;
 using Barnabas.Client.Serialization;
 using Barnabas.Client.Telemetry;
@@ -15,10 +15,6 @@ namespace Barnabas.EntityFrameworkCore.Outbox;
 /// <summary>Converts records to outbox rows, and rejects those that a producer would reject without contacting a broker. Thread-safe.</summary>
 internal sealed class OutboxRowFactory<TContext>(ClusterSettings cluster, IServiceProvider services)
 {
-    private const int MaxTopicLength = 249;
-
-    private static readonly SearchValues<char> TopicCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
-
     private readonly ConcurrentDictionary<Type, object> _serializers = new();
     private readonly TimeProvider _time = ClusterSettings.EnvironmentOf(services).Time;
     private readonly int _maxBytes = cluster.Producer(services).MaxRequestSizeBytes;
@@ -30,7 +26,7 @@ internal sealed class OutboxRowFactory<TContext>(ClusterSettings cluster, IServi
         ArgumentNullException.ThrowIfNull(record.Topic, nameof(record));
         ArgumentOutOfRangeException.ThrowIfNegative(record.Partition ?? 0, nameof(record));
         ArgumentOutOfRangeException.ThrowIfNegative(record.Timestamp ?? 0, nameof(record));
-        if (record.Topic is { Length: 0 or > MaxTopicLength } or "." or ".." || record.Topic.AsSpan().ContainsAnyExcept(TopicCharacters))
+        if (!TopicNameRules.IsValid(record.Topic))
             throw new KafkaException(ErrorCode.InvalidTopicException, $"The topic name '{record.Topic}' is invalid.");
         var raw = await RecordSerialization.SerializeAsync(record, SerializerOf<TKey>(), SerializerOf<TValue>(), cancellationToken);
 

@@ -149,6 +149,7 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
         {
             Outages = outages,
             IsNonRetriable = kind == FailureKind.NonRetriable,
+            IsIsolated = call.First.IsIsolated,
             RetryAt = isFinal ? now : now + Backoff(attempts + outages),
         };
         if (isFinal)
@@ -216,22 +217,16 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
     public FetchPlan PlanFetching(TimeSpan now)
     {
         Dictionary<TopicPartition, OffsetAndMetadata> seeks = [];
-        var isFull = _fullSince is not null;
-        if (now - _fullSince >= MaxBlockingTime && _queues.Values.Any(static queue => queue.FirstIncomplete is null))
+        if (now - _fullSince is { } fullFor && _queues.Values.Any(queue => queue.FirstIncomplete is null && !queue.IsEvicted(now)))
         {
             // A poll can take a partition far beyond its share. Slow partitions return the excess, so that the others can be fetched.
             foreach (var queue in _queues.Values.Where(queue => queue.SizeBytes > BytesPerPartition))
             {
                 var before = queue.SizeBytes;
-                var lastInProgress = _calls.Where(call => call.Queue == queue).Max(static call => (long?)call.Records[^1].Sequence) ?? -1;
-                if (queue.Trim(BytesPerPartition / 2, lastInProgress) is { } position)
+                if (Shrink(queue, isOverdue: fullFor >= MaxBlockingTime, now) is { } position)
                     seeks[queue.Partition] = position;
                 Resize(queue, queue.SizeBytes - before, now);
             }
-
-            // A failing partition keeps its first record, however large. Those records alone must not pause the other partitions.
-            isFull =
-                _queues.Values.Sum(queue => queue.IsBackingOff ? Math.Min(queue.SizeBytes, BytesPerPartition) : queue.SizeBytes) >= options.MaxBufferedBytes;
         }
 
         HasNewCapacity = false;
@@ -242,7 +237,7 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
             // A resumed partition has to wait for the broker's long poll of the others, which would throttle a fast handler.
             if (queue.IsBrieflyFull(now))
                 delaysPoll = true;
-            else if (queue.IsFull || isFull)
+            else if (queue.IsEvicted(now) || queue.IsFull || _fullSince is not null)
                 paused.Add(queue.Partition);
         }
 
@@ -279,13 +274,23 @@ internal sealed class Dispatcher(HandlerOptions options, bool isBatched)
     /// <summary>The first failing record of each partition that has one.</summary>
     public IEnumerable<(TopicPartition Partition, long Offset, Failure Failure)> FindFailures() =>
         from queue in _queues.Values
-        let record = queue.FirstFailed
-        where record is not null
-        select (queue.Partition, record.Record.Offset, record.Failure!);
+        let first = queue.FirstFailure
+        where first is not null
+        select (queue.Partition, first.Value.Offset, first.Value.Failure);
 
     /// <summary>The longest-running call of each partition, if it started before a time.</summary>
     public IEnumerable<Call> FindCallsStartedBefore(TimeSpan time) =>
         _calls.Where(call => call.StartedAt < time).OrderBy(static call => call.StartedAt).DistinctBy(static call => call.Partition);
+
+    // Trimming keeps at least one record. If that exceeds the share, many waiting partitions together would exceed the buffer.
+    private OffsetAndMetadata? Shrink(PartitionQueue queue, bool isOverdue, TimeSpan now)
+    {
+        if (!isOverdue)
+            return queue.FirstIncomplete!.SizeBytes > BytesPerPartition ? queue.Evict(now) : null;
+        var lastInProgress = _calls.Where(call => call.Queue == queue).Max(static call => (long?)call.Records[^1].Sequence) ?? -1;
+        var trimmed = queue.Trim(BytesPerPartition / 2, lastInProgress);
+        return queue.SizeBytes > BytesPerPartition ? queue.Evict(now) ?? trimmed : trimmed;
+    }
 
     // Returns false if the call was abandoned.
     private bool End(Call call, TimeSpan now)

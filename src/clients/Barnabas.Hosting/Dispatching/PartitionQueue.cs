@@ -15,6 +15,8 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
         Hash
     );
 
+    private static readonly TimeSpan MaxRefetchTime = TimeSpan.FromMinutes(1);
+
     // From the first incomplete record to the last one polled.
     private readonly Queue<PendingRecord> _window = new();
     private readonly PriorityQueue<PendingRecord, long> _ready = new();
@@ -23,6 +25,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
 
     // The outcome of records that were started and then dropped, until they are fetched again. Null means complete.
     private readonly Dictionary<RecordId, Failure?> _dropped = [];
+    private Eviction? _eviction;
     private long _nextSequence;
     private long _lastOffset = -1;
     private long _rewoundAtSequence;
@@ -60,8 +63,11 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
 
     public PendingRecord? FirstFailed => _window.FirstOrDefault(static record => record.Failure is not null);
 
-    /// <summary>Whether the partition has no call in progress and has a record that is waiting for a retry.</summary>
-    public bool IsBackingOff => Calls == 0 && _retries.Count > 0;
+    /// <summary>The first failing record, even if it was evicted; null if there is none.</summary>
+    public (long Offset, Failure Failure)? FirstFailure =>
+        FirstFailed is { } record ? (record.Id.Offset, record.Failure!)
+        : _eviction is { } evicted && _dropped.GetValueOrDefault(evicted.First) is { } failure ? (evicted.First.Offset, failure)
+        : null;
 
     private bool HasReadyRecord => _ready.TryPeek(out _, out var sequence) && sequence < _startLimitSequence;
 
@@ -74,9 +80,12 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
         }
 
         _lastOffset = record.Offset;
+        // If the writer's clock was ahead, each fetch would start the delay again.
+        var notBefore = _eviction?.First == new RecordId(topicId, record.Offset, record.LeaderEpoch) ? _eviction.NotBefore : now + (delay ?? TimeSpan.Zero);
+        _eviction = null;
         var pending = new PendingRecord(record, topicId, isKeyOrdered ? record.Key : [], _nextSequence++, now)
         {
-            NotBefore = now + (delay ?? TimeSpan.Zero),
+            NotBefore = notBefore,
             IsIsolated = delay is not null,
         };
         if (_dropped.Remove(pending.Id, out var failure) && failure is null)
@@ -89,6 +98,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
         }
 
         pending.Failure = failure;
+        pending.IsIsolated |= failure is { IsIsolated: true };
         _window.Enqueue(pending);
         SizeBytes += pending.SizeBytes;
         if (pending.Lane is { } lane && _lastInLane.Remove(lane, out var previous))
@@ -241,8 +251,33 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
             bytes += record.SizeBytes;
         }
 
-        if (cut is null)
+        return cut is null ? null : DropFrom(cut, bytes);
+    }
+
+    /// <summary>Drops all records if none can start before a later time. The partition is then paused until that time.</summary>
+    /// <returns>The position to fetch them from again; null if none was dropped.</returns>
+    public OffsetAndMetadata? Evict(TimeSpan now)
+    {
+        if (Calls > 0 || _ready.Count > 0 || !_retries.TryPeek(out _, out var due) || due <= now)
             return null;
+        // The records before a log truncation cannot be fetched again.
+        if (FirstIncomplete is not { } first || first.Sequence < _rewoundAtSequence)
+            return null;
+        (_eviction, _fullSince, _emptiesQuickly) = (new(first.Id, first.NotBefore, due), null, false);
+        return DropFrom(first, keptBytes: 0);
+    }
+
+    /// <summary>Whether the records were evicted and are not due yet.</summary>
+    public bool IsEvicted(TimeSpan now)
+    {
+        // Retention or compaction may have deleted the record, which must then no longer be reported as failing.
+        if (now - _eviction?.Due > MaxRefetchTime)
+            _eviction = null;
+        return now < _eviction?.Due;
+    }
+
+    private OffsetAndMetadata DropFrom(PendingRecord cut, long keptBytes)
+    {
         var kept = _window.Where(record => record.Sequence < cut.Sequence).ToList();
         var ready = _ready.UnorderedItems.Where(item => item.Priority < cut.Sequence).ToList();
         var retries = _retries.UnorderedItems.Where(item => item.Element.Sequence < cut.Sequence).ToList();
@@ -263,7 +298,7 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
                 _lastInLane[lane] = record;
         }
 
-        (SizeBytes, _lastOffset) = (bytes, cut.Record.Offset - 1);
+        (SizeBytes, _lastOffset) = (keptBytes, cut.Record.Offset - 1);
         return new OffsetAndMetadata(cut.Record.Offset, cut.Record.LeaderEpoch);
     }
 
@@ -283,4 +318,6 @@ internal sealed class PartitionQueue(TopicPartition partition, HandlerOptions op
         hash.AddBytes(lane);
         return hash.ToHashCode();
     }
+
+    private sealed record Eviction(RecordId First, TimeSpan NotBefore, TimeSpan Due);
 }

@@ -68,6 +68,9 @@ internal sealed record Failure(Exception Error, int Attempts, TimeSpan Since, bo
     /// <summary>Whether retry topics are bypassed.</summary>
     public bool IsNonRetriable { get; init; }
 
+    /// <summary>Whether the record stays a batch of one if it is fetched again.</summary>
+    public bool IsIsolated { get; init; }
+
     /// <summary>The end of the backoff.</summary>
     public TimeSpan RetryAt { get; init; }
 

@@ -17,18 +17,6 @@ internal sealed class DeadLetterProducer : IAsyncDisposable, IDisposable
     // The topic's max.message.bytes is the effective limit. This is above the largest request that brokers accept by default.
     private const int MaxRecordBytes = 128 * 1024 * 1024;
 
-    private static readonly string[] ErrorHeaders =
-    [
-        "errors.topic",
-        "errors.partition",
-        "errors.offset",
-        "errors.timestamp",
-        "errors.group",
-        "errors.exception",
-        "errors.message",
-        "errors.cause",
-    ];
-
     private readonly string _groupId;
     private readonly Producer<byte[]?, byte[]?> _producer;
     private readonly Lazy<Producer<byte[]?, byte[]?>> _compressingProducer;
@@ -73,14 +61,14 @@ internal sealed class DeadLetterProducer : IAsyncDisposable, IDisposable
             Headers =
             [
                 // A record that is replayed from a dead letter topic has the headers of its previous failure.
-                .. record.Headers.Where(static header => !ErrorHeaders.Contains(header.Key)),
-                Header("errors.topic", record.Topic),
-                Header("errors.partition", record.Partition.ToString(CultureInfo.InvariantCulture)),
-                Header("errors.offset", record.Offset.ToString(CultureInfo.InvariantCulture)),
-                Header("errors.timestamp", record.Timestamp.ToString(CultureInfo.InvariantCulture)),
-                Header("errors.group", _groupId),
-                Header("errors.exception", cause.GetType().FullName!),
-                Header("errors.message", Truncate(cause.Message)),
+                .. record.Headers.Where(static header => !FailedRecords.IsErrorHeader(header.Key)),
+                Header(FailedRecords.ErrorTopic, record.Topic),
+                Header(FailedRecords.ErrorPartition, record.Partition.ToString(CultureInfo.InvariantCulture)),
+                Header(FailedRecords.ErrorOffset, record.Offset.ToString(CultureInfo.InvariantCulture)),
+                Header(FailedRecords.ErrorTimestamp, record.Timestamp.ToString(CultureInfo.InvariantCulture)),
+                Header(FailedRecords.ErrorGroup, _groupId),
+                Header(FailedRecords.ErrorException, cause.GetType().FullName!),
+                Header(FailedRecords.ErrorMessage, Truncate(cause.Message)),
                 .. CauseHeaders(cause),
                 .. headers,
             ],
@@ -110,7 +98,7 @@ internal sealed class DeadLetterProducer : IAsyncDisposable, IDisposable
         List<string> causes = [];
         for (var inner = error.InnerException; inner is not null; inner = inner.InnerException)
             causes.Add($"{inner.GetType().FullName}: {inner.Message}");
-        return causes.Count == 0 ? [] : [Header("errors.cause", Truncate(string.Join(" ---> ", causes)))];
+        return causes.Count == 0 ? [] : [Header(FailedRecords.ErrorCause, Truncate(string.Join(" ---> ", causes)))];
     }
 
     private static string Truncate(string text) => text.Length > MaxMessageLength ? text[..MaxMessageLength] : text;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.RegularExpressions;
 using Barnabas.Client.Consumer;
 using Barnabas.Protocol.Records;
 
@@ -15,21 +14,13 @@ internal sealed record RetryStage(string Origin, int Number);
 /// The names and headers of a handler's retry topics. They are numbered instead of named after their delays, so that changing a delay strands no record.
 /// Immutable, and without I/O.
 /// </summary>
-internal sealed partial class RetryRouting(IReadOnlyList<string> origins, string groupId, IReadOnlyList<TimeSpan> delays)
+internal sealed class RetryRouting(IReadOnlyList<string> origins, string groupId, IReadOnlyList<TimeSpan> delays)
 {
-    private const string TopicHeader = "retry.topic";
-    private const string PartitionHeader = "retry.partition";
-    private const string OffsetHeader = "retry.offset";
-    private const string TimestampHeader = "retry.timestamp";
-    private const string DueHeader = "retry.due";
-
-    private readonly string _infix = $".{IllegalInTopic().Replace(groupId, "_")}.retry.";
+    private readonly string _infix = FailedRecords.RetryInfix(groupId);
 
     public IReadOnlyList<string> Origins { get; } = origins;
 
     public IReadOnlyList<TimeSpan> Delays { get; } = delays;
-
-    public static bool IsOwnHeader(string name) => name is TopicHeader or PartitionHeader or OffsetHeader or TimestampHeader or DueHeader;
 
     public string NameOf(RetryStage stage) => string.Create(CultureInfo.InvariantCulture, $"{stage.Origin}{_infix}{stage.Number}");
 
@@ -48,7 +39,7 @@ internal sealed partial class RetryRouting(IReadOnlyList<string> origins, string
     /// </summary>
     public TimeSpan WaitOf(in ConsumeResult<byte[]?, byte[]?> record, RetryStage stage, DateTimeOffset now)
     {
-        var left = (double)(NumberOf(record, DueHeader) ?? 0) - now.ToUnixTimeMilliseconds();
+        var left = (double)(NumberOf(record, FailedRecords.RetryDue) ?? 0) - now.ToUnixTimeMilliseconds();
         return TimeSpan.FromMilliseconds(Math.Clamp(left, 0, Delays.Take(stage.Number).LastOrDefault().TotalMilliseconds));
     }
 
@@ -57,9 +48,9 @@ internal sealed partial class RetryRouting(IReadOnlyList<string> origins, string
     {
         if (StageOf(record.Topic) is not { } stage)
             return record;
-        var partition = NumberOf(record, PartitionHeader) is { } number and <= int.MaxValue ? (int)number : -1;
-        var (offset, timestamp) = (NumberOf(record, OffsetHeader) ?? -1, NumberOf(record, TimestampHeader) ?? record.Timestamp);
-        return record.At(new(stage.Origin, partition), offset, timestamp, [.. record.Headers.Where(static header => !IsOwnHeader(header.Key))]);
+        var partition = NumberOf(record, FailedRecords.RetryPartition) is { } number and <= int.MaxValue ? (int)number : -1;
+        var (offset, timestamp) = (NumberOf(record, FailedRecords.RetryOffset) ?? -1, NumberOf(record, FailedRecords.RetryTimestamp) ?? record.Timestamp);
+        return record.At(new(stage.Origin, partition), offset, timestamp, [.. record.Headers.Where(static header => !FailedRecords.IsRetryHeader(header.Key))]);
     }
 
     /// <summary>The retry topic for a record that has failed, and the headers to add; null if it was in the last one.</summary>
@@ -72,11 +63,11 @@ internal sealed partial class RetryRouting(IReadOnlyList<string> origins, string
         return (
             NameOf(new(original.Topic, passed + 1)),
             [
-                new(TopicHeader, Encoding.UTF8.GetBytes(original.Topic)),
-                Header(PartitionHeader, original.Partition),
-                Header(OffsetHeader, original.Offset),
-                Header(TimestampHeader, original.Timestamp),
-                Header(DueHeader, now.ToUnixTimeMilliseconds() + (long)Delays[passed].TotalMilliseconds),
+                new(FailedRecords.RetryTopic, Encoding.UTF8.GetBytes(original.Topic)),
+                Header(FailedRecords.RetryPartition, original.Partition),
+                Header(FailedRecords.RetryOffset, original.Offset),
+                Header(FailedRecords.RetryTimestamp, original.Timestamp),
+                Header(FailedRecords.RetryDue, now.ToUnixTimeMilliseconds() + (long)Delays[passed].TotalMilliseconds),
             ]
         );
     }
@@ -88,7 +79,4 @@ internal sealed partial class RetryRouting(IReadOnlyList<string> origins, string
         && long.TryParse(bytes.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             ? number
             : null;
-
-    [GeneratedRegex("[^a-zA-Z0-9._-]", RegexOptions.CultureInvariant)]
-    private static partial Regex IllegalInTopic();
 }

@@ -9,24 +9,11 @@ namespace Barnabas.Operations.DeadLetters;
 /// <summary>A record of a dead letter topic, and the origin and error that its headers describe. Each member is null if its header is missing.</summary>
 internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
 {
-    private const string BarnabasTopic = "errors.topic";
+    private const string BarnabasTopic = FailedRecords.ErrorTopic;
     private const string ConnectTopic = "__connect.errors.topic";
     private const string SpringTopic = "kafka_dlt-original-topic";
 
-    // Other names that start with "errors." belong to the application.
-    private static readonly string[] ErrorHeaders =
-    [
-        BarnabasTopic,
-        "errors.partition",
-        "errors.offset",
-        "errors.timestamp",
-        "errors.group",
-        "errors.exception",
-        "errors.message",
-        "errors.cause",
-    ];
-
-    private static readonly string[] DroppedPrefixes = ["retry.", "__connect.errors.", "kafka_dlt-"];
+    private static readonly string[] DroppedPrefixes = ["__connect.errors.", "kafka_dlt-"];
 
     public string? Topic { get; private init; }
 
@@ -50,7 +37,9 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
     /// <summary>The headers that the record had before it failed.</summary>
     public IEnumerable<RecordHeader> ApplicationHeaders =>
         Record.Headers.Where(static header =>
-            !ErrorHeaders.Contains(header.Key) && !DroppedPrefixes.Any(prefix => header.Key.StartsWith(prefix, StringComparison.Ordinal))
+            !FailedRecords.IsErrorHeader(header.Key)
+            && !FailedRecords.IsRetryHeader(header.Key)
+            && !DroppedPrefixes.Any(prefix => header.Key.StartsWith(prefix, StringComparison.Ordinal))
         );
 
     /// <summary>Reads the headers of Barnabas handlers, Kafka Connect or Spring for Apache Kafka. If there are several kinds, the latest wins.</summary>
@@ -59,7 +48,11 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
         var headers = record.Headers;
         return headers.LastOrDefault(static header => header.Key is BarnabasTopic or ConnectTopic or SpringTopic).Key switch
         {
-            BarnabasTopic => FromText("errors.", "exception", "message") with { Group = Last("errors.group"), Timestamp = Last("errors.timestamp") },
+            BarnabasTopic => FromText("errors.", "exception", "message") with
+            {
+                Group = Last(FailedRecords.ErrorGroup),
+                Timestamp = Last(FailedRecords.ErrorTimestamp),
+            },
             ConnectTopic => FromText("__connect.errors.", "exception.class.name", "exception.message"),
             // Spring appends the origin headers at each failure, and writes numbers in binary.
             SpringTopic => new(record)

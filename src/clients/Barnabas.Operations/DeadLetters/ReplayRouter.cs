@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
+using Barnabas.Client;
 using Barnabas.Client.Admin;
+using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
@@ -31,7 +33,6 @@ internal readonly record struct ReplayRoute(ProducerRecord<byte[]?, byte[]?> Rec
 /// <summary>Chooses the destination of each dead letter. It looks up each topic once, and never creates one.</summary>
 internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
 {
-    private const int MaxTopicNameLength = 249;
     private const int MaxCachedTopics = 10_000;
 
     // Upper bounds for the encoding of a batch with one record, and of a header.
@@ -51,9 +52,13 @@ internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
         if (options.Destination is null && RetryTopicOf(letter) is { } retryTopic && await IsConsumedAsync(retryTopic, letter.Group!, cancellationToken))
         {
             // Only the group that failed consumes its retry topic.
-            headers.AddRange([Header("retry.topic", topic), Header("retry.partition", $"{letter.Partition}"), Header("retry.offset", $"{letter.Offset}")]);
+            headers.AddRange([
+                Header(FailedRecords.RetryTopic, topic),
+                Header(FailedRecords.RetryPartition, $"{letter.Partition}"),
+                Header(FailedRecords.RetryOffset, $"{letter.Offset}"),
+            ]);
             if (letter.Timestamp is { } timestamp)
-                headers.Add(Header("retry.timestamp", timestamp));
+                headers.Add(Header(FailedRecords.RetryTimestamp, timestamp));
             topic = retryTopic;
         }
 
@@ -83,12 +88,8 @@ internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
 
     private static RecordHeader Header(string name, string text) => new(name, Encoding.UTF8.GetBytes(text));
 
-    private static bool IsLegal(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '-';
-
     private static string? RetryTopicOf(DeadLetter letter) =>
-        letter is { Topic: { } topic, Group: { } group, Partition: not null, Offset: not null }
-            ? $"{topic}.{string.Concat(group.Select(static letter => IsLegal(letter) ? letter : '_'))}.retry.1"
-            : null;
+        letter is { Topic: { } topic, Group: { } group, Partition: not null, Offset: not null } ? $"{topic}{FailedRecords.RetryInfix(group)}1" : null;
 
     // A handler reads its retry topics for as long as it has a dead letter topic. Only a running group can show that it no longer does.
     private async Task<bool> IsConsumedAsync(string retryTopic, string groupId, CancellationToken cancellationToken)
@@ -108,7 +109,7 @@ internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
             return known;
         if (_destinations.Count == MaxCachedTopics)
             _destinations.Clear();
-        return _destinations[topic] = topic.Length <= MaxTopicNameLength && topic.All(IsLegal) ? await DescribeAsync(topic, cancellationToken) : null;
+        return _destinations[topic] = TopicNameRules.IsValid(topic) ? await DescribeAsync(topic, cancellationToken) : null;
     }
 
     private async Task<Destination?> DescribeAsync(string topic, CancellationToken cancellationToken)

@@ -143,6 +143,6 @@ public sealed partial class RequestConnection
         }
 
         if (expired is not null)
-            Close($"no response to {expired.Api.Name} request {expired.CorrelationId} in time");
+            Close($"no response to {expired.Api.Name} request {expired.CorrelationId} in time", new TimeoutException("The request timed out."));
     }
 }

@@ -16,8 +16,8 @@ public sealed class DeadLettersVerbTests(BrokerFixture broker) : IClassFixture<B
     {
         await CreateAsync("orders");
         await CreateAsync("orders-failed");
-        RecordHeader[] own = [new("trace", new byte[] { 0xFF, 0 }), new("empty", null), Text("errors.mine", "kept")];
-        await ProduceAsync("orders-failed", [0xC3], [own[0], Text("retry.due", "1"), .. Origin("orders", 1), own[1], own[2]]);
+        RecordHeader[] own = [new("trace", new byte[] { 0xFF, 0 }), new("empty", null), Text("errors.mine", "kept"), Text("retry.mine", "kept")];
+        await ProduceAsync("orders-failed", [0xC3], [own[0], Text("retry.due", "1"), .. Origin("orders", 1), .. own[1..]]);
         await ProduceAsync("orders-failed", null, [Text("__connect.errors.topic", "orders"), Text("__connect.errors.partition", "1")]);
         await ProduceAsync("orders-failed", [3], [Text("kafka_dlt-original-topic", "orders"), new("kafka_dlt-original-partition", new byte[] { 0, 0, 0, 1 })]);
 

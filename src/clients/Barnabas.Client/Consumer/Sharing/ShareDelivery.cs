@@ -28,12 +28,12 @@ internal sealed class ShareDelivery(
 
     public SharedPartition Partition => partition;
 
-    /// <summary>The record. If it is still compressed, this decompresses its batch.</summary>
+    /// <summary>The record. If it is still compressed, this decompresses it.</summary>
     public ConsumeResult<byte[]?, byte[]?> Record
     {
         get
         {
-            Batch?.Load();
+            Batch?.LoadThrough(Offset);
             return _record;
         }
     }

@@ -15,7 +15,7 @@ internal sealed class ShareFetchDecoder(SharedPartition partition, ShareFetchRes
     /// <summary>The deliverable records, in offset order.</summary>
     public List<ShareDelivery> Deliveries { get; } = [];
 
-    /// <summary>The remaining memory for copied records. Once it is used up, compressed batches are deferred.</summary>
+    /// <summary>The remaining memory for copied records. Once it is used up, compressed records are deferred.</summary>
     public long BytesLeft { get; private set; } = maxBytes;
 
     /// <summary>The first corruption that was found, or null.</summary>
@@ -50,15 +50,19 @@ internal sealed class ShareFetchDecoder(SharedPartition partition, ShareFetchRes
                 batch.EnsureValid();
             if (batch.IsControl)
                 return;
-            var deferred = BytesLeft <= 0 && batch.Compression != CompressionType.None ? new DeferredBatch(batch) : null;
-            foreach (ref readonly var record in batch.Records())
+            DeferredBatch? deferred = null;
+            using var cursor = new BatchCursor(batch);
+            while (cursor.MoveNext())
             {
+                ref readonly var record = ref cursor.Current;
                 SkipTo(record.Offset, Acknowledgements.Gap, pending);
                 if (_range == _ranges.Count)
                     return;
                 if (record.Offset < Math.Max(_nextOffset, _ranges[_range].FirstOffset))
                     continue;
                 _nextOffset = record.Offset + 1;
+                if (BytesLeft <= 0 && batch.Compression != CompressionType.None)
+                    deferred ??= new(batch);
                 BytesLeft -= record.SizeInBytes;
                 var raw = deferred is null ? DeferredBatch.Copy(partition, batch, record) : new(partition.Partition, record.Offset, null, null);
                 Deliveries.Add(new ShareDelivery(partition, raw, batch.PartitionLeaderEpoch, _ranges[_range].DeliveryCount, acquired) { Batch = deferred });

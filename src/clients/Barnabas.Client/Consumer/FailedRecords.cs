@@ -1,0 +1,30 @@
+namespace Barnabas.Client.Consumer;
+
+/// <summary>The format of retry topics and dead letters, which handlers and the replay command share.</summary>
+internal static class FailedRecords
+{
+    public const string ErrorTopic = "errors.topic";
+    public const string ErrorPartition = "errors.partition";
+    public const string ErrorOffset = "errors.offset";
+    public const string ErrorTimestamp = "errors.timestamp";
+    public const string ErrorGroup = "errors.group";
+    public const string ErrorException = "errors.exception";
+    public const string ErrorMessage = "errors.message";
+    public const string ErrorCause = "errors.cause";
+
+    public const string RetryTopic = "retry.topic";
+    public const string RetryPartition = "retry.partition";
+    public const string RetryOffset = "retry.offset";
+    public const string RetryTimestamp = "retry.timestamp";
+    public const string RetryDue = "retry.due";
+
+    /// <summary>Other names that start with "errors." belong to the application.</summary>
+    public static bool IsErrorHeader(string name) =>
+        name is ErrorTopic or ErrorPartition or ErrorOffset or ErrorTimestamp or ErrorGroup or ErrorException or ErrorMessage or ErrorCause;
+
+    /// <summary>Other names that start with "retry." belong to the application.</summary>
+    public static bool IsRetryHeader(string name) => name is RetryTopic or RetryPartition or RetryOffset or RetryTimestamp or RetryDue;
+
+    /// <summary>The part of a retry topic's name between the original topic and the number.</summary>
+    public static string RetryInfix(string groupId) => $".{TopicNameRules.Sanitize(groupId)}.retry.";
+}
