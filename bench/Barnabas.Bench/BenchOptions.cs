@@ -31,6 +31,9 @@ internal sealed record BenchOptions
 
     public bool List { get; init; }
 
+    /// <summary>True during a warm-up pass, which runs with a quarter of the records and durations.</summary>
+    public bool IsWarmUp { get; init; }
+
     public static BenchOptions Parse(string[] args)
     {
         var values = new Dictionary<string, string>();
@@ -64,8 +67,8 @@ internal sealed record BenchOptions
         };
     }
 
-    /// <summary>Scales down a record count or duration if --quick is set.</summary>
-    public int Scale(int full, int atLeast = 1) => Quick ? Math.Max(atLeast, full / 50) : full;
+    /// <summary>Scales down a record count or duration if --quick is set, or for a warm-up pass.</summary>
+    public int Scale(int full, int atLeast = 1) => Quick || IsWarmUp ? Math.Max(atLeast, full / (Quick ? 50 : 4)) : full;
 
     private static string Required(Dictionary<string, string> values, string name) =>
         values.TryGetValue(name, out var value) ? value : throw new BenchException($"{name} is missing; {Usage}");

@@ -40,8 +40,8 @@ internal sealed class Runner(BenchOptions options, ResultSet results)
         if (rows.Count == 0)
             return;
         await using IBrokers broker = cluster
-            ? await BrokerCluster.StartAsync(system, options.WorkFolder, [], cancellationToken)
-            : await BrokerProcess.StartAsync(system, options.WorkFolder, [], cancellationToken);
+            ? await BrokerCluster.StartAsync(system, options.WorkFolder, SteadyRun.BrokerSettings, cancellationToken)
+            : await BrokerProcess.StartAsync(system, options.WorkFolder, SteadyRun.BrokerSettings, cancellationToken);
         await WarmUp.RunAsync(options, broker, cancellationToken);
         foreach (var row in rows)
             await RunOneAsync(row, new RowContext(options, results, system, round, broker, cancellationToken));

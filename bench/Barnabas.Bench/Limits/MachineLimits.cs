@@ -177,7 +177,7 @@ internal sealed record MachineLimits(IReadOnlyDictionary<PhysicalLimit, double> 
         return 1 / times[times.Length / 2];
     }
 
-    public static SafeFileHandle Temporary(string folder) =>
+    private static SafeFileHandle Temporary(string folder) =>
         File.OpenHandle(
             Path.Combine(folder, "barnabas-bench." + Path.GetRandomFileName()),
             FileMode.CreateNew,
@@ -186,7 +186,7 @@ internal sealed record MachineLimits(IReadOnlyDictionary<PhysicalLimit, double> 
             FileOptions.DeleteOnClose
         );
 
-    public static (Socket Client, Socket Server) Pair()
+    private static (Socket Client, Socket Server) Pair()
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));

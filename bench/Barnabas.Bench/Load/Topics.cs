@@ -11,9 +11,14 @@ internal static class Topics
     private static long _next;
 
     /// <summary>Creates a uniquely named topic with the brokers' replication factor.</summary>
+    public static Task<string> CreateAsync(IBrokers broker, int partitions, CancellationToken cancellationToken, params (string Key, string Value)[] configs) =>
+        CreateAsync(broker, partitions, replicationFactor: -1, cancellationToken, configs);
+
+    /// <summary>Creates a uniquely named topic.</summary>
     public static async Task<string> CreateAsync(
         IBrokers broker,
         int partitions,
+        short replicationFactor,
         CancellationToken cancellationToken,
         params (string Key, string Value)[] configs
     )
@@ -24,6 +29,7 @@ internal static class Topics
         {
             Name = name,
             PartitionCount = partitions,
+            ReplicationFactor = replicationFactor,
             Configs = configs.ToDictionary(c => c.Key, c => (string?)c.Value),
         };
         if ((await admin.CreateTopicsAsync([topic], cancellationToken: cancellationToken))[name].Error is { } error)

@@ -2,7 +2,7 @@ using Barnabas.Bench.Systems;
 
 namespace Barnabas.Bench.Load;
 
-/// <summary>Runs the same JIT warm-up workload on both brokers before measuring.</summary>
+/// <summary>Runs a short, fixed produce and consume load on a new broker. Rows that compare brokers add <see cref="Rows.SteadyRun"/>.</summary>
 internal static class WarmUp
 {
     public static async Task RunAsync(BenchOptions options, IBrokers broker, CancellationToken cancellationToken)

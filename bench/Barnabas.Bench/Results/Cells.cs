@@ -1,22 +1,27 @@
 using System.Globalization;
 using Barnabas.Bench.Limits;
 using Barnabas.Bench.Rows;
+using Barnabas.Bench.Systems;
 
 namespace Barnabas.Bench.Results;
 
 /// <summary>Formats the cells of one table row, for both the console and Markdown.</summary>
 internal static class Cells
 {
+    public const string Legend = "Each cell is the median over the rounds (minimum to maximum). Ratios are calculated within each round.";
+
     public static readonly string[] Heads = ["work", "figure", "unit", "Barnabas", "Apache Kafka", "ratio", "goal", "", "of the machine's limit"];
+
+    public static readonly string[] WarmUpHeads = ["warm-up", "unit", "Barnabas", "Apache Kafka"];
 
     public static string[] Of(Series series, MachineLimits limits) =>
         [
             series.Row,
             series.Figure.Name,
             series.Figure.Unit,
-            Text(series.Barnabas),
-            Text(series.Kafka),
-            series.Ratio is { } ratio ? ratio.ToString("F2", CultureInfo.InvariantCulture) : "",
+            Text(series.Barnabas, Number),
+            Text(series.Kafka, Number),
+            series.Ratio is null ? "" : Text(series.Ratio, ratio => ratio.ToString("F2", CultureInfo.InvariantCulture)),
             series.Figure.Goal is { } goal ? Text(goal, series.Figure.Unit) : "",
             series.IsMet switch
             {
@@ -27,6 +32,10 @@ internal static class Cells
             Limit(series, limits),
         ];
 
+    /// <summary>Returns one table row for each load that had a warm-up.</summary>
+    public static IEnumerable<string[]> OfWarmUps(ResultSet results) =>
+        results.WarmUps.GroupBy(warmUp => warmUp.Load).Select(load => (string[])[load.Key, "s", Text(load, Side.Barnabas), Text(load, Side.Kafka)]);
+
     public static string Number(double value) =>
         value switch
         {
@@ -35,8 +44,22 @@ internal static class Cells
             _ => value.ToString("F3", CultureInfo.InvariantCulture),
         };
 
-    private static string Text(Summary? summary) =>
-        summary is null ? "-" : string.Create(CultureInfo.InvariantCulture, $"{Number(summary.Median)} ±{summary.Spread * 100:F0}%");
+    private static string Text(Summary? summary, Func<double, string> format)
+    {
+        if (summary is null)
+            return "-";
+        return summary.Minimum < summary.Maximum
+            ? $"{format(summary.Median)} ({format(summary.Minimum)} to {format(summary.Maximum)})"
+            : format(summary.Median);
+    }
+
+    private static string Text(IEnumerable<WarmUpResult> warmUps, Side side)
+    {
+        var states = warmUps.Where(warmUp => warmUp.Side == side).Select(warmUp => warmUp.State).ToList();
+        var text = Text(Summary.Of(states.ConvertAll(state => state.Duration.TotalSeconds)), seconds => seconds.ToString("F0", CultureInfo.InvariantCulture));
+        var unconverged = states.Count(state => !state.HasConverged);
+        return unconverged == 0 ? text : $"{text}, NOT CONVERGED in {unconverged} of {states.Count} rounds";
+    }
 
     private static string Text(Goal goal, string unit)
     {

@@ -26,6 +26,10 @@ internal static class JsonResults
             foreach (var series in results.Series)
                 Write(json, series);
             json.WriteEndArray();
+            json.WriteStartArray("warm_ups");
+            foreach (var warmUp in results.WarmUps)
+                Write(json, warmUp);
+            json.WriteEndArray();
             json.WriteStartArray("skipped");
             foreach (var skipped in results.Skipped)
                 json.WriteStringValue(skipped);
@@ -45,10 +49,14 @@ internal static class JsonResults
         json.WriteString("row", series.Row);
         json.WriteString("figure", series.Figure.Name);
         json.WriteString("unit", series.Figure.Unit);
-        Write(json, "barnabas", series.Of(Side.Barnabas), series.Barnabas);
-        Write(json, "kafka", series.Of(Side.Kafka), series.Kafka);
+        Write(json, "barnabas", series.Of(Side.Barnabas).Values, series.Barnabas);
+        Write(json, "kafka", series.Of(Side.Kafka).Values, series.Kafka);
         if (series.Ratio is { } ratio)
-            json.WriteNumber("ratio", ratio);
+        {
+            json.WriteNumber("ratio", ratio.Median);
+            json.WriteNumber("ratio_min", ratio.Minimum);
+            json.WriteNumber("ratio_max", ratio.Maximum);
+        }
         if (series.Figure.Goal is { } goal)
         {
             json.WriteNumber(goal.AtLeast ? "ratio_at_least" : "ratio_at_most", goal.Ratio);
@@ -60,15 +68,36 @@ internal static class JsonResults
         json.WriteEndObject();
     }
 
-    private static void Write(Utf8JsonWriter json, string name, List<double> samples, Summary? summary)
+    private static void Write(Utf8JsonWriter json, WarmUpResult warmUp)
+    {
+        json.WriteStartObject();
+        json.WriteString("load", warmUp.Load);
+        json.WriteString("system", warmUp.Side == Side.Barnabas ? "barnabas" : "kafka");
+        json.WriteNumber("round", warmUp.Round);
+        json.WriteNumber("seconds", warmUp.State.Duration.TotalSeconds);
+        json.WriteBoolean("converged", warmUp.State.HasConverged);
+        WriteArray(json, "cpu_seconds_per_operation", warmUp.State.Samples);
+        json.WriteEndObject();
+    }
+
+    private static void Write(Utf8JsonWriter json, string name, IEnumerable<double> samples, Summary? summary)
     {
         json.WriteStartObject(name);
         if (summary is not null)
+        {
             json.WriteNumber("median", summary.Median);
-        json.WriteStartArray("samples");
-        foreach (var sample in samples)
-            json.WriteNumberValue(sample);
-        json.WriteEndArray();
+            json.WriteNumber("min", summary.Minimum);
+            json.WriteNumber("max", summary.Maximum);
+        }
+        WriteArray(json, "samples", samples);
         json.WriteEndObject();
+    }
+
+    private static void WriteArray(Utf8JsonWriter json, string name, IEnumerable<double> values)
+    {
+        json.WriteStartArray(name);
+        foreach (var value in values)
+            json.WriteNumberValue(value);
+        json.WriteEndArray();
     }
 }

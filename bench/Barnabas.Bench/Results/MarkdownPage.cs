@@ -16,11 +16,10 @@ internal static class MarkdownPage
         );
         page.Append(results.Options.Quick ? " A quick run: it shows that the bench works, not how fast anything is.\n\n" : "\n\n");
         page.Append(CultureInfo.InvariantCulture, $"Limits of the machine, measured in the same run: {results.Limits}.\n\n");
-        Line(page, Cells.Heads);
-        Line(page, [.. Cells.Heads.Select(_ => "---")]);
-        foreach (var series in results.Series)
-            Line(page, Cells.Of(series, results.Limits));
-        page.Append('\n');
+        page.Append(Cells.Legend).Append("\n\n");
+        AppendTable(page, Cells.Heads, results.Series.Select(series => Cells.Of(series, results.Limits)));
+        if (results.WarmUps.Count > 0)
+            AppendTable(page, Cells.WarmUpHeads, Cells.OfWarmUps(results));
         foreach (var (title, file) in charts)
             page.Append(CultureInfo.InvariantCulture, $"## {title}\n\n![{title}]({file})\n\n");
         foreach (var skipped in results.Skipped)
@@ -30,5 +29,10 @@ internal static class MarkdownPage
         return page.ToString();
     }
 
-    private static void Line(StringBuilder page, string[] cells) => page.Append("| ").AppendJoin(" | ", cells).Append(" |\n");
+    private static void AppendTable(StringBuilder page, string[] heads, IEnumerable<string[]> rows)
+    {
+        foreach (var cells in (string[][])[heads, [.. heads.Select(_ => "---")], .. rows])
+            page.Append("| ").AppendJoin(" | ", cells).Append(" |\n");
+        page.Append('\n');
+    }
 }

@@ -15,7 +15,7 @@ internal sealed record RatioChart(string Name, string Title, IReadOnlyList<Serie
 
     public static IEnumerable<RatioChart> AllOf(ResultSet results) =>
         results
-            .Series.Where(s => s.Ratio is > 0)
+            .Series.Where(s => s.Ratio is { Median: > 0 })
             .GroupBy(s => s.Row.Split('/')[0])
             .Select(g => new RatioChart(g.Key, $"{g.Key}: Barnabas / Apache Kafka", [.. g]));
 
@@ -44,7 +44,7 @@ internal sealed record RatioChart(string Name, string Title, IReadOnlyList<Serie
 
     private static void Bar(StringBuilder svg, Series series, int y)
     {
-        var ratio = series.Ratio!.Value;
+        var ratio = series.Ratio!.Median;
         var (from, to) = (Math.Min(X(1), X(ratio)), Math.Max(X(1), X(ratio)));
         var colour = series.IsMet switch
         {

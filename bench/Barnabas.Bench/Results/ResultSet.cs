@@ -1,4 +1,5 @@
 using Barnabas.Bench.Limits;
+using Barnabas.Bench.Load;
 using Barnabas.Bench.Rows;
 using Barnabas.Bench.Systems;
 
@@ -18,6 +19,8 @@ internal sealed class ResultSet(BenchOptions options, MachineLimits limits)
     /// <summary>The series, in table order.</summary>
     public IReadOnlyList<Series> Series => _series;
 
+    public List<WarmUpResult> WarmUps { get; } = [];
+
     public List<string> Failures { get; } = [];
 
     /// <summary>The rows that lack a program, each with the reason.</summary>
@@ -35,28 +38,32 @@ internal sealed class ResultSet(BenchOptions options, MachineLimits limits)
         }
     }
 
-    public void Add(IRow row, string figure, Side side, double value)
+    public void Add(IRow row, string figure, Side side, int round, double value)
     {
         var series = _series.Find(s => s.Row == row.Name && s.Figure.Name == figure)
             ?? throw new BenchException($"{row.Name} reports {figure}, which it did not declare");
-        series.Of(side).Add(value);
+        series.Of(side).Add(round, value);
     }
 }
 
 /// <summary>The per-round samples of one metric of one row, for both sides.</summary>
 internal sealed record Series(string Row, Figure Figure)
 {
-    private readonly List<double> _barnabas = [];
-    private readonly List<double> _kafka = [];
+    private readonly SortedList<int, double> _barnabas = [];
+    private readonly SortedList<int, double> _kafka = [];
 
-    public List<double> Of(Side side) => side == Side.Barnabas ? _barnabas : _kafka;
+    /// <summary>The samples of one side, by round. A round in which the row failed has none.</summary>
+    public SortedList<int, double> Of(Side side) => side == Side.Barnabas ? _barnabas : _kafka;
 
-    public Summary? Barnabas => Summary.Of(_barnabas);
+    public Summary? Barnabas => Summary.Of([.. _barnabas.Values]);
 
-    public Summary? Kafka => Summary.Of(_kafka);
+    public Summary? Kafka => Summary.Of([.. _kafka.Values]);
 
-    /// <summary>The ratio of the medians, Barnabas : Apache Kafka. Null if either is missing or Kafka's is zero.</summary>
-    public double? Ratio => Barnabas is { } ours && Kafka is { Median: > 0 } theirs ? ours.Median / theirs.Median : null;
+    /// <summary>The ratio Barnabas : Apache Kafka within each round. Excludes rounds in which either sample is missing or Kafka's is zero.</summary>
+    public Summary? Ratio => Summary.Of([.. _barnabas.Where(ours => _kafka.GetValueOrDefault(ours.Key) > 0).Select(ours => ours.Value / _kafka[ours.Key])]);
 
-    public bool? IsMet => Figure.Goal is { } goal && Ratio is { } ratio ? goal.IsMet(ratio, Barnabas!.Median) : null;
+    public bool? IsMet => Figure.Goal is { } goal && Ratio is { } ratio ? goal.IsMet(ratio.Median, Barnabas!.Median) : null;
 }
+
+/// <summary>The warm-up of one broker with one load in one round.</summary>
+internal sealed record WarmUpResult(string Load, Side Side, int Round, SteadyState State);

@@ -1,11 +1,8 @@
 namespace Barnabas.Bench.Results;
 
 /// <summary>The median, minimum and maximum across rounds.</summary>
-internal sealed record Summary(double Median, double Smallest, double Largest)
+internal sealed record Summary(double Median, double Minimum, double Maximum)
 {
-    /// <summary>Half the range, as a fraction of the median.</summary>
-    public double Spread => Median == 0 ? 0 : (Largest - Smallest) / 2 / Median;
-
     public static Summary? Of(IReadOnlyCollection<double> values)
     {
         if (values.Count == 0)

@@ -21,13 +21,17 @@ internal sealed class FsyncRow(int producers) : IRow
         new("throughput without fsync", "records/s"),
     ];
 
-    public async Task RunAsync(RowContext context)
+    public Task RunAsync(RowContext context) => SteadyRun.MeasureAsync(context, context.Broker, RunPassAsync);
+
+    private async Task<double> RunPassAsync(RowContext context)
     {
         var records = context.Options.Scale(producers == 1 ? 3000 : 30_000, 10 * producers);
+        var cpu = context.Broker.CpuSeconds;
         var result = await ProduceAsync(context, records, ("flush.messages", "1"));
         context.Report("throughput", result.RecordsPerSecond);
         context.Report("acknowledged p99", result.P99);
         context.Report("throughput without fsync", (await ProduceAsync(context, records)).RecordsPerSecond);
+        return (context.Broker.CpuSeconds - cpu) / (2 * records);
     }
 
     private async Task<KbenchResult> ProduceAsync(RowContext context, int records, params (string Key, string Value)[] configs)

@@ -18,19 +18,18 @@ internal sealed class GroupRow(int members) : IRow
 
     public async Task RunAsync(RowContext context)
     {
-        await using var broker = await context.StartBrokerAsync("group.initial.rebalance.delay.ms=0");
-        // The first group makes the broker create and load its offsets topic.
-        await RunAsync(context, broker, measure: false);
-        await RunAsync(context, broker, measure: true);
+        await using var broker = await context.StartBrokerAsync(["group.initial.rebalance.delay.ms=0", .. SteadyRun.BrokerSettings]);
+        await SteadyRun.MeasureAsync(context, broker, pass => RunPassAsync(pass, broker));
     }
 
-    private async Task RunAsync(RowContext context, BrokerProcess broker, bool measure)
+    private async Task<double> RunPassAsync(RowContext context, BrokerProcess broker)
     {
         var partitions = members * 2;
         var topic = await Topics.CreateAsync(broker, partitions, context.Cancellation);
         var consumers = new List<GroupMember>();
         for (var i = 0; i < members; i++)
             consumers.Add(new GroupMember(broker, topic, ("heartbeat.interval.ms", "20")));
+        var cpu = broker.CpuSeconds;
         try
         {
             var begin = Stopwatch.GetTimestamp();
@@ -43,17 +42,16 @@ internal sealed class GroupRow(int members) : IRow
             consumers.RemoveAt(consumers.Count - 1);
             await leaver.DisposeAsync();
             await GroupMember.SettleAsync(consumers, partitions, context.Cancellation);
-            if (measure)
-            {
-                context.Report("all joined", joined);
-                context.Report("one left", Stopwatch.GetElapsedTime(begin).TotalSeconds);
-            }
+            context.Report("all joined", joined);
+            context.Report("one left", Stopwatch.GetElapsedTime(begin).TotalSeconds);
         }
         finally
         {
             foreach (var member in consumers)
                 await member.DisposeAsync();
         }
+        cpu = broker.CpuSeconds - cpu;
         await Topics.DeleteAsync(broker, topic, context.Cancellation);
+        return cpu / members;
     }
 }

@@ -14,11 +14,14 @@ internal sealed class IsolationRow(string name, (string Key, string Value) confi
 
     public IReadOnlyList<Figure> Figures { get; } = [new("p99 alone", "ms"), new("p99 with the heavy client", "ms", Goal.Max(1, 10))];
 
-    public async Task RunAsync(RowContext context)
+    public Task RunAsync(RowContext context) => SteadyRun.MeasureAsync(context, context.Broker, RunPassAsync);
+
+    private async Task<double> RunPassAsync(RowContext context)
     {
         var records = Rate * context.Options.Scale(8, atLeast: 1);
         var light = await Topics.CreateAsync(context.Broker, Partitions, context.Cancellation);
         var heavy = await Topics.CreateAsync(context.Broker, 1, context.Cancellation, config);
+        var cpu = context.Broker.CpuSeconds;
         context.Report(Figures[0].Name, await LatencyAsync());
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation);
@@ -37,9 +40,12 @@ internal sealed class IsolationRow(string name, (string Key, string Value) confi
             await stop.CancelAsync();
             await load.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+        cpu = context.Broker.CpuSeconds - cpu;
+        var written = (2 * records) + await Topics.CountAsync(context.Broker, heavy, 1, context.Cancellation);
         await Topics.VerifyAsync(context.Broker, light, Partitions, 2 * records, context.Cancellation);
         foreach (var topic in (string[])[light, heavy])
             await Topics.DeleteAsync(context.Broker, topic, context.Cancellation);
+        return cpu / written;
 
         async Task<double> LatencyAsync() =>
             (await context.Kbench.ProduceAsync(light, records, context.Cancellation, "--rate", $"{Rate}", "--concurrency", "6")).P99;

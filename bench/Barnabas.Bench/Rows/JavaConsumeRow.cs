@@ -14,7 +14,9 @@ internal sealed class JavaConsumeRow(int recordBytes) : IRow
     public IReadOnlyList<Figure> Figures { get; } =
     [new("throughput", "MB/s", Goal.Min(1.2), PhysicalLimit.LoopbackTcp), new("broker CPU", "s/GB", Goal.Max(0.5))];
 
-    public async Task RunAsync(RowContext context)
+    public Task RunAsync(RowContext context) => SteadyRun.MeasureAsync(context, context.Broker, RunPassAsync);
+
+    private async Task<double> RunPassAsync(RowContext context)
     {
         var records = ProduceLoad.RecordsOf(recordBytes, context.Options);
         var topic = await Topics.CreateAsync(context.Broker, Partitions, context.Cancellation);
@@ -25,5 +27,6 @@ internal sealed class JavaConsumeRow(int recordBytes) : IRow
         await Topics.DeleteAsync(context.Broker, topic, context.Cancellation);
         context.Report("throughput", result.RecordsPerSecond * recordBytes / 1e6);
         context.Report("broker CPU", cpu / (records * (recordBytes / 1e9)));
+        return cpu / records;
     }
 }

@@ -13,7 +13,9 @@ internal sealed class JavaProduceRow(int recordBytes) : IRow
     public IReadOnlyList<Figure> Figures { get; } =
     [new("throughput", "MB/s", Goal.Min(1.2), PhysicalLimit.PageCacheWrite), new("broker CPU", "s/GB", Goal.Max(0.5))];
 
-    public async Task RunAsync(RowContext context)
+    public Task RunAsync(RowContext context) => SteadyRun.MeasureAsync(context, context.Broker, RunPassAsync);
+
+    private async Task<double> RunPassAsync(RowContext context)
     {
         var records = ProduceLoad.RecordsOf(recordBytes, context.Options);
         var topic = await Topics.CreateAsync(context.Broker, Partitions, context.Cancellation);
@@ -24,5 +26,6 @@ internal sealed class JavaProduceRow(int recordBytes) : IRow
         await Topics.DeleteAsync(context.Broker, topic, context.Cancellation);
         context.Report("throughput", result.RecordsPerSecond * recordBytes / 1e6);
         context.Report("broker CPU", cpu / ((double)records * recordBytes / 1e9));
+        return cpu / records;
     }
 }

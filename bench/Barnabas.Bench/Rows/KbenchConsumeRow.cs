@@ -31,7 +31,9 @@ internal sealed class KbenchConsumeRow(int recordBytes, ConsumeFrom from) : IRow
         new(from == ConsumeFrom.Tail ? "broker CPU, in and out" : "broker CPU", "s/GB", Goal.Max(0.5)),
     ];
 
-    public async Task RunAsync(RowContext context)
+    public Task RunAsync(RowContext context) => SteadyRun.MeasureAsync(context, context.Broker, RunPassAsync);
+
+    private async Task<double> RunPassAsync(RowContext context)
     {
         var records = ProduceLoad.RecordsOf(recordBytes, context.Options);
         var topic = await Topics.CreateAsync(context.Broker, Partitions, context.Cancellation);
@@ -40,6 +42,7 @@ internal sealed class KbenchConsumeRow(int recordBytes, ConsumeFrom from) : IRow
         await Topics.DeleteAsync(context.Broker, topic, context.Cancellation);
         context.Report(Figures[0].Name, records * (recordBytes / 1e6) / seconds);
         context.Report(Figures[1].Name, cpu / (records * (recordBytes / 1e9)));
+        return cpu / records;
     }
 
     private async Task<(double Seconds, double Cpu)> FilesAsync(RowContext context, string topic, int records)

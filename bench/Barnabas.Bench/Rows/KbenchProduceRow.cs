@@ -21,7 +21,9 @@ internal sealed class KbenchProduceRow(ProduceLoad load, bool cluster = false) :
 
     public bool NeedsCluster => cluster;
 
-    public async Task RunAsync(RowContext context)
+    public Task RunAsync(RowContext context) => SteadyRun.MeasureAsync(context, context.Broker, RunPassAsync);
+
+    private async Task<double> RunPassAsync(RowContext context)
     {
         var records = load.Records(context.Options);
         var megabytes = load.Megabytes(context.Options);
@@ -48,5 +50,6 @@ internal sealed class KbenchProduceRow(ProduceLoad load, bool cluster = false) :
         context.Report("client CPU", result.ClientCpuSeconds / (megabytes / 1000));
         if (cluster)
             context.Report(PeakMemory, context.Broker.PeakMegabytes);
+        return cpu / records;
     }
 }

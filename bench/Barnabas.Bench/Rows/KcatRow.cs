@@ -15,7 +15,9 @@ internal sealed class KcatRow : IRow
     public IReadOnlyList<Figure> Figures { get; } =
     [new("produce", "records/s", Goal.Min(1.2)), new("consume", "records/s", Goal.Min(1.2)), new("broker CPU", "s/GB", Goal.Max(0.5))];
 
-    public async Task RunAsync(RowContext context)
+    public Task RunAsync(RowContext context) => SteadyRun.MeasureAsync(context, context.Broker, RunPassAsync);
+
+    private static async Task<double> RunPassAsync(RowContext context)
     {
         var records = context.Options.Scale(1_000_000);
         var file = Path.Combine(context.Broker.Folder, "lines.txt");
@@ -35,6 +37,7 @@ internal sealed class KcatRow : IRow
         context.Report("produce", records / sent.Seconds);
         context.Report("consume", records / read.Seconds);
         context.Report("broker CPU", cpu / ((double)records * LineBytes / 1e9));
+        return cpu / records;
     }
 
     private static async Task WriteLinesAsync(string file, int records)

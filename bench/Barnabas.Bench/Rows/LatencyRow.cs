@@ -30,7 +30,9 @@ internal sealed class LatencyRow(int rate, bool cluster = false) : IRow
 
     public bool NeedsCluster => cluster;
 
-    public async Task RunAsync(RowContext context)
+    public Task RunAsync(RowContext context) => SteadyRun.MeasureAsync(context, context.Broker, RunPassAsync);
+
+    private async Task<double> RunPassAsync(RowContext context)
     {
         var seconds = context.Options.Scale(15, atLeast: 2);
         var records = rate * seconds;
@@ -55,6 +57,7 @@ internal sealed class LatencyRow(int rate, bool cluster = false) : IRow
         Report(context, Kinds[0], produced);
         Report(context, Kinds[1], consumed);
         context.Report("broker CPU", 100 * cpu / produced.Seconds);
+        return cpu / records;
     }
 
     private static void Report(RowContext context, string kind, KbenchResult result)

@@ -36,7 +36,8 @@ internal sealed class LogGrowthRow(bool full) : IRow
             if (target > written)
                 await new Kbench(context.Options, broker.Bootstrap).ProduceAsync(topic, target - written, context.Cancellation, "--record-size", "10240");
             written = Math.Max(written, target);
-            context.Report(At(step), await MedianSeekAsync(context, broker.Bootstrap, topic, written));
+            await SteadyRun.WarmUpAsync(context, pass => SeekAsync(pass, broker, topic, written, step), $"{step} MB");
+            await SeekAsync(context, broker, topic, written, step);
             if (step == RestartedAt)
                 context.Report(Restart, await RestartAsync(context, broker, topic, written++));
         }
@@ -52,12 +53,12 @@ internal sealed class LogGrowthRow(bool full) : IRow
         return Stopwatch.GetElapsedTime(begin).TotalSeconds;
     }
 
-    private static async Task<double> MedianSeekAsync(RowContext context, string bootstrap, string topic, int records)
+    private static async Task<double> SeekAsync(RowContext context, BrokerProcess broker, string topic, int records, int step)
     {
         var options = ConsumerOptions.Parse(
             new Dictionary<string, string>
             {
-                ["bootstrap.servers"] = bootstrap,
+                ["bootstrap.servers"] = broker.Bootstrap,
                 ["max.partition.fetch.bytes"] = "1024",
                 ["fetch.max.bytes"] = "1024",
             }
@@ -65,7 +66,9 @@ internal sealed class LogGrowthRow(bool full) : IRow
         await using var consumer = new Consumer<byte[]?, byte[]?>(options, Deserializers.ByteArray, Deserializers.ByteArray, ClientEnvironment.ForProgram());
         var partition = new TopicPartition(topic, 0);
         consumer.Assign([partition]);
-        var random = new Random(5);
+        // The warm-up must not load the measured offsets into the caches.
+        var random = context.Options.IsWarmUp ? new Random(6) : new Random(5);
+        var cpu = broker.CpuSeconds;
         var times = new List<double>();
         for (var i = 0; i < 200; i++)
         {
@@ -78,7 +81,8 @@ internal sealed class LogGrowthRow(bool full) : IRow
                 throw new BenchException($"no record at offset {offset} of {records}");
         }
         times.Sort();
-        return times[times.Count / 2];
+        context.Report(At(step), times[times.Count / 2]);
+        return (broker.CpuSeconds - cpu) / times.Count;
     }
 
     private static string At(int megabytes) => $"fetch of a random offset in {megabytes} MB";

@@ -10,7 +10,6 @@ internal sealed class ManyConnectionsRow : IRow
 {
     private const int Partitions = 6;
     private const int RecordBytes = 100;
-    private const int WarmUpSeconds = 3;
     private static readonly int[] Steps = [10, 1000, 5000];
 
     public string Name => "connections";
@@ -35,7 +34,7 @@ internal sealed class ManyConnectionsRow : IRow
 
     private static async Task StepAsync(RowContext context, BrokerProcess broker, int step, int connections)
     {
-        var seconds = context.Options.Scale(12, 2);
+        var written = 0L;
         var topic = await Topics.CreateAsync(broker, Partitions, context.Cancellation);
         var requests = Enumerable.Range(0, Partitions).Select(partition => SmallProducer.Request(topic, partition, RecordBytes)).ToList();
         var producers = new List<SmallProducer>();
@@ -46,20 +45,28 @@ internal sealed class ManyConnectionsRow : IRow
                 producers.Add(new SmallProducer(broker.Port, requests[i % Partitions]));
                 await producers[i].ConnectAsync(context.Cancellation);
             }
-            // Warm up the new connections before measuring.
-            await RunAsync(producers, WarmUpSeconds, context.Cancellation);
-            var cpu = broker.CpuSeconds;
-            var times = await RunAsync(producers, seconds, context.Cancellation);
-            context.Report(Cpu(step), (broker.CpuSeconds - cpu) * 1000 / seconds);
-            Array.Sort(times);
-            context.Report(P99(step), times[(int)(times.Length * 0.99)]);
-            await Topics.VerifyAsync(broker, topic, Partitions, (long)connections * (seconds + WarmUpSeconds), context.Cancellation);
+            await SteadyRun.WarmUpAsync(context, RunPassAsync, $"{step} connections");
+            await RunPassAsync(context);
+            await Topics.VerifyAsync(broker, topic, Partitions, written, context.Cancellation);
         }
         finally
         {
             producers.ForEach(producer => producer.Dispose());
         }
         await Topics.DeleteAsync(broker, topic, context.Cancellation);
+
+        async Task<double> RunPassAsync(RowContext pass)
+        {
+            var seconds = pass.Options.Scale(12, 2);
+            var cpu = broker.CpuSeconds;
+            var times = await RunAsync(producers, seconds, pass.Cancellation);
+            cpu = broker.CpuSeconds - cpu;
+            written += times.Length;
+            pass.Report(Cpu(step), cpu * 1000 / seconds);
+            Array.Sort(times);
+            pass.Report(P99(step), times[(int)(times.Length * 0.99)]);
+            return cpu / times.Length;
+        }
     }
 
     private static async Task<double[]> RunAsync(List<SmallProducer> producers, int seconds, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Barnabas.Bench.Load;
+using Barnabas.Bench.Systems;
 using Barnabas.Client.Admin;
 
 namespace Barnabas.Bench.Rows;
@@ -16,10 +17,17 @@ internal sealed class ManyTopicsRow : IRow
 
     public async Task RunAsync(RowContext context)
     {
-        await using var broker = await context.StartBrokerAsync();
+        await using var broker = await context.StartBrokerAsync(SteadyRun.BrokerSettings);
+        var passes = 0;
+        await SteadyRun.MeasureAsync(context, broker, pass => RunPassAsync(pass, broker, ++passes));
+    }
+
+    private static async Task<double> RunPassAsync(RowContext context, BrokerProcess broker, int pass)
+    {
         await using var admin = Topics.Admin(broker);
         var count = context.Options.Scale(1000, 20);
-        var names = Enumerable.Range(0, count).Select(i => string.Create(CultureInfo.InvariantCulture, $"many-{i}")).ToList();
+        var names = Enumerable.Range(0, count).Select(i => string.Create(CultureInfo.InvariantCulture, $"many-{pass}-{i}")).ToList();
+        var cpu = broker.CpuSeconds;
         var begin = Stopwatch.GetTimestamp();
         foreach (var name in names)
         {
@@ -45,5 +53,6 @@ internal sealed class ManyTopicsRow : IRow
                 throw error;
         }
         context.Report("deleted", Stopwatch.GetElapsedTime(begin).TotalSeconds);
+        return (broker.CpuSeconds - cpu) / count;
     }
 }

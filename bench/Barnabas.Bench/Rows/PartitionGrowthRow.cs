@@ -1,5 +1,5 @@
-using System.Globalization;
 using Barnabas.Bench.Load;
+using Barnabas.Bench.Systems;
 
 namespace Barnabas.Bench.Rows;
 
@@ -16,30 +16,37 @@ internal sealed class PartitionGrowthRow : IRow
 
     public async Task RunAsync(RowContext context)
     {
-        await using var broker = await context.StartBrokerAsync();
-        await WarmUp.RunAsync(context.Options, broker, context.Cancellation);
+        await using var broker = await context.StartBrokerAsync(SteadyRun.BrokerSettings);
         foreach (var step in Steps)
-        {
-            var records = context.Options.Scale(250_000, 1000);
-            var topic = await Topics.CreateAsync(broker, step, context.Cancellation);
-            var cpu = broker.CpuSeconds;
-            await new Kbench(context.Options, broker.Bootstrap).ProduceAsync(
-                topic,
-                records,
-                context.Cancellation,
-                "--record-size",
-                "1024",
-                "--key-size",
-                "8",
-                "--linger",
-                "5ms",
-                "--batch-bytes",
-                (256 * 1024).ToString(CultureInfo.InvariantCulture)
-            );
-            cpu = broker.CpuSeconds - cpu;
-            await Topics.VerifyAsync(broker, topic, step, records, context.Cancellation);
-            context.Report(At(step), cpu / (records / 1e6));
-        }
+            await SteadyRun.MeasureAsync(context, broker, pass => RunPassAsync(pass, broker, step), $"{step} partitions");
+    }
+
+    private static async Task<double> RunPassAsync(RowContext context, BrokerProcess broker, int partitions)
+    {
+        var records = context.Options.Scale(250_000, 1000);
+        var topic = await Topics.CreateAsync(broker, partitions, context.Cancellation);
+        var kbench = new Kbench(context.Options, broker.Bootstrap);
+        // The broker creates the logs after it has responded. Listing their offsets waits for that.
+        await Topics.VerifyAsync(broker, topic, partitions, 0, context.Cancellation);
+        var cpu = broker.CpuSeconds;
+        await kbench.ProduceAsync(
+            topic,
+            records,
+            context.Cancellation,
+            "--record-size",
+            "1024",
+            "--key-size",
+            "8",
+            "--linger",
+            "5ms",
+            "--batch-bytes",
+            "262144"
+        );
+        cpu = broker.CpuSeconds - cpu;
+        await Topics.VerifyAsync(broker, topic, partitions, records, context.Cancellation);
+        await Topics.DeleteAsync(broker, topic, context.Cancellation);
+        context.Report(At(partitions), cpu / (records / 1e6));
+        return cpu / records;
     }
 
     private static string At(int partitions) => $"broker CPU at {partitions} partitions";

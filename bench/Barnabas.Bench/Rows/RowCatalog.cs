@@ -35,9 +35,16 @@ internal static class RowCatalog
         yield return new JavaLatencyRow();
         foreach (var producers in (int[])[1, 50])
             yield return new FsyncRow(producers);
-        yield return new BareLoopRow();
         yield return new IsolationRow("recompression", ("compression.type", "gzip"));
         yield return new IsolationRow("fsync", ("flush.messages", "1"));
+        foreach (var workload in (string[])["lz4", "gzip", "zstd", "snappy", "unbatched"])
+            yield return new WorkloadRow(workload, "record");
+        yield return new WorkloadRow("transactions", "transaction");
+        yield return new WorkloadRow("offset-commits", "commit");
+        yield return new WorkloadRow("fan-out", "poll");
+        yield return new WorkloadRow("share-group", "record");
+        yield return new WorkloadRow("metadata-changes", "change");
+        yield return new CompactionRow();
         yield return new TlsRow();
         yield return new GroupRow(50);
         foreach (var size in Sizes)
@@ -85,9 +92,11 @@ internal static class RowCatalog
         yield return new ManyConnectionsRow();
         yield return new PartitionGrowthRow();
         yield return new LogGrowthRow(options.Full);
+        yield return new ScaleRow();
         yield return new KbenchProduceRow(new ProduceLoad(1024, 6, "all", "none"), cluster: true);
         foreach (var rate in (int[])[1_000, 10_000])
             yield return new LatencyRow(rate, cluster: true);
+        yield return new WorkloadRow("gzip", "record", cluster: true);
         yield return new FailoverRow();
         yield return new RollingRestartRow();
         yield return new ClusterPartitionsRow();

@@ -39,6 +39,10 @@ internal sealed record RowContext(
     /// <summary>Reports a figure of the system under test.</summary>
     public void Report(string figure, double value) => Report(System.Side, figure, value);
 
-    /// <summary>Reports a figure of one side.</summary>
-    public void Report(Side side, string figure, double value) => Results.Add(Row!, figure, side, value);
+    /// <summary>Reports a figure of one side. Reports during a warm-up are discarded.</summary>
+    public void Report(Side side, string figure, double value)
+    {
+        if (!Options.IsWarmUp)
+            Results.Add(Row!, figure, side, Round, value);
+    }
 }

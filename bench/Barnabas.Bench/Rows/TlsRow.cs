@@ -6,7 +6,7 @@ using Barnabas.Tests.Support;
 
 namespace Barnabas.Bench.Rows;
 
-/// <summary>Produces and consumes 1 KiB records in 6 partitions over TLS, after a warm-up with the same load.</summary>
+/// <summary>Produces and consumes 1 KiB records in 6 partitions over TLS.</summary>
 internal sealed class TlsRow : IRow
 {
     private const int Partitions = 6;
@@ -27,28 +27,31 @@ internal sealed class TlsRow : IRow
 
     public async Task RunAsync(RowContext context)
     {
-        await using var broker = await context.PrepareBrokerAsync();
+        await using var broker = await context.PrepareBrokerAsync(SteadyRun.BrokerSettings);
         var kbench = new Kbench(context.Options, await AddListenerAsync(broker, context.Cancellation));
         await broker.RunAsync(context.Cancellation);
+        await SteadyRun.MeasureAsync(context, broker, pass => RunPassAsync(pass, broker, kbench));
+    }
+
+    private static async Task<double> RunPassAsync(RowContext context, BrokerProcess broker, Kbench kbench)
+    {
         var records = ProduceLoad.RecordsOf(RecordBytes, context.Options);
         var megabytes = records * (RecordBytes / 1e6);
-        foreach (var isWarmUp in (bool[])[true, false])
-        {
-            var topic = await Topics.CreateAsync(broker, Partitions, context.Cancellation);
-            await MeasureAsync("produce", () => kbench.ProduceAsync(topic, records, context.Cancellation, "--tls", "--record-size", $"{RecordBytes}"));
-            await MeasureAsync("consume", () => kbench.ConsumeAsync(topic, records, context.Cancellation, "--tls"));
-            await Topics.VerifyAsync(broker, topic, Partitions, records, context.Cancellation);
-            await Topics.DeleteAsync(broker, topic, context.Cancellation);
+        var topic = await Topics.CreateAsync(broker, Partitions, context.Cancellation);
+        var total = await MeasureAsync("produce", () => kbench.ProduceAsync(topic, records, context.Cancellation, "--tls", "--record-size", $"{RecordBytes}"));
+        total += await MeasureAsync("consume", () => kbench.ConsumeAsync(topic, records, context.Cancellation, "--tls"));
+        await Topics.VerifyAsync(broker, topic, Partitions, records, context.Cancellation);
+        await Topics.DeleteAsync(broker, topic, context.Cancellation);
+        return total / records;
 
-            async Task MeasureAsync(string figure, Func<Task<KbenchResult>> run)
-            {
-                var cpu = broker.CpuSeconds;
-                var result = await run();
-                if (isWarmUp)
-                    return;
-                context.Report(figure, megabytes / result.Seconds);
-                context.Report($"{figure}: broker CPU", (broker.CpuSeconds - cpu) / (megabytes / 1000));
-            }
+        async Task<double> MeasureAsync(string figure, Func<Task<KbenchResult>> run)
+        {
+            var cpu = broker.CpuSeconds;
+            var result = await run();
+            cpu = broker.CpuSeconds - cpu;
+            context.Report(figure, megabytes / result.Seconds);
+            context.Report($"{figure}: broker CPU", cpu / (megabytes / 1000));
+            return cpu;
         }
     }
 

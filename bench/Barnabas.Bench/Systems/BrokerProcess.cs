@@ -44,6 +44,9 @@ internal sealed class BrokerProcess : IBrokers
 
     public string Bootstrap => $"localhost:{Port}";
 
+    /// <summary>The <c>KAFKA_HEAP_OPTS</c> for the next start, or null for the default of the start script.</summary>
+    public string? HeapOptions { get; set; }
+
     public bool IsRunning => _process is not null;
 
     public int ProcessId => _process?.Id ?? throw new BenchException($"{System.Name} is not running");
@@ -130,7 +133,8 @@ internal sealed class BrokerProcess : IBrokers
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var begin = Stopwatch.GetTimestamp();
-        _process = ProcessGroup.Start(Path.Combine(Folder, "server.log"), [System.Tool("kafka-server-start"), _properties], Folder);
+        string[] environment = HeapOptions is null ? [] : ["env", $"KAFKA_HEAP_OPTS={HeapOptions}"];
+        _process = ProcessGroup.Start(Path.Combine(Folder, "server.log"), [.. environment, System.Tool("kafka-server-start"), _properties], Folder);
         while (!await FirstReply.ProbeAsync(Port, cancellationToken))
         {
             if (_process.HasExited)

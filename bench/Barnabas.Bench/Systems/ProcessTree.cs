@@ -1,27 +1,27 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace Barnabas.Bench.Systems;
 
-/// <summary>Reads the resource usage of a process and its descendants from Linux's /proc.</summary>
-internal static class ProcessTree
+/// <summary>Reads the resource usage of a process and its descendants on Linux.</summary>
+internal static partial class ProcessTree
 {
     private const double TicksPerSecond = 100;
     private const int ParentField = 1;
-    private const int UserTicksField = 11;
-    private const int SystemTicksField = 12;
     private const int ChildrenUserTicksField = 13;
     private const int ChildrenSystemTicksField = 14;
 
     /// <summary>The total CPU seconds of the live processes in the tree.</summary>
     public static double CpuSeconds(int root)
     {
-        var ticks = 0L;
+        var seconds = 0.0;
         foreach (var id in Members(root))
         {
-            if (Stat(id) is { } stat)
-                ticks += Number(stat, UserTicksField) + Number(stat, SystemTicksField);
+            // The 10 ms ticks of /proc are too coarse for a short pass. The calls fail if the process has exited since it was listed.
+            if (GetCpuClock(id, out var clock) == 0 && GetTime(clock, out var time) == 0)
+                seconds += time.Seconds + (time.Nanoseconds / 1e9);
         }
-        return ticks / TicksPerSecond;
+        return seconds;
     }
 
     /// <summary>CPU seconds of this process' children that have ended and been waited for.</summary>
@@ -90,4 +90,13 @@ internal static class ProcessTree
             return [];
         }
     }
+
+    [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
+    private static partial int GetCpuClock(int processId, out int clock);
+
+    [LibraryImport("libc", EntryPoint = "clock_gettime")]
+    private static partial int GetTime(int clock, out TimeSpec time);
+
+    [StructLayout(LayoutKind.Sequential)]
+    private readonly record struct TimeSpec(long Seconds, long Nanoseconds);
 }

@@ -6,7 +6,7 @@ namespace Barnabas.Interop.Tests;
 [Collection(Alone.Name)]
 public sealed class BenchSmokeTests
 {
-    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(8);
 
     [Fact]
     [LongScenario]
@@ -30,7 +30,8 @@ public sealed class BenchSmokeTests
                     "--results",
                     results,
                     "--rows",
-                    "^(produce/kbench/1024B/6p/all/none|consume/kbench/1024B/.*|latency/kbench/1000|fsync/50|client/produce/1024B)$",
+                    "^(produce/kbench/1024B/6p/all/none|consume/kbench/1024B/.*|latency/kbench/1000|fsync/50"
+                        + "|client/produce/1024B|workload/lz4|compaction|scale/.*)$",
                 ],
                 environment: new Dictionary<string, string> { ["BARNABAS_PEERS"] = Peers.Folder() },
                 timeout: RunTimeout
@@ -45,7 +46,14 @@ public sealed class BenchSmokeTests
                 var name = $"{figure.GetProperty("row").GetString()} {figure.GetProperty("figure").GetString()}";
                 foreach (var side in (string[])["barnabas", "kafka"])
                     Assert.True(figure.GetProperty(side).GetProperty("samples").GetArrayLength() == 1, $"{name} has no result for {side}");
+                Assert.InRange(
+                    figure.GetProperty("ratio").GetDouble(),
+                    figure.GetProperty("ratio_min").GetDouble(),
+                    figure.GetProperty("ratio_max").GetDouble()
+                );
             }
+            var warmUps = json.RootElement.GetProperty("warm_ups").EnumerateArray().Where(warmUp => warmUp.GetProperty("load").GetString() == "fsync/50");
+            Assert.Equal(["barnabas", "kafka"], warmUps.Select(warmUp => warmUp.GetProperty("system").GetString()));
             foreach (var limit in json.RootElement.GetProperty("limits").EnumerateObject())
                 Assert.True(limit.Value.GetDouble() > 0, $"{limit.Name} is {limit.Value}");
             Assert.Contains(
