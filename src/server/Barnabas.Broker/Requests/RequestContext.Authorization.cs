@@ -11,6 +11,7 @@ public sealed partial class RequestContext
 {
     private readonly StandardAuthorizer? _authorizer;
     private readonly ApiKey _apiKey;
+    private AclClient? _aclClient;
 
     /// <summary>The client's principal; <c>User:ANONYMOUS</c> if unauthenticated.</summary>
     public KafkaPrincipal Principal { get; }
@@ -30,7 +31,7 @@ public sealed partial class RequestContext
     /// <param name="name">Its name.</param>
     /// <param name="logIfDenied">False if the check only filters a list, so that a denial does not concern an explicitly requested resource.</param>
     public bool IsAuthorized(AclOperation operation, ResourceType type, string name, bool logIfDenied = true) =>
-        _authorizer is null || _authorizer.IsAllowed(Principal, HostText, operation, type, name, _apiKey.ToString(), logIfDenied);
+        _authorizer is null || _authorizer.IsAllowed(AclClient, operation, type, name, ApiName, logIfDenied, logIfAllowed: true);
 
     /// <summary>Whether this node has an authorizer that has not loaded its ACLs yet.</summary>
     internal bool IsAuthorizerLoading => _authorizer is { IsLoaded: false };
@@ -38,11 +39,11 @@ public sealed partial class RequestContext
     /// <summary>
     /// Checks which topics the client may describe, and remains usable after this request has completed. Null if no authorizer is configured.
     /// </summary>
-    internal ITopicAccess? TopicAccess => _authorizer is null ? null : new PrincipalTopicAccess(_authorizer, Principal, HostText);
+    internal ITopicAccess? TopicAccess => _authorizer is null ? null : new PrincipalTopicAccess(_authorizer, AclClient);
 
     /// <summary>Performs an informational authorization check, which the audit log records only at TRACE.</summary>
     internal bool Probe(AclOperation operation, ResourceType type, string name) =>
-        _authorizer is null || _authorizer.IsAllowed(Principal, HostText, operation, type, name, _apiKey.ToString(), logIfDenied: false, logIfAllowed: false);
+        _authorizer is null || _authorizer.IsAllowed(AclClient, operation, type, name, ApiName, logIfDenied: false, logIfAllowed: false);
 
     /// <summary>Whether the client is authorized for an operation on the cluster.</summary>
     public bool IsClusterAuthorized(AclOperation operation, bool logIfDenied = true) =>
@@ -50,7 +51,7 @@ public sealed partial class RequestContext
 
     /// <summary>Whether the client is authorized for an operation on at least one resource of the given type.</summary>
     public bool IsAuthorizedOnSome(AclOperation operation, ResourceType type) =>
-        _authorizer is null || _authorizer.IsAllowedOnSome(Principal, HostText, operation, type);
+        _authorizer is null || _authorizer.IsAllowedOnSome(Principal, AclClient.Host, operation, type);
 
     /// <summary>Throws unless the client is authorized for an operation on the cluster.</summary>
     /// <exception cref="KafkaException">CLUSTER_AUTHORIZATION_FAILED.</exception>
@@ -77,12 +78,11 @@ public sealed partial class RequestContext
     internal int AuthorizedClusterOperations() =>
         Probe(AclOperation.Describe, ResourceType.Cluster, AclBinding.ClusterName) ? AuthorizedOperations(ResourceType.Cluster, AclBinding.ClusterName) : 0;
 
-    private sealed record PrincipalTopicAccess(StandardAuthorizer Authorizer, KafkaPrincipal Principal, string Host) : ITopicAccess
+    private sealed record PrincipalTopicAccess(StandardAuthorizer Authorizer, AclClient Client) : ITopicAccess
     {
         public bool MayDescribe(string topic) =>
             Authorizer.IsAllowed(
-                Principal,
-                Host,
+                Client,
                 AclOperation.Describe,
                 ResourceType.Topic,
                 topic,
@@ -92,5 +92,8 @@ public sealed partial class RequestContext
             );
     }
 
-    private string HostText => AclHosts.Format(ClientAddress);
+    // Computed once, because a request can authorize thousands of resources. Requires an authorizer.
+    private AclClient AclClient => _aclClient ??= _authorizer!.Identify(Principal, AclHosts.Format(ClientAddress));
+
+    private string ApiName => Enum.GetName(_apiKey)!;
 }

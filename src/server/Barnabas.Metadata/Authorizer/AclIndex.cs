@@ -1,43 +1,54 @@
+using System.Collections.Immutable;
 using Barnabas.Protocol.Acls;
 
 namespace Barnabas.Metadata.Authorizer;
 
 /// <summary>
-/// An immutable index of ACLs by literal name and by prefix. An authorization check looks up the resource name, <c>*</c>, and one prefix for each distinct
-/// prefix length.
+/// An immutable index of ACLs by principal and resource pattern. A change returns a new index that shares almost all of its memory with the previous one. An
+/// authorization check looks up the resource name, <c>*</c>, and one prefix for each distinct prefix length.
 /// </summary>
 internal sealed class AclIndex
 {
-    private readonly Dictionary<ResourceType, Section> _sections = [];
+    private readonly ImmutableDictionary<string, ImmutableDictionary<Pattern, AclBinding[]>> _byPrincipal;
 
-    public AclIndex(IEnumerable<AclBinding> bindings)
+    // The number of ACLs of each pattern, for all principals.
+    private readonly ImmutableDictionary<Pattern, int> _patterns;
+
+    // In ascending order of length.
+    private readonly ImmutableArray<PrefixLength> _prefixLengths;
+
+    private AclIndex(
+        ImmutableDictionary<string, ImmutableDictionary<Pattern, AclBinding[]>> byPrincipal,
+        ImmutableDictionary<Pattern, int> patterns,
+        ImmutableArray<PrefixLength> prefixLengths
+    )
     {
-        foreach (var binding in bindings.SelectMany(AclHosts.WithJavaHost))
-        {
-            if (!_sections.TryGetValue(binding.ResourceType, out var section))
-                _sections[binding.ResourceType] = section = new Section();
-            section.Add(binding);
-        }
+        _byPrincipal = byPrincipal;
+        _patterns = patterns;
+        _prefixLengths = prefixLengths;
     }
 
-    public static AclIndex Empty { get; } = new([]);
+    public static AclIndex Empty { get; } = new([], [], []);
+
+    public AclIndex Add(AclBinding binding) => AclHosts.WithJavaHost(binding).Aggregate(this, static (index, entry) => index.Change(entry, +1));
+
+    /// <summary>Removes an ACL that was added earlier.</summary>
+    public AclIndex Remove(AclBinding binding) => AclHosts.WithJavaHost(binding).Aggregate(this, static (index, entry) => index.Change(entry, -1));
 
     /// <summary>Authorizes one action. DENY takes precedence over ALLOW. <paramref name="rule"/> is the ACL that determined the result.</summary>
     /// <returns>Null if the resource has no ACLs.</returns>
     public bool? Decide(PrincipalSpellings principal, string host, AclOperation operation, ResourceType type, string name, out AclBinding? rule)
     {
-        rule = null;
-        if (!_sections.TryGetValue(type, out var section))
-            return null;
-        var decision = new Decision(principal, host, operation);
-        decision.Evaluate(section.Literal(name));
+        var decision = new Decision(this, principal, host, operation);
+        decision.Evaluate(new Pattern(type, isPrefix: false, name.AsMemory()));
         if (name != AclBinding.Wildcard)
-            decision.Evaluate(section.Literal(AclBinding.Wildcard));
-        foreach (var length in section.PrefixLengths)
+            decision.Evaluate(new Pattern(type, isPrefix: false, AclBinding.Wildcard.AsMemory()));
+        foreach (var prefix in _prefixLengths)
         {
-            if (length > name.Length)
+            if (prefix.Length > name.Length)
                 break;
-            decision.Evaluate(section.Prefix(name.AsSpan(0, length)));
+            if (prefix.Type == type)
+                decision.Evaluate(new Pattern(type, isPrefix: true, name.AsMemory(0, prefix.Length)));
         }
         rule = decision.Denying ?? decision.Allowing;
         return decision.Found ? decision.Denying is null && decision.Allowing is not null : null;
@@ -45,11 +56,45 @@ internal sealed class AclIndex
 
     /// <summary>Returns the ACLs of a resource type that match the principal, host and operation, ignoring implied operations.</summary>
     public IEnumerable<AclBinding> FindByResourceType(PrincipalSpellings principal, string host, AclOperation operation, ResourceType type) =>
-        _sections.TryGetValue(type, out var section)
-            ? section.All.Where(entry =>
-                MatchesPrincipalAndHost(entry, principal, host) && (entry.Operation == AclOperation.All || entry.Operation == operation)
-            )
-            : [];
+        new[] { principal.Name, principal.LegacyName, AclBinding.WildcardPrincipal }
+            .SelectMany(name => EntriesOf(name)?.Values ?? [])
+            .SelectMany(entries => entries)
+            .Where(entry =>
+                entry.ResourceType == type
+                && MatchesPrincipalAndHost(entry, principal, host)
+                && (entry.Operation == AclOperation.All || entry.Operation == operation)
+            );
+
+    private ImmutableDictionary<Pattern, AclBinding[]>? EntriesOf(string? principal) =>
+        principal is not null && _byPrincipal.TryGetValue(principal, out var entries) ? entries : null;
+
+    private AclIndex Change(AclBinding entry, int change)
+    {
+        var pattern = new Pattern(entry.ResourceType, entry.PatternType == PatternType.Prefixed, entry.ResourceName.AsMemory());
+        var own = EntriesOf(entry.Principal) ?? [];
+        List<AclBinding> entries = [.. own.GetValueOrDefault(pattern, [])];
+        // The Java spelling of one ACL's host can equal another ACL, so duplicates are kept and only one of them is removed.
+        if (change > 0)
+            entries.Add(entry);
+        else
+            entries.Remove(entry);
+        own = entries.Count > 0 ? own.SetItem(pattern, [.. entries]) : own.Remove(pattern);
+        var count = _patterns.GetValueOrDefault(pattern) + change;
+        return new AclIndex(
+            own.IsEmpty ? _byPrincipal.Remove(entry.Principal) : _byPrincipal.SetItem(entry.Principal, own),
+            count > 0 ? _patterns.SetItem(pattern, count) : _patterns.Remove(pattern),
+            entry.PatternType == PatternType.Prefixed ? CountPrefix(entry.ResourceType, entry.ResourceName.Length, change) : _prefixLengths
+        );
+    }
+
+    private ImmutableArray<PrefixLength> CountPrefix(ResourceType type, int length, int change)
+    {
+        var at = _prefixLengths.TakeWhile(prefix => prefix.Length < length || (prefix.Length == length && prefix.Type < type)).Count();
+        if (at == _prefixLengths.Length || _prefixLengths[at].Length != length || _prefixLengths[at].Type != type)
+            return _prefixLengths.Insert(at, new PrefixLength(type, length, change));
+        var count = _prefixLengths[at].AclCount + change;
+        return count > 0 ? _prefixLengths.SetItem(at, new PrefixLength(type, length, count)) : _prefixLengths.RemoveAt(at);
+    }
 
     private static bool MatchesPrincipalAndHost(AclBinding entry, PrincipalSpellings principal, string host) =>
         (principal.IsNamedBy(entry) || entry.Principal == AclBinding.WildcardPrincipal) && (entry.Host == AclBinding.Wildcard || entry.Host == host);
@@ -68,7 +113,7 @@ internal sealed class AclIndex
             };
     }
 
-    private struct Decision(PrincipalSpellings principal, string host, AclOperation operation)
+    private struct Decision(AclIndex index, PrincipalSpellings principal, string host, AclOperation operation)
     {
         public bool Found { get; private set; }
 
@@ -76,11 +121,20 @@ internal sealed class AclIndex
 
         public AclBinding? Allowing { get; private set; }
 
-        public void Evaluate(List<AclBinding>? entries)
+        public void Evaluate(Pattern pattern)
         {
-            if (entries is null)
+            if (!index._patterns.ContainsKey(pattern))
                 return;
             Found = true;
+            Evaluate(pattern, principal.Name);
+            Evaluate(pattern, principal.LegacyName);
+            Evaluate(pattern, AclBinding.WildcardPrincipal);
+        }
+
+        private void Evaluate(Pattern pattern, string? principalName)
+        {
+            if (index.EntriesOf(principalName) is not { } own || !own.TryGetValue(pattern, out var entries))
+                return;
             foreach (var entry in entries)
             {
                 if (!MatchesPrincipalAndHost(entry, principal, host) || !Covers(entry, operation))
@@ -93,29 +147,20 @@ internal sealed class AclIndex
         }
     }
 
-    private sealed class Section
+    private readonly record struct PrefixLength(ResourceType Type, int Length, int AclCount);
+
+    /// <summary>A resource pattern. The name is a slice, so that looking up a prefix does not allocate.</summary>
+    private readonly struct Pattern(ResourceType type, bool isPrefix, ReadOnlyMemory<char> name) : IEquatable<Pattern>
     {
-        private readonly Dictionary<string, List<AclBinding>> _literal = new(StringComparer.Ordinal);
-        private readonly Dictionary<string, List<AclBinding>> _prefixed = new(StringComparer.Ordinal);
+        private readonly ReadOnlyMemory<char> _name = name;
+        private readonly ResourceType _type = type;
+        private readonly bool _isPrefix = isPrefix;
+        private readonly int _hash = HashCode.Combine((int)type, isPrefix, string.GetHashCode(name.Span, StringComparison.Ordinal));
 
-        public SortedSet<int> PrefixLengths { get; } = [];
+        public bool Equals(Pattern other) => _type == other._type && _isPrefix == other._isPrefix && _name.Span.SequenceEqual(other._name.Span);
 
-        public IEnumerable<AclBinding> All => _literal.Values.Concat(_prefixed.Values).SelectMany(entries => entries);
+        public override bool Equals(object? obj) => obj is Pattern other && Equals(other);
 
-        public List<AclBinding>? Literal(string name) => _literal.GetValueOrDefault(name);
-
-        public List<AclBinding>? Prefix(ReadOnlySpan<char> name) =>
-            _prefixed.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(name, out var entries) ? entries : null;
-
-        public void Add(AclBinding binding)
-        {
-            var isPrefix = binding.PatternType == PatternType.Prefixed;
-            var map = isPrefix ? _prefixed : _literal;
-            if (!map.TryGetValue(binding.ResourceName, out var entries))
-                map[binding.ResourceName] = entries = [];
-            entries.Add(binding);
-            if (isPrefix)
-                PrefixLengths.Add(binding.ResourceName.Length);
-        }
+        public override int GetHashCode() => _hash;
     }
 }

@@ -4,6 +4,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Metadata.Authorizer;
 
+/// <summary>A client's identity in the form that authorization checks need.</summary>
+internal sealed record AclClient(PrincipalSpellings Principal, string Host, bool IsSuperUser);
+
 /// <summary>
 /// Authorizes operations with Kafka's ACL rules: super users are always allowed, DENY takes precedence over ALLOW, and allow.everyone.if.no.acl.found applies
 /// to resources without ACLs. ACLs are updated on the metadata loader's thread; checks are thread-safe. Until the first <see cref="Apply"/>, only super users
@@ -17,8 +20,7 @@ public sealed class StandardAuthorizer
     private readonly ILogger _audit;
     private readonly HashSet<string> _earlyPrincipals = new(StringComparer.Ordinal);
     private readonly Lock _lock = new();
-    private volatile AclIndex _acls = AclIndex.Empty;
-    private volatile AclsImage? _applied;
+    private volatile AclIndex? _acls;
 
     /// <summary>Creates an authorizer that has not loaded its ACLs yet.</summary>
     /// <param name="options">The super users and the default for resources without ACLs.</param>
@@ -30,16 +32,13 @@ public sealed class StandardAuthorizer
     }
 
     /// <summary>Whether the ACLs have been loaded.</summary>
-    public bool IsLoaded => _applied is not null;
+    public bool IsLoaded => _acls is not null;
 
-    /// <summary>Replaces the ACLs with those of an image; does nothing if that image is already applied.</summary>
+    /// <summary>Replaces the ACLs with those of an image, atomically and in constant time.</summary>
     public void Apply(AclsImage acls)
     {
         ArgumentNullException.ThrowIfNull(acls);
-        if (ReferenceEquals(acls, _applied))
-            return;
-        _acls = new AclIndex(acls.ByBinding.Keys);
-        _applied = acls;
+        _acls = acls.Index;
     }
 
     /// <summary>Checks whether a principal may perform an operation on a resource.</summary>
@@ -65,35 +64,44 @@ public sealed class StandardAuthorizer
         string request,
         bool logIfDenied,
         bool logIfAllowed
-    )
+    ) => IsAllowed(Identify(principal, host), operation, type, name, request, logIfDenied, logIfAllowed);
+
+    /// <summary>Prepares a client for any number of checks.</summary>
+    internal AclClient Identify(KafkaPrincipal principal, string host)
     {
         ArgumentNullException.ThrowIfNull(principal);
-        var principalName = principal.ToString();
-        var spellings = PrincipalSpellings.Of(principalName, _options.MapsSubjects);
-        var isSuperUser = spellings.IsIn(_options.SuperUsers);
-        if (!isSuperUser && !IsLoaded)
+        var spellings = PrincipalSpellings.Of(principal.ToString(), _options.MapsSubjects);
+        return new AclClient(spellings, host, spellings.IsIn(_options.SuperUsers));
+    }
+
+    /// <summary>Checks access. Does not allocate unless the result is logged.</summary>
+    internal bool IsAllowed(AclClient client, AclOperation operation, ResourceType type, string name, string request, bool logIfDenied, bool logIfAllowed)
+    {
+        var (spellings, host, isSuperUser) = client;
+        var acls = _acls;
+        if (!isSuperUser && acls is null)
         {
-            WarnNotLoaded(principalName, host, request);
+            WarnNotLoaded(spellings.Name, host, request);
             return false;
         }
         AclBinding? rule = null;
-        var isAllowed = isSuperUser || (_acls.Decide(spellings, host, operation, type, name, out rule) ?? _options.AllowsWithoutAcls);
+        var isAllowed = isSuperUser || (acls!.Decide(spellings, host, operation, type, name, out rule) ?? _options.AllowsWithoutAcls);
         var level = isAllowed ? (logIfAllowed ? LogLevel.Debug : LogLevel.Trace) : (logIfDenied ? LogLevel.Information : LogLevel.Trace);
         if (_audit.IsEnabled(level))
-            AuthorizerLogMessages.Audit(_audit, level, isAllowed, principalName, operation, host, type, name, request, isSuperUser, rule);
+            AuthorizerLogMessages.Audit(_audit, level, isAllowed, spellings.Name, operation, host, type, name, request, isSuperUser, rule);
         return isAllowed;
     }
 
     /// <summary>Checks whether a principal may perform an operation on at least one resource of a type (KIP-679).</summary>
     public bool IsAllowedOnSome(KafkaPrincipal principal, string host, AclOperation operation, ResourceType type)
     {
-        ArgumentNullException.ThrowIfNull(principal);
+        var client = Identify(principal, host);
         // Probe with a placeholder name, which is allowed for super users, by wildcard ACLs and by the allow-everyone default.
-        if (IsAllowed(principal, host, operation, type, "hardcode", "", logIfDenied: false, logIfAllowed: false))
+        if (IsAllowed(client, operation, type, "hardcode", "", logIfDenied: false, logIfAllowed: false))
             return true;
         var denied = new HashSet<(PatternType, string)>();
         List<AclBinding> allowed = [];
-        foreach (var entry in _acls.FindByResourceType(PrincipalSpellings.Of(principal.ToString(), _options.MapsSubjects), host, operation, type))
+        foreach (var entry in _acls?.FindByResourceType(client.Principal, host, operation, type) ?? [])
         {
             if (entry.PermissionType == AclPermissionType.Allow)
                 allowed.Add(entry);

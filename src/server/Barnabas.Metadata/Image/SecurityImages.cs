@@ -1,27 +1,33 @@
 using System.Collections.Immutable;
+using Barnabas.Metadata.Authorizer;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Metadata.Image;
 
-/// <summary>The ACLs, indexed by id and by binding. Immutable.</summary>
+/// <summary>The ACLs, indexed by id, by binding and for authorization. Immutable.</summary>
 public sealed class AclsImage
 {
-    internal AclsImage(ImmutableDictionary<Uuid, AccessControlEntryRecord> entries, ImmutableDictionary<AclBinding, Uuid> byBinding)
+    internal AclsImage(ImmutableDictionary<Uuid, AccessControlEntryRecord> entries, ImmutableDictionary<AclBinding, Uuid> byBinding, AclIndex index)
     {
         Entries = entries;
         ByBinding = byBinding;
+        Index = index;
     }
 
     /// <summary>The image without entries.</summary>
-    public static AclsImage Empty { get; } = new(ImmutableDictionary<Uuid, AccessControlEntryRecord>.Empty, ImmutableDictionary<AclBinding, Uuid>.Empty);
+    public static AclsImage Empty { get; } =
+        new(ImmutableDictionary<Uuid, AccessControlEntryRecord>.Empty, ImmutableDictionary<AclBinding, Uuid>.Empty, AclIndex.Empty);
 
     /// <summary>The ACL records by id. They must not be modified.</summary>
     public ImmutableDictionary<Uuid, AccessControlEntryRecord> Entries { get; }
 
     /// <summary>The ACL ids by binding.</summary>
     public ImmutableDictionary<AclBinding, Uuid> ByBinding { get; }
+
+    /// <summary>The keys of <see cref="ByBinding"/>, indexed for authorization.</summary>
+    internal AclIndex Index { get; }
 
     internal static AccessControlEntryRecord Record(Uuid id, AclBinding binding) =>
         new()
@@ -36,10 +42,19 @@ public sealed class AclsImage
             PermissionType = (sbyte)binding.PermissionType,
         };
 
-    internal AclsImage Replay(AccessControlEntryRecord record) => new(Entries.SetItem(record.Id, record), ByBinding.SetItem(Binding(record), record.Id));
+    internal AclsImage Replay(AccessControlEntryRecord record)
+    {
+        var binding = Binding(record);
+        return new(Entries.SetItem(record.Id, record), ByBinding.SetItem(binding, record.Id), ByBinding.ContainsKey(binding) ? Index : Index.Add(binding));
+    }
 
-    internal AclsImage Replay(RemoveAccessControlEntryRecord record) =>
-        Entries.TryGetValue(record.Id, out var entry) ? new(Entries.Remove(record.Id), ByBinding.Remove(Binding(entry))) : this;
+    internal AclsImage Replay(RemoveAccessControlEntryRecord record)
+    {
+        if (!Entries.TryGetValue(record.Id, out var entry))
+            return this;
+        var binding = Binding(entry);
+        return new(Entries.Remove(record.Id), ByBinding.Remove(binding), ByBinding.ContainsKey(binding) ? Index.Remove(binding) : Index);
+    }
 
     internal void Write(ImageWriter writer)
     {
