@@ -15,6 +15,7 @@ public sealed partial class MessageWriter : IDisposable
 
     private readonly List<Splice> _splices = [];
     private readonly List<ReadOnlyMemory<byte>> _segments = [];
+    private List<byte[]>? _chunks;
     private byte[] _buffer;
     private int _position;
     private int _splicedLength;
@@ -55,6 +56,7 @@ public sealed partial class MessageWriter : IDisposable
         _splicedLength = 0;
         _splices.Clear();
         _segments.Clear();
+        ReturnChunks();
     }
 
     /// <summary>Copies everything written.</summary>

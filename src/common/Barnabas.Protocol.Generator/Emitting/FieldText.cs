@@ -32,6 +32,9 @@ internal static class FieldText
     /// <summary>The backing field of a lazy property.</summary>
     public static string Backing(FieldSchema field) => "_" + field.JsonName;
 
+    /// <summary>The property that replaces the list of a streamed array.</summary>
+    public static string Streamed(FieldSchema field) => "Streamed" + field.PropertyName;
+
     /// <summary>The member to read without triggering lazy allocation: the backing field if there is one, otherwise the property.</summary>
     public static string Stored(FieldSchema field) => field.IsLazy ? Backing(field) : field.PropertyName;
 

@@ -72,6 +72,14 @@ internal sealed class JsonEmitter(CodeWriter code, StructScope scope)
     {
         var value = FieldText.Stored(field);
         code.Line("json.WritePropertyName(" + name + ");");
+        if (field.IsStreamed)
+        {
+            code.Line("if (" + FieldText.Streamed(field) + " is not null)");
+            code.Line("    " + FieldText.Streamed(field) + ".WriteJson(json, version, static (item, j, v) => item.WriteJson(j, v));");
+            code.Line("else");
+            code.Line("    " + scope.ClassOf(field) + ".WriteJsonList(" + value + ", json, version);");
+            return;
+        }
         if (field.IsNullable)
         {
             code.Line("if (" + value + " is null)");

@@ -36,6 +36,8 @@ internal sealed class StructEmitter(CodeWriter code, MessageSchema message)
                 );
             }
             code.Line();
+            if (field.IsStreamed)
+                EmitStreamedProperty(field);
         }
         code.Line("/// <summary>Unknown tagged fields in tag order, or null if there are none.</summary>");
         code.Line("public List<RawTaggedField>? UnknownTaggedFields { get; set; }");
@@ -69,6 +71,13 @@ internal sealed class StructEmitter(CodeWriter code, MessageSchema message)
         if (IsUsedInArray(item))
             EmitLists(item);
         code.Close();
+    }
+
+    private void EmitStreamedProperty(FieldSchema field)
+    {
+        code.Line("/// <summary>If set, these elements are written instead of <see cref=\"" + field.PropertyName + "\"/>.</summary>");
+        code.Line("internal StreamedArray<" + field.Struct!.ClassName + ">? " + FieldText.Streamed(field) + " { get; set; }");
+        code.Line();
     }
 
     private static string Describe(FieldSchema field)

@@ -79,6 +79,13 @@ internal sealed class WriteEmitter(CodeWriter code, StructScope scope)
             case TypeKind.Struct:
                 EmitStruct(field, nullable, name);
                 return;
+            case TypeKind.Array when field.IsStreamed:
+                code.Line("if (" + FieldText.Streamed(field) + " is not null)");
+                code.Line("    writer.WriteStreamed(" + compact + ", " + FieldText.Streamed(field) + ", version, static (item, w, v) => item.Write(w, v));");
+                code.Open("else");
+                EmitStructList(field, compact, value + "?.Count ?? 0");
+                code.Close();
+                return;
             case TypeKind.Array:
                 var list = field.IsLazy ? value : "Nullability.Check(" + value + ", " + nullable + ", " + name + ")";
                 if (!field.Type.IsStructArray)
@@ -87,8 +94,7 @@ internal sealed class WriteEmitter(CodeWriter code, StructScope scope)
                     code.Line(prefix + FieldText.Method(field.Type) + "(" + compact + ", " + list + ");");
                     return;
                 }
-                code.Line("writer.WriteArrayLength(" + compact + ", " + (field.IsLazy ? value + "?.Count ?? 0" : list + "?.Count ?? -1") + ");");
-                code.Line(scope.ClassOf(field) + ".WriteList(" + value + ", writer, version);");
+                EmitStructList(field, compact, field.IsLazy ? value + "?.Count ?? 0" : list + "?.Count ?? -1");
                 return;
             case TypeKind.String or TypeKind.Bytes or TypeKind.Records:
                 EmitSized(field, compact, nullable, name);
@@ -100,6 +106,12 @@ internal sealed class WriteEmitter(CodeWriter code, StructScope scope)
                 code.Line("writer.Write" + FieldText.Method(field.Type) + "(" + value + ");");
                 return;
         }
+    }
+
+    private void EmitStructList(FieldSchema field, string compact, string count)
+    {
+        code.Line("writer.WriteArrayLength(" + compact + ", " + count + ");");
+        code.Line(scope.ClassOf(field) + ".WriteList(" + FieldText.Stored(field) + ", writer, version);");
     }
 
     private void EmitSized(FieldSchema field, string compact, string nullable, string name)

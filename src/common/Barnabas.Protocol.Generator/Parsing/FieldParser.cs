@@ -59,6 +59,9 @@ internal static class FieldParser
             case "ignorable":
                 field.Ignorable = true;
                 return 0;
+            case "streamed":
+                field.IsStreamed = true;
+                return 0;
             // Informational only: map keys, and Kafka's choice between array and buffer.
             case "key" or "zero-copy":
                 return 0;

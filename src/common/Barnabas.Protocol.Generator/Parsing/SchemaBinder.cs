@@ -75,6 +75,11 @@ internal sealed class SchemaBinder(string path, List<SchemaProblem> problems)
                 if (!message.Flexible.Covers(field.Tagged.Intersect(message.Versions)))
                     Report(field.Line, "field " + field.Name + " is tagged in versions that are not flexible");
             }
+            if (
+                field.IsStreamed
+                && (!field.Type.IsStructArray || field.IsNullable || field.IsTagged || !field.Versions.Covers(item.Versions.Intersect(message.Versions)))
+            )
+                Report(field.Line, "field " + field.Name + " can be streamed only if it is a required array of structs in all versions");
             if (field.Default == "null" && !field.IsNullable)
                 Report(field.Line, "field " + field.Name + " defaults to null and is never nullable");
         }

@@ -23,6 +23,9 @@ internal sealed class FieldSchema(string name, FieldType type, int line)
 
     public bool Ignorable { get; set; }
 
+    /// <summary>Whether a sender can supply the array's elements while the message is written, instead of as a list.</summary>
+    public bool IsStreamed { get; set; }
+
     /// <summary>Never in the compact encoding, even in flexible versions (the client id of request headers).</summary>
     public bool NeverCompact { get; set; }
 

@@ -17,7 +17,6 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
 {
     private const short FirstVersionWithTopicIds = 12;
     private const short FirstVersionWithNullForAll = 1;
-    private const short LastVersionWithUnavailableReplicas = 0;
     private const short FirstVersionWithOperations = 8;
     private const short LastVersionWithClusterOperations = 10;
 
@@ -54,27 +53,16 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
             );
         if (request.IncludeClusterAuthorizedOperations && context.ApiVersion is >= FirstVersionWithOperations and <= LastVersionWithClusterOperations)
             response.ClusterAuthorizedOperations = context.AuthorizedClusterOperations();
+        var describer = new TopicDescriber(image, context.ListenerName, context.ApiVersion);
         if (isAll)
         {
-            foreach (var topic in image.Topics.ByName.Values)
-            {
-                if (context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Name, logIfDenied: false))
-                    response.Topics.Add(Describe(image, topic, context));
-            }
+            var (count, topics) = VisibleTopics(context, image.Topics);
+            response.StreamedTopics = new(count, topics.Select(topic => WithOperations(context, request, describer.Describe(topic))));
+            return response;
         }
-        else
-        {
-            foreach (var requested in request.Topics!)
-                response.Topics.Add(DescribeRequestedTopic(image, requested, created!, AllowsCreation(context, request) && autoCreation.IsEnabled, context));
-        }
-        if (request.IncludeTopicAuthorizedOperations && context.ApiVersion >= FirstVersionWithOperations)
-        {
-            foreach (var topic in response.Topics)
-            {
-                if (topic.ErrorCode == ErrorCode.None)
-                    topic.TopicAuthorizedOperations = context.AuthorizedOperations(ResourceType.Topic, topic.Name!);
-            }
-        }
+        var allowsCreation = AllowsCreation(context, request) && autoCreation.IsEnabled;
+        foreach (var requested in request.Topics!)
+            response.Topics.Add(WithOperations(context, request, DescribeRequestedTopic(image, describer, requested, created!, allowsCreation, context)));
         return response;
     }
 
@@ -88,6 +76,29 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
 
     private static bool IsAllTopics(RequestContext context, MetadataRequest request) =>
         request.Topics is null || (context.ApiVersion < FirstVersionWithNullForAll && request.Topics.Count == 0);
+
+    private static (int Count, IEnumerable<TopicImage> Topics) VisibleTopics(RequestContext context, TopicsImage topics)
+    {
+        if (!context.HasAuthorizer)
+            return (topics.ByName.Count, topics.ByName.Values);
+        // Authorize only once, because the ACLs can change between counting the topics and writing them.
+        List<TopicImage> visible =
+        [
+            .. topics.ByName.Values.Where(topic => context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Name, logIfDenied: false)),
+        ];
+        return (visible.Count, visible);
+    }
+
+    private static MetadataResponse.MetadataResponseTopic WithOperations(
+        RequestContext context,
+        MetadataRequest request,
+        MetadataResponse.MetadataResponseTopic topic
+    )
+    {
+        if (request.IncludeTopicAuthorizedOperations && context.ApiVersion >= FirstVersionWithOperations && topic.ErrorCode == ErrorCode.None)
+            topic.TopicAuthorizedOperations = context.AuthorizedOperations(ResourceType.Topic, topic.Name!);
+        return topic;
+    }
 
     /// <summary>The topics that the response will describe, with null for each one that does not exist.</summary>
     private IEnumerable<TopicImage?> RequestedTopics(RequestContext context, MetadataRequest request)
@@ -123,8 +134,9 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
     private int ControllerId(MetadataImage image, string listenerName) =>
         BrokerEndpoints.Find(image, identity.NodeId, listenerName) is null ? -1 : identity.NodeId;
 
-    private MetadataResponse.MetadataResponseTopic DescribeRequestedTopic(
+    private static MetadataResponse.MetadataResponseTopic DescribeRequestedTopic(
         MetadataImage image,
+        TopicDescriber describer,
         MetadataRequest.MetadataRequestTopic requested,
         IReadOnlyDictionary<string, ErrorCode> created,
         bool allowsCreation,
@@ -136,13 +148,13 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
             if (image.Topics.Find(requested.TopicId) is not { } byId)
                 return Failed(null, requested.TopicId, ErrorCode.UnknownTopicId, context);
             return context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, byId.Name)
-                ? Describe(image, byId, context)
+                ? describer.Describe(byId)
                 : Failed(null, requested.TopicId, ErrorCode.TopicAuthorizationFailed, context);
         }
         if (!context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, requested.Name!))
             return Failed(requested.Name, Uuid.Zero, ErrorCode.TopicAuthorizationFailed, context);
         if (image.Topics.Find(requested.Name!) is { } topic)
-            return Describe(image, topic, context);
+            return describer.Describe(topic);
         if (created.TryGetValue(requested.Name!, out var error) && error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
             return Failed(requested.Name, Uuid.Zero, error, context);
         if (allowsCreation && !created.ContainsKey(requested.Name!) && !MayCreate(context, requested.Name!))
@@ -163,33 +175,4 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
             TopicId = id,
             IsInternal = name is not null && TopicNames.IsInternal(name),
         };
-
-    private static MetadataResponse.MetadataResponseTopic Describe(MetadataImage image, TopicImage topic, RequestContext context)
-    {
-        var described = new MetadataResponse.MetadataResponseTopic
-        {
-            Name = topic.Name,
-            TopicId = topic.Id,
-            IsInternal = TopicNames.IsInternal(topic.Name),
-        };
-        foreach (var (index, partition) in topic.Partitions)
-        {
-            var state = PartitionStates.Of(image, partition, context.ListenerName);
-            // Version 0 omits offline replicas and reports REPLICA_NOT_AVAILABLE.
-            var onlyAvailable = context.ApiVersion <= LastVersionWithUnavailableReplicas && state.OfflineReplicas.Count > 0;
-            described.Partitions.Add(
-                new()
-                {
-                    ErrorCode = onlyAvailable && state.Error == ErrorCode.None ? ErrorCode.ReplicaNotAvailable : state.Error,
-                    PartitionIndex = index,
-                    LeaderId = state.LeaderId,
-                    LeaderEpoch = partition.LeaderEpoch,
-                    ReplicaNodes = onlyAvailable ? [.. partition.Replicas.Except(state.OfflineReplicas)] : [.. partition.Replicas],
-                    IsrNodes = onlyAvailable ? [.. partition.Isr.Except(state.OfflineReplicas)] : [.. partition.Isr],
-                    OfflineReplicas = state.OfflineReplicas,
-                }
-            );
-        }
-        return described;
-    }
 }

@@ -19,12 +19,16 @@ internal sealed class DescribeTopicPartitionsApi(MetadataCache metadata, int max
         var cursor = request.Cursor;
         if (cursor is { PartitionIndex: < 0 })
             throw new KafkaException(ErrorCode.InvalidRequest, "DescribeTopicPartitionsRequest cursor partition must be valid");
-        var names = new SortedSet<string>(request.Topics.Count > 0 ? request.Topics.Select(t => t.Name) : image.Topics.ByName.Keys, StringComparer.Ordinal);
-        if (cursor is not null)
-            names.RemoveWhere(name => string.CompareOrdinal(name, cursor.TopicName) < 0);
+        var names = request.Topics.Count > 0 ? request.Topics.Select(t => t.Name).Distinct() : image.Topics.ByName.Keys;
+        // A heap sorts only the names that this page needs.
+        var remaining = new PriorityQueue<string, string>(
+            names.Where(name => cursor is null || string.CompareOrdinal(name, cursor.TopicName) >= 0).Select(name => (name, name)),
+            StringComparer.Ordinal
+        );
+        var states = new PartitionStates(image, context.ListenerName);
         var response = new DescribeTopicPartitionsResponse();
         var left = Math.Clamp(request.ResponsePartitionLimit, 1, maxPartitionsPerResponse);
-        foreach (var name in names)
+        while (remaining.TryDequeue(out var name, out _))
         {
             if (!context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, name, logIfDenied: request.Topics.Count > 0))
             {
@@ -45,7 +49,7 @@ internal sealed class DescribeTopicPartitionsApi(MetadataCache metadata, int max
                 response.NextCursor = new() { TopicName = name, PartitionIndex = first };
                 break;
             }
-            var described = Describe(image, topic, first, ref left, context.ListenerName, out var next);
+            var described = Describe(states, topic, first, ref left, out var next);
             described.TopicAuthorizedOperations = context.AuthorizedOperations(ResourceType.Topic, name);
             response.Topics.Add(described);
             if (next is { } index)
@@ -81,11 +85,10 @@ internal sealed class DescribeTopicPartitionsApi(MetadataCache metadata, int max
         };
 
     private static DescribeTopicPartitionsResponse.DescribeTopicPartitionsResponseTopic Describe(
-        MetadataImage image,
+        PartitionStates states,
         TopicImage topic,
         int first,
         ref int left,
-        string listenerName,
         out int? next
     )
     {
@@ -106,19 +109,21 @@ internal sealed class DescribeTopicPartitionsApi(MetadataCache metadata, int max
                 break;
             }
             left--;
-            var state = PartitionStates.Of(image, partition, listenerName);
+            var (error, leaderId) = states.FindLeader(partition);
+            List<int> offline = [];
+            states.AddOfflineReplicas(partition, offline);
             described.Partitions.Add(
                 new()
                 {
-                    ErrorCode = state.Error,
+                    ErrorCode = error,
                     PartitionIndex = index,
-                    LeaderId = state.LeaderId,
+                    LeaderId = leaderId,
                     LeaderEpoch = partition.LeaderEpoch,
                     ReplicaNodes = [.. partition.Replicas],
                     IsrNodes = [.. partition.Isr],
                     EligibleLeaderReplicas = [.. partition.Elr],
                     LastKnownElr = [.. partition.LastKnownElr],
-                    OfflineReplicas = state.OfflineReplicas,
+                    OfflineReplicas = offline,
                 }
             );
         }

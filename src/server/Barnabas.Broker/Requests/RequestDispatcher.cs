@@ -180,16 +180,21 @@ internal sealed class RequestDispatcher(
         {
             tracing?.Record(context, handler, request, time.GetUtcNow(), time.GetElapsedTime(context.Arrived));
             Throttle(context, handler, response, startedAt);
-            metrics.Record(request, context.ApiVersion, context.Arrived);
             if (response is null)
                 return null;
             // An unsupported ApiVersions version gets a version 0 response.
             var version = handler.Supports(context.ApiVersion) ? context.ApiVersion : (short)0;
             var headerVersion = handler.Descriptor.ResponseHeaderVersion(version);
-            return ResponseFrame.Create(context.CorrelationId, response, version, headerVersion, context.TakeUntilSent(), metrics.ErrorsOf(handler.Key));
+            // Serializing can be most of a request's work, because streamed arrays are produced then. That time delays the client's next request.
+            long? serializedFrom = IsSubjectToRequestQuota(context, handler) ? time.GetTimestamp() : null;
+            var frame = ResponseFrame.Create(context.CorrelationId, response, version, headerVersion, context.TakeUntilSent(), metrics.ErrorsOf(handler.Key));
+            if (serializedFrom is { } from)
+                requestQuota.Record(context.User, context.ClientId ?? "", PercentOf(from));
+            return frame;
         }
         finally
         {
+            metrics.Record(request, context.ApiVersion, context.Arrived);
             context.ReleaseFrame();
             context.DisposeUntilSent();
         }

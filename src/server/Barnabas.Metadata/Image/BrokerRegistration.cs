@@ -56,8 +56,17 @@ public sealed record BrokerRegistration
     public IReadOnlyList<Uuid>? CordonedDirectories { get; init; }
 
     /// <summary>True if the directory is online, or if its state is unknown: the id is a placeholder, or the broker registered before KIP-858.</summary>
-    public bool HasOnlineDirectory(Uuid id) =>
-        id == DirectoryId.Unassigned || id == DirectoryId.Migrating || (Directories.Count == 0 ? id != DirectoryId.Lost : Directories.Contains(id));
+    public bool HasOnlineDirectory(Uuid id)
+    {
+        // A loop, because listing topics calls this for every replica.
+        var directories = Directories;
+        for (var i = 0; i < directories.Count; i++)
+        {
+            if (directories[i] == id)
+                return true;
+        }
+        return id == DirectoryId.Unassigned || id == DirectoryId.Migrating || (directories.Count == 0 && id != DirectoryId.Lost);
+    }
 
     /// <summary>The endpoint of a listener, or null.</summary>
     public NodeEndpoint? Endpoint(string listenerName) => Listeners.FirstOrDefault(l => l.Name == listenerName);

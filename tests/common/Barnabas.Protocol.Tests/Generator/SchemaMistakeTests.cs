@@ -17,6 +17,7 @@ public class SchemaMistakeTests
     [InlineData("data A  versions 0\n  Name: string  0+  = null", 1, "never nullable")]
     [InlineData("data A  versions 0\n  Name: string  0+  tag 0 0+", 1, "not flexible")]
     [InlineData("data A  versions 0  flexible 0+\n  Name: string  0+  tag 1 0+", 0, "must be consecutive")]
+    [InlineData("data A  versions 0\n  Ids: []int32  0+  streamed", 1, "can be streamed only")]
     [InlineData("metadata A  type 1  versions 0", 0, "'catalog' line")]
     [InlineData("   Name: string  0+", 0, "two spaces per level")]
     public void A_schema_error_is_reported_with_its_line(string schema, int line, string message)
