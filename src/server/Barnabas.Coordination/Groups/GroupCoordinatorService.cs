@@ -32,7 +32,7 @@ public sealed class GroupCoordinatorService(
     /// <inheritdoc/>
     public override void OnMetadataUpdate(MetadataDelta delta, MetadataImage image, int localId)
     {
-        _topics = _topics.Next(image, ResolveSetting);
+        _topics = _topics.Next(delta, image, ResolveSetting);
         base.OnMetadataUpdate(delta, image, localId);
     }
 

@@ -27,11 +27,14 @@ internal sealed class ImageTopics : IGroupTopics
 
     public IEnumerable<string> Names => _image.Topics.ByName.Keys;
 
-    /// <summary>Returns the snapshot for the next image. The version changes only if a topic or ACL has changed.</summary>
-    public ImageTopics Next(MetadataImage image, GroupSettingResolver? resolveSetting = null)
+    /// <summary>
+    /// Returns the snapshot for the next image. The version changes only if a topic was created or deleted, or if a partition count or an ACL has changed.
+    /// </summary>
+    public ImageTopics Next(MetadataDelta delta, MetadataImage image, GroupSettingResolver? resolveSetting = null)
     {
-        var isUnchanged = ReferenceEquals(image.Topics, _image.Topics) && ReferenceEquals(image.Acls, _image.Acls);
-        return new(image, isUnchanged ? Version : image.Provenance.LastContainedOffset, resolveSetting);
+        var isUnchanged = ReferenceEquals(image.Acls, _image.Acls) && HasSameTopics(delta, image);
+        // The provenance does not advance while a metadata transaction is open.
+        return new(image, isUnchanged ? Version : Math.Max(Version + 1, image.Provenance.LastContainedOffset), resolveSetting);
     }
 
     public bool TryGet(string name, out GroupTopic topic) => TryConvert(_image.Topics.ByName.GetValueOrDefault(name), out topic);
@@ -42,6 +45,16 @@ internal sealed class ImageTopics : IGroupTopics
     {
         var value = _image.Configs.ConfigsOf(new ConfigResource(ConfigResourceType.Group, groupId)).GetValueOrDefault(key);
         return _resolveSetting is null ? value : _resolveSetting(key, value);
+    }
+
+    private bool HasSameTopics(MetadataDelta delta, MetadataImage image)
+    {
+        if (ReferenceEquals(image.Topics, _image.Topics))
+            return true;
+        // A delta that starts from other topics does not describe all changes since this snapshot.
+        return delta.Topics is { CreatedTopics.Count: 0, DeletedTopics.Count: 0 } topics
+            && ReferenceEquals(topics.Image, _image.Topics)
+            && topics.ChangedTopics.Values.All(topic => topic.Image.PartitionCount == image.Topics.Find(topic.Id)?.PartitionCount);
     }
 
     private static bool TryConvert(TopicImage? found, out GroupTopic topic)

@@ -27,7 +27,7 @@ public sealed class ShareCoordinatorService(
     /// <inheritdoc/>
     public override void OnMetadataUpdate(MetadataDelta delta, MetadataImage image, int localId)
     {
-        _topics = _topics.Next(image);
+        _topics = _topics.Next(delta, image);
         base.OnMetadataUpdate(delta, image, localId);
     }
 
