@@ -20,8 +20,8 @@ public sealed partial class LogManager : IDisposable
     private readonly LogServices _services;
     private readonly LogManagerOptions _options;
     private readonly Lock _lock = new();
-    private readonly ConcurrentDictionary<TopicPartition, UnifiedLog> _logs = new();
-    private readonly ConcurrentDictionary<TopicPartition, UnifiedLog> _futureLogs = new();
+    private readonly LogTable _logs = new();
+    private readonly LogTable _futureLogs = new();
     private readonly ConcurrentDictionary<TopicPartition, string> _preferred = new();
     private volatile HashSet<string> _cordoned = [];
     private readonly LogCleaner _cleaner;
@@ -210,8 +210,7 @@ public sealed partial class LogManager : IDisposable
             live = notFull;
         if (live.Length == 1)
             return live[0];
-        var counts = AllLogs().CountBy(static l => l.LogDirectory).ToDictionary();
-        return live.MinBy(d => counts.GetValueOrDefault(d.State) + planned.GetValueOrDefault(d))!;
+        return live.MinBy(d => _logs.CountIn(d.State) + _futureLogs.CountIn(d.State) + planned.GetValueOrDefault(d))!;
     }
 
     private void Register(UnifiedLog log)

@@ -61,6 +61,25 @@ public sealed class LogCreationTests : IDisposable
     }
 
     [Fact]
+    public void Placement_counts_future_logs_and_no_longer_counts_deleted_logs()
+    {
+        _fixture.Disk.CreateDirectory("/other");
+        using var manager = _fixture.NewManager(null, StorageFixture.LogDir, "/other");
+        manager.Startup();
+        var (first, second) = (manager.Directories[0], manager.Directories[1]);
+        Assert.Same(first, Create(0));
+        manager.GetOrCreateFutureLog(Partition(0), second);
+        Assert.Equal([first, second, first, second], [Create(1), Create(2), Create(3), Create(4)]);
+
+        manager.AsyncDelete(Partition(2));
+        manager.AsyncDelete(Partition(4));
+
+        Assert.Equal([second, second, first], [Create(5), Create(6), Create(7)]);
+
+        LogDirectory Create(int index) => manager.DirectoryOf(manager.GetOrCreateLog(Partition(index), StorageFixture.TopicId, StorageFixture.Small));
+    }
+
+    [Fact]
     public void CreateLogs_continues_if_one_log_cannot_be_created()
     {
         _fixture.Disk.CreateDirectory("/other");
