@@ -57,11 +57,13 @@ internal sealed class DynamicBrokerConfig
         Validating?.Invoke(next, altered);
     }
 
-    /// <summary>Applies the stored settings. An invalid one is logged and skipped.</summary>
+    /// <summary>Applies the stored settings if the delta changes any for this broker. An invalid one is logged and skipped.</summary>
     public void Apply(ConfigsImage configs, ConfigsDelta delta)
     {
         ConfigResource[] resources = [ConfigResource.ForBroker(_started.NodeId), ConfigResource.DefaultBroker];
         List<string> altered = [.. resources.Where(delta.Changes.ContainsKey).SelectMany(resource => delta.Changes[resource].Keys)];
+        if (altered.Count == 0)
+            return;
         var current = _current.WithStoredDynamic(configs.ConfigsOf(resources[0]), configs.ConfigsOf(resources[1]));
         foreach (var (key, reason) in current.VariableErrors.Except(_current.VariableErrors))
             BrokerLogMessages.DynamicVariableUnresolved(_logger, key, reason);
