@@ -10,17 +10,25 @@ public static class MetadataRecordSerde
     public static byte[] Serialize(VersionedRecord record)
     {
         using var writer = new MessageWriter(128);
-        MetadataRecordFrame.Write(writer, record.Record, record.Version);
-        return writer.ToArray();
+        return Serialize(record, writer);
     }
 
     /// <summary>Writes records with their frames.</summary>
     public static List<ReadOnlyMemory<byte>> Serialize(IReadOnlyList<VersionedRecord> records)
     {
         var values = new List<ReadOnlyMemory<byte>>(records.Count);
+        using var writer = new MessageWriter();
         foreach (var record in records)
-            values.Add(Serialize(record));
+            values.Add(Serialize(record, writer));
         return values;
+    }
+
+    /// <summary>Writes a record with its frame, using a writer that the caller reuses for many records.</summary>
+    internal static byte[] Serialize(VersionedRecord record, MessageWriter writer)
+    {
+        writer.Reset();
+        MetadataRecordFrame.Write(writer, record.Record, record.Version);
+        return writer.ToArray();
     }
 
     /// <summary>Reads a record.</summary>

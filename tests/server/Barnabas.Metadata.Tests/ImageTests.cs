@@ -22,6 +22,63 @@ public sealed class ImageTests
     }
 
     [Fact]
+    public void The_first_delta_of_a_publisher_lists_the_whole_image_without_copying_partitions()
+    {
+        foreach (var seed in TestSeeds.Range(50))
+        {
+            var image = RandomImage(new Random(seed));
+            var delta = MetadataDelta.Creating(image);
+
+            Assert.True(delta.Image.IsEmpty && Dump(image) == Dump(delta.Apply(image.Provenance)), $"seed {seed}");
+            Assert.Equal(image.Topics.ByName.Keys.Order(StringComparer.Ordinal), delta.Topics?.CreatedTopics.Keys ?? []);
+            Assert.All(image.Topics.ById.Values, topic => Assert.Equal(topic.Partitions, delta.Topics!.ChangedTopics[topic.Id].PartitionChanges.ToList()));
+        }
+    }
+
+    [Fact]
+    public void Partitions_with_equal_broker_lists_keep_their_own_values_after_a_change()
+    {
+        var record = new PartitionRecord { Replicas = [1, 2, 3], Isr = [1, 2, 3] };
+        var (first, second) = (PartitionRegistration.From(record), PartitionRegistration.From(record));
+
+        var changed = first.Merge(
+            new PartitionChangeRecord
+            {
+                Isr = [1],
+                EligibleLeaderReplicas = [2],
+                AddingReplicas = [3],
+            }
+        );
+        var restored = changed.Merge(new PartitionChangeRecord { EligibleLeaderReplicas = [] });
+
+        Assert.Equal(
+            [
+                [1],
+                [2],
+                [3],
+                [],
+            ],
+            (int[][])[changed.Isr, changed.Elr, changed.AddingReplicas, changed.RemovingReplicas]
+        );
+        Assert.Equal(
+            [
+                [1],
+                [],
+                [3],
+            ],
+            (int[][])[restored.Isr, restored.Elr, restored.AddingReplicas]
+        );
+        Assert.Equal(
+            [
+                [1, 2, 3],
+                [],
+                [],
+            ],
+            (int[][])[second.Isr, second.Elr, second.AddingReplicas]
+        );
+    }
+
+    [Fact]
     public void Loading_a_snapshot_completely_replaces_the_previous_image()
     {
         for (var seed = 1; seed <= 100; seed++)

@@ -76,7 +76,9 @@ internal sealed class LocalRaft(int nodeId, bool commitsAtOnce = true) : IRaftCl
 
     public long ScheduleVoters(int epoch, short? kraftVersion, VoterSet voters) => throw new NotSupportedException();
 
-    public SnapshotWriter? CreateSnapshot(OffsetAndEpoch id, long lastContainedLogTimeMs) => null;
+    public Func<OffsetAndEpoch, SnapshotWriter?> NewSnapshot { get; set; } = _ => null;
+
+    public SnapshotWriter? CreateSnapshot(OffsetAndEpoch id, long lastContainedLogTimeMs) => NewSnapshot(id);
 
     public QuorumDescription Describe() => new(LeaderAndEpoch, HighWatermark ?? -1, [], [], VoterSet.Empty);
 }

@@ -103,7 +103,7 @@ internal sealed class NodeHealth
     private static string? OfBroker(NodeCore core, ReplicaManager replicas) =>
         core.Logs.Directories.FirstOrDefault(directory => directory.State.IsOffline) is { } failed
             ? $"the log directory {failed.Path} failed"
-            : Readiness.OfBroker(core.Metadata.Image, core.Config.NodeId, replicas.IsOffline);
+            : Readiness.OfBroker(core.Metadata.Image, core.Config.NodeId, replicas.Partitions.Select(partition => partition.TopicPartition));
 
     private sealed record State(Func<string?> NotReady, NodeMetrics? Metrics, NodeCore? StartingCore = null);
 }

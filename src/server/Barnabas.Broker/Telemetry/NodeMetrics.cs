@@ -105,21 +105,23 @@ internal sealed class NodeMetrics(NodeCore core, ListenerSet listeners, BrokerMe
     {
         var image = core.Metadata.Image;
         var brokers = image.Cluster.Brokers.Values;
-        var partitions = image.Topics.ByName.Values.SelectMany(t => t.Partitions.Select(p => p.Value)).ToList();
+        var (partitions, offline, imbalanced) = (0, 0, 0);
+        foreach (var (_, partition) in image.Topics.ByName.Values.SelectMany(topic => topic.Partitions))
+        {
+            partitions++;
+            offline += partition.HasLeader ? 0 : 1;
+            imbalanced += partition.Replicas.Length > 0 && !partition.HasPreferredLeader ? 1 : 0;
+        }
         yield return ActiveControllerCount(core);
         yield return MetricSample.Gauge("kafka_controller_kafkacontroller_activebrokercount", "Brokers that serve clients.", brokers.Count(b => !b.Fenced));
         yield return MetricSample.Gauge("kafka_controller_kafkacontroller_fencedbrokercount", "Brokers that are fenced.", brokers.Count(b => b.Fenced));
         yield return MetricSample.Gauge("kafka_controller_kafkacontroller_globaltopiccount", "Topics.", image.Topics.ByName.Count);
-        yield return MetricSample.Gauge("kafka_controller_kafkacontroller_globalpartitioncount", "Partitions.", partitions.Count);
-        yield return MetricSample.Gauge(
-            "kafka_controller_kafkacontroller_offlinepartitionscount",
-            "Partitions without a leader.",
-            partitions.Count(p => p.Leader < 0)
-        );
+        yield return MetricSample.Gauge("kafka_controller_kafkacontroller_globalpartitioncount", "Partitions.", partitions);
+        yield return MetricSample.Gauge("kafka_controller_kafkacontroller_offlinepartitionscount", "Partitions without a leader.", offline);
         yield return MetricSample.Gauge(
             "kafka_controller_kafkacontroller_preferredreplicaimbalancecount",
             "Partitions not led by their first replica.",
-            partitions.Count(p => p.Replicas.Length > 0 && p.Leader != p.Replicas[0])
+            imbalanced
         );
         if (core.Quorum.Controller is { UncleanElectionCount: var unclean })
             yield return MetricSample.Counter("kafka_controller_controllerstats_uncleanleaderelections_total", "Unclean leader elections.", unclean);

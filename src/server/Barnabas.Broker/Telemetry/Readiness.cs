@@ -25,7 +25,7 @@ internal static class Readiness
     /// without a leader, those that a reassignment is adding, and those that are offline. A replica that a reassignment is removing does count:
     /// the partition needs it for <c>min.insync.replicas</c> until its replacement has caught up.
     /// </summary>
-    public static string? OfBroker(MetadataImage image, int brokerId, Func<TopicPartition, bool> isOffline)
+    public static string? OfBroker(MetadataImage image, int brokerId, IEnumerable<TopicPartition> onlineReplicas)
     {
         if (image.Cluster.AliveBroker(brokerId) is not { } broker)
             return "the controller has fenced this broker";
@@ -33,10 +33,9 @@ internal static class Readiness
             return "shutting down";
         List<string> lagging =
         [
-            .. from topic in image.Topics.ByName.Values
-            from partition in topic.Partitions
-            where IsCatchingUp(partition.Value, brokerId) && !isOffline(new TopicPartition(topic.Name, partition.Key))
-            select $"{topic.Name}-{partition.Key}",
+            .. from replica in onlineReplicas
+            where image.Topics.FindPartition(replica.Topic, replica.Partition) is { } partition && IsCatchingUp(partition, brokerId)
+            select $"{replica.Topic}-{replica.Partition}",
         ];
         if (lagging.Count == 0)
             return null;

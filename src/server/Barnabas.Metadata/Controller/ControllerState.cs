@@ -10,8 +10,10 @@ namespace Barnabas.Metadata.Controller;
 /// </summary>
 internal sealed class ControllerState(ControllerOptions options)
 {
+    private readonly PartitionsByBroker _byBroker = new();
     private ConfigsImage? _configsOfEffective;
     private BrokerConfig _effective = options.Config;
+    private TopicConfig? _lastTopicConfig;
 
     internal ControllerOptions Options { get; } = options;
 
@@ -28,14 +30,16 @@ internal sealed class ControllerState(ControllerOptions options)
     {
         get
         {
-            if (!ReferenceEquals(_configsOfEffective, Image.Configs))
+            var (previous, current) = (_configsOfEffective, Image.Configs);
+            if (ReferenceEquals(previous, current))
+                return _effective;
+            var (own, shared) = (ConfigResource.ForBroker(Options.NodeId), ConfigResource.DefaultBroker);
+            if (previous is null || !ReferenceEquals(previous.Get(own), current.Get(own)) || !ReferenceEquals(previous.Get(shared), current.Get(shared)))
             {
-                _configsOfEffective = Image.Configs;
-                _effective = _effective.WithStoredDynamic(
-                    Image.Configs.ConfigsOf(ConfigResource.ForBroker(Options.NodeId)),
-                    Image.Configs.ConfigsOf(ConfigResource.DefaultBroker)
-                );
+                _effective = _effective.WithStoredDynamic(current.Get(own), current.Get(shared));
+                _lastTopicConfig = null;
             }
+            _configsOfEffective = current;
             return _effective;
         }
     }
@@ -65,13 +69,27 @@ internal sealed class ControllerState(ControllerOptions options)
     internal void Revert(MetadataImage image)
     {
         foreach (var topic in Image.Topics.ById.Values)
+        {
             Collisions.Remove(topic.Name);
+            _byBroker.Update(topic.Id, topic, image.Topics.Find(topic.Id));
+        }
         foreach (var topic in image.Topics.ById.Values)
+        {
             Collisions.Add(topic.Name);
+            if (Image.Topics.Find(topic.Id) is null)
+                _byBroker.Update(topic.Id, null, topic);
+        }
         Image = image;
     }
 
-    internal TopicConfig TopicConfigOf(string topic) => TopicConfig.ResolveStored(EffectiveConfig, Image.Configs.ConfigsOf(ConfigResource.ForTopic(topic)));
+    internal TopicConfig TopicConfigOf(string topic)
+    {
+        var (broker, overrides) = (EffectiveConfig, Image.Configs.ConfigsOf(ConfigResource.ForTopic(topic)));
+        // Partitions are visited topic by topic, and all topics without overrides share one empty dictionary.
+        if (_lastTopicConfig is null || !ReferenceEquals(_lastTopicConfig.Overrides, overrides))
+            _lastTopicConfig = TopicConfig.ResolveStored(broker, overrides);
+        return _lastTopicConfig;
+    }
 
     /// <summary>Whether the broker is eligible for leadership and ISR membership.</summary>
     internal bool IsActive(int brokerId) => Image.Cluster.Broker(brokerId) is { Fenced: false, InControlledShutdown: false };
@@ -89,15 +107,20 @@ internal sealed class ControllerState(ControllerOptions options)
         return open.Count == 1 ? open[0] : DirectoryId.Unassigned;
     }
 
-    /// <summary>All partitions, topic by topic.</summary>
-    internal IEnumerable<(TopicImage Topic, int Index, PartitionRegistration Partition)> Partitions()
+    /// <summary>The partitions of the given topics, topic by topic.</summary>
+    internal static IEnumerable<(TopicImage Topic, int Index, PartitionRegistration Partition)> PartitionsOf(IEnumerable<TopicImage> topics)
     {
-        foreach (var topic in Image.Topics.ById.Values)
+        foreach (var topic in topics)
         {
             foreach (var (index, partition) in topic.Partitions)
                 yield return (topic, index, partition);
         }
     }
+
+    /// <summary>The partitions that have a replica on the broker.</summary>
+    internal IEnumerable<(TopicImage Topic, int Index, PartitionRegistration Partition)> PartitionsOn(int brokerId) => _byBroker.Find(brokerId, Image.Topics);
+
+    internal IEnumerable<(TopicImage Topic, int Index, PartitionRegistration Partition)> LeaderlessPartitions() => PartitionsOn(PartitionRegistration.NoLeader);
 
     private void Advance(MetadataDelta delta, MetadataProvenance provenance)
     {
@@ -108,5 +131,7 @@ internal sealed class ControllerState(ControllerOptions options)
             Collisions.Remove(deleted.Name);
         foreach (var created in topics.CreatedTopics.Keys)
             Collisions.Add(created);
+        foreach (var id in topics.DeletedTopics.Keys.Union(topics.ChangedTopics.Keys))
+            _byBroker.Update(id, topics.Image.Find(id), Image.Topics.Find(id));
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -75,7 +76,7 @@ internal sealed record PartitionChangeBuilder(
     internal LeaderRecoveryState RecoveryState { get; init; } = Partition.LeaderRecoveryState;
 
     /// <summary>New directories of replicas, by broker.</summary>
-    internal IReadOnlyDictionary<int, Uuid> Directories { get; init; } = new Dictionary<int, Uuid>();
+    internal IReadOnlyDictionary<int, Uuid> Directories { get; init; } = ReadOnlyDictionary<int, Uuid>.Empty;
 
     /// <summary>
     /// Returns whether a broker is live and may be elected even though its replica is reported as lost. Used only in an unclean election when no other replica
@@ -99,7 +100,7 @@ internal sealed record PartitionChangeBuilder(
         CompleteReassignment();
         PopulateElr();
         Elect(record);
-        if (record.Leader == PartitionRegistration.NoLeaderChange && Partition.Replicas.Except(_replicas).Any())
+        if (record.Leader == PartitionRegistration.NoLeaderChange && !Array.TrueForAll(Partition.Replicas, _replicas.Contains))
         {
             // Replicas were removed. Bump the leader epoch to fence them.
             record.Leader = Partition.Leader;

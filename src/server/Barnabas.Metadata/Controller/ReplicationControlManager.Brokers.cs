@@ -21,7 +21,7 @@ internal sealed partial class ReplicationControlManager
             request.WantShutDown,
             request.CurrentMetadataOffset,
             registrationOffset,
-            () => state.Partitions().Any(p => p.Partition.Leader == request.BrokerId)
+            () => state.PartitionsOn(request.BrokerId).Any(p => p.Partition.Leader == request.BrokerId)
         );
         var records = new RecordList(most: int.MaxValue);
         if (offline.Count > 0 && !hasNoDirectory)
@@ -170,10 +170,8 @@ internal sealed partial class ReplicationControlManager
                 Fenced = -1,
             }
         );
-        foreach (var (topic, index, partition) in state.Partitions())
+        foreach (var (topic, index, partition) in state.LeaderlessPartitions())
         {
-            if (partition.HasLeader)
-                continue;
             // The registration still says fenced until the record above is replayed.
             AddChange(records, Change(topic, index, partition, id => id == brokerId || state.IsActive(id)));
         }
@@ -201,7 +199,7 @@ internal sealed partial class ReplicationControlManager
     private void MovePartitions(RecordList records, int remove = -1, int unclean = -1, bool includeElr = false)
     {
         var brokerId = remove >= 0 ? remove : unclean;
-        foreach (var (topic, index, partition) in state.Partitions())
+        foreach (var (topic, index, partition) in state.PartitionsOn(brokerId))
         {
             if (!partition.Isr.Contains(brokerId) && !(includeElr && partition.Elr.Contains(brokerId)))
                 continue;
@@ -218,7 +216,7 @@ internal sealed partial class ReplicationControlManager
 
     private void TakeDirectoriesOffline(BrokerRegistration broker, HashSet<Uuid> offline, RecordList records)
     {
-        foreach (var (topic, index, partition) in state.Partitions())
+        foreach (var (topic, index, partition) in state.PartitionsOn(broker.Id))
         {
             if (!partition.Isr.Contains(broker.Id) || !offline.Contains(partition.Directory(broker.Id)))
                 continue;

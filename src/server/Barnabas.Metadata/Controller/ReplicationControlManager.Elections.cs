@@ -77,7 +77,7 @@ internal sealed partial class ReplicationControlManager
     internal ControllerResult<bool> BalanceLeaders()
     {
         var records = new RecordList();
-        foreach (var (topic, index, partition) in state.Partitions())
+        foreach (var (topic, index, partition) in ControllerState.PartitionsOf(state.Image.Topics.ById.Values))
         {
             if (records.Count >= MaxElectionsPerRun)
                 break;
@@ -92,11 +92,11 @@ internal sealed partial class ReplicationControlManager
     internal ControllerResult<bool> ElectMissingLeaders(bool allowUnclean)
     {
         var records = new RecordList();
-        foreach (var (topic, index, partition) in state.Partitions())
+        foreach (var (topic, index, partition) in state.LeaderlessPartitions())
         {
             if (records.Count >= MaxElectionsPerRun)
                 break;
-            if (partition.HasLeader || !partition.Replicas.Any(state.IsActive))
+            if (!partition.Replicas.Any(state.IsActive))
                 continue;
             AddChange(records, Change(topic, index, partition, state.IsActive, allowUnclean ? null : Election.Online) with { LastResort = state.IsActive });
         }
@@ -121,12 +121,19 @@ internal sealed partial class ReplicationControlManager
             return configChange;
         var records = new RecordList(most: int.MaxValue);
         records.AddRange(configChange.Records);
-        foreach (var (topic, index, partition) in state.Partitions())
+        var changesDefault = changed.Contains(ConfigResource.DefaultBroker);
+        var topics = changesDefault
+            ? state.Image.Topics.ById.Values
+            : changed
+                .Where(resource => resource.Type == ConfigResourceType.Topic)
+                .Select(resource => state.Image.Topics.Find(resource.Name))
+                .OfType<TopicImage>();
+        foreach (var (topic, index, partition) in ControllerState.PartitionsOf(topics))
         {
             if (!partition.HasLeader || partition.Elr.Length == 0)
                 continue;
             var resource = ConfigResource.ForTopic(topic.Name);
-            var inheritsChange = changed.Contains(ConfigResource.DefaultBroker) && !state.Image.Configs.ConfigsOf(resource).ContainsKey(MinIsr);
+            var inheritsChange = changesDefault && !state.Image.Configs.ConfigsOf(resource).ContainsKey(MinIsr);
             if (!inheritsChange && !changed.Contains(resource))
                 continue;
             records.Add(

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Barnabas.Metadata.Image;
 using Barnabas.Metadata.Placement;
 using Barnabas.Protocol;
@@ -30,7 +31,7 @@ internal sealed partial class ReplicationControlManager(
         Func<int, bool> acceptable,
         Election? election = null,
         IReadOnlyList<int>? replicas = null,
-        Dictionary<int, Uuid>? directories = null
+        IReadOnlyDictionary<int, Uuid>? directories = null
     )
     {
         var config = state.TopicConfigOf(topic.Name);
@@ -47,7 +48,7 @@ internal sealed partial class ReplicationControlManager(
         {
             Election = election ?? (config.GetBoolean("unclean.leader.election.enable") ? Election.Unclean : Election.Online),
             Replicas = replicas ?? partition.Replicas,
-            Directories = directories ?? [],
+            Directories = directories ?? ReadOnlyDictionary<int, Uuid>.Empty,
             Nominates = broker => LeaderNomination.IsSupportedBy(state.Image.Cluster.Broker(broker)),
         };
     }

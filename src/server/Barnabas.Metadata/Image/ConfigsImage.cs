@@ -53,6 +53,14 @@ public sealed class ConfigsDelta
     /// <summary>The changed keys by resource. A null value means that the override was deleted.</summary>
     public IReadOnlyDictionary<ConfigResource, Dictionary<string, string?>> Changes => _changes;
 
+    /// <summary>Describes the creation of all overrides of an image.</summary>
+    internal static ConfigsDelta Creating(ConfigsImage configs)
+    {
+        var delta = new ConfigsDelta(ConfigsImage.Empty);
+        configs.Write(new ImageWriter(metadataVersion: 0, record => delta.Replay((ConfigRecord)record.Record)));
+        return delta;
+    }
+
     internal void Replay(ConfigRecord record) =>
         Changed(new ConfigResource((ConfigResourceType)record.ResourceType, record.ResourceName))[record.Name] = record.Value;
 

@@ -23,9 +23,7 @@ public static class DirectoryId
     internal static Uuid[] OrMigrating(List<Uuid>? directories, int replicas)
     {
         if (directories is { Count: > 0 })
-            return [.. directories];
-        var result = new Uuid[replicas];
-        Array.Fill(result, Migrating);
-        return result;
+            return SharedArrays<Uuid>.Of(directories);
+        return SharedArrays<Uuid>.Of([.. Enumerable.Repeat(Migrating, replicas)]);
     }
 }

@@ -7,12 +7,10 @@ namespace Barnabas.Metadata.Image;
 /// <param name="Version">The schema version.</param>
 public readonly record struct VersionedRecord(IMetadataRecord Record, short Version);
 
-/// <summary>Collects the records that make up an image.</summary>
-internal sealed class ImageWriter(short metadataVersion)
+/// <summary>Passes the records that make up an image to a callback, one at a time.</summary>
+internal sealed class ImageWriter(short metadataVersion, Action<VersionedRecord> write)
 {
     internal short MetadataVersion { get; } = metadataVersion;
 
-    internal List<VersionedRecord> Records { get; } = [];
-
-    internal void Write(IMetadataRecord record, short version = 0) => Records.Add(new VersionedRecord(record, version));
+    internal void Write(IMetadataRecord record, short version = 0) => write(new VersionedRecord(record, version));
 }

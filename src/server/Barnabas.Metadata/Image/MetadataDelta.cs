@@ -6,6 +6,7 @@ namespace Barnabas.Metadata.Image;
 /// <summary>The changes that a sequence of metadata records makes to an image. Not thread-safe during replay; read-only for publishers afterwards.</summary>
 public sealed class MetadataDelta
 {
+    private readonly MetadataImage? _complete;
     private ClientQuotasImage _clientQuotas;
     private AclsImage _acls;
     private ScramImage _scram;
@@ -32,6 +33,16 @@ public sealed class MetadataDelta
         _zkMigrationState = image.ZkMigrationState;
     }
 
+    private MetadataDelta(MetadataImage empty, MetadataImage complete)
+        : this(complete)
+    {
+        Image = empty;
+        _complete = complete;
+        var writer = new ImageWriter(complete.Features.MetadataVersion, record => Replay(record.Record, complete.Provenance.LastContainedOffset));
+        complete.Features.Write(writer);
+        complete.Cluster.Write(writer);
+    }
+
     /// <summary>The image before the changes.</summary>
     public MetadataImage Image { get; }
 
@@ -42,16 +53,30 @@ public sealed class MetadataDelta
     public ClusterDelta? Cluster { get; private set; }
 
     /// <summary>Changed topics, or null.</summary>
-    public TopicsDelta? Topics { get; private set; }
+    public TopicsDelta? Topics
+    {
+        get => field ??= _complete is { Topics.ById.IsEmpty: false } ? TopicsDelta.Creating(_complete.Topics) : null;
+        private set;
+    }
 
     /// <summary>Changed configuration, or null.</summary>
-    public ConfigsDelta? Configs { get; private set; }
+    public ConfigsDelta? Configs
+    {
+        get => field ??= _complete is { Configs.Resources.IsEmpty: false } ? ConfigsDelta.Creating(_complete.Configs) : null;
+        private set;
+    }
 
     /// <summary>True when a client quota changed.</summary>
     public bool ClientQuotasChanged => !ReferenceEquals(_clientQuotas, Image.ClientQuotas);
 
     /// <summary>True when an access control entry changed.</summary>
     public bool AclsChanged => !ReferenceEquals(_acls, Image.Acls);
+
+    /// <summary>
+    /// Describes a whole image as a change of the empty one, for a publisher's first update. Topics and configuration are described only on demand, and
+    /// partitions are not copied.
+    /// </summary>
+    internal static MetadataDelta Creating(MetadataImage image) => new(MetadataImage.Empty, image);
 
     /// <summary>Replays one record.</summary>
     /// <param name="record">The record.</param>
@@ -156,7 +181,7 @@ public sealed class MetadataDelta
             Provenance = provenance,
             Features = Features?.Apply() ?? Image.Features,
             Cluster = Cluster?.Apply() ?? Image.Cluster,
-            Topics = Topics?.Apply() ?? Image.Topics,
+            Topics = _complete?.Topics ?? Topics?.Apply() ?? Image.Topics,
             Configs = Configs?.Apply() ?? Image.Configs,
             ClientQuotas = _clientQuotas,
             NextProducerId = _nextProducerId,

@@ -53,7 +53,15 @@ public sealed class MetadataImage
     /// <summary>The records that rebuild this image, in the order and versions of its metadata.version.</summary>
     public IReadOnlyList<VersionedRecord> ToRecords()
     {
-        var writer = new ImageWriter(Features.MetadataVersion);
+        List<VersionedRecord> records = [];
+        Write(records.Add);
+        return records;
+    }
+
+    /// <summary>Produces the records of <see cref="ToRecords"/> one at a time, so that they are never all in memory.</summary>
+    internal void Write(Action<VersionedRecord> write)
+    {
+        var writer = new ImageWriter(Features.MetadataVersion, write);
         Features.Write(writer);
         Cluster.Write(writer);
         Topics.Write(writer);
@@ -75,6 +83,5 @@ public sealed class MetadataImage
         DelegationTokens.Write(writer);
         if (ZkMigrationState != 0)
             writer.Write(new ZkMigrationStateRecord { ZkMigrationState = ZkMigrationState });
-        return writer.Records;
     }
 }

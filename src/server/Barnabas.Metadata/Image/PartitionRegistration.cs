@@ -13,7 +13,7 @@ public enum LeaderRecoveryState : sbyte
     Recovering = 1,
 }
 
-/// <summary>The state of one partition. Immutable; the arrays must not be written to.</summary>
+/// <summary>The state of one partition. Immutable; the arrays are shared among partitions and must not be written to.</summary>
 public sealed class PartitionRegistration
 {
     /// <summary>The leader id of a partition without a leader.</summary>
@@ -21,6 +21,8 @@ public sealed class PartitionRegistration
 
     /// <summary>The leader id in a change record that does not change the leader.</summary>
     public const int NoLeaderChange = -2;
+
+    private readonly RareLists _rare = RareLists.Empty;
 
     /// <summary>The brokers that hold the partition, preferred leader first.</summary>
     public required int[] Replicas { get; init; }
@@ -32,16 +34,32 @@ public sealed class PartitionRegistration
     public required int[] Isr { get; init; }
 
     /// <summary>The replicas that a reassignment is removing.</summary>
-    public int[] RemovingReplicas { get; init; } = [];
+    public int[] RemovingReplicas
+    {
+        get => _rare.RemovingReplicas;
+        init => _rare = value.Length == 0 && RemovingReplicas.Length == 0 ? _rare : _rare with { RemovingReplicas = value };
+    }
 
     /// <summary>The replicas that a reassignment is adding.</summary>
-    public int[] AddingReplicas { get; init; } = [];
+    public int[] AddingReplicas
+    {
+        get => _rare.AddingReplicas;
+        init => _rare = value.Length == 0 && AddingReplicas.Length == 0 ? _rare : _rare with { AddingReplicas = value };
+    }
 
     /// <summary>The eligible leader replicas: replicas outside the ISR that have all committed data (KIP-966).</summary>
-    public int[] Elr { get; init; } = [];
+    public int[] Elr
+    {
+        get => _rare.Elr;
+        init => _rare = value.Length == 0 && Elr.Length == 0 ? _rare : _rare with { Elr = value };
+    }
 
     /// <summary>The last known eligible leader replicas, or the last known leader (KIP-966).</summary>
-    public int[] LastKnownElr { get; init; } = [];
+    public int[] LastKnownElr
+    {
+        get => _rare.LastKnownElr;
+        init => _rare = value.Length == 0 && LastKnownElr.Length == 0 ? _rare : _rare with { LastKnownElr = value };
+    }
 
     /// <summary>The leader, or <see cref="NoLeader"/>.</summary>
     public required int Leader { get; init; }
@@ -103,16 +121,16 @@ public sealed class PartitionRegistration
 
     internal static PartitionRegistration From(PartitionRecord record)
     {
-        int[] replicas = [.. record.Replicas];
+        var replicas = Shared(record.Replicas);
         return new PartitionRegistration
         {
             Replicas = replicas,
             Directories = DirectoryId.OrMigrating(record.Directories, replicas.Length),
-            Isr = [.. record.Isr],
-            RemovingReplicas = [.. record.RemovingReplicas],
-            AddingReplicas = [.. record.AddingReplicas],
-            Elr = record.EligibleLeaderReplicas is { } elr ? [.. elr] : [],
-            LastKnownElr = record.LastKnownElr is { } known ? [.. known] : [],
+            Isr = Shared(record.Isr),
+            RemovingReplicas = Shared(record.RemovingReplicas),
+            AddingReplicas = Shared(record.AddingReplicas),
+            Elr = Shared(record.EligibleLeaderReplicas),
+            LastKnownElr = Shared(record.LastKnownElr),
             Leader = record.Leader,
             LeaderRecoveryState = (LeaderRecoveryState)record.LeaderRecoveryState,
             LeaderEpoch = record.LeaderEpoch,
@@ -122,7 +140,7 @@ public sealed class PartitionRegistration
 
     internal PartitionRegistration Merge(PartitionChangeRecord change)
     {
-        int[] replicas = change.Replicas is { } newReplicas ? [.. newReplicas] : Replicas;
+        int[] replicas = change.Replicas is { } newReplicas ? Shared(newReplicas) : Replicas;
         Uuid[] directories =
             change.Directories is { } newDirectories ? DirectoryId.OrMigrating(newDirectories, replicas.Length)
             : change.Replicas is null ? Directories
@@ -132,11 +150,11 @@ public sealed class PartitionRegistration
         {
             Replicas = replicas,
             Directories = directories,
-            Isr = change.Isr is { } isr ? [.. isr] : Isr,
-            RemovingReplicas = change.RemovingReplicas is { } removing ? [.. removing] : RemovingReplicas,
-            AddingReplicas = change.AddingReplicas is { } adding ? [.. adding] : AddingReplicas,
-            Elr = change.EligibleLeaderReplicas is { } elr ? [.. elr] : Elr,
-            LastKnownElr = change.LastKnownElr is { } known ? [.. known] : LastKnownElr,
+            Isr = change.Isr is { } isr ? Shared(isr) : Isr,
+            RemovingReplicas = change.RemovingReplicas is { } removing ? Shared(removing) : RemovingReplicas,
+            AddingReplicas = change.AddingReplicas is { } adding ? Shared(adding) : AddingReplicas,
+            Elr = change.EligibleLeaderReplicas is { } elr ? Shared(elr) : Elr,
+            LastKnownElr = change.LastKnownElr is { } known ? Shared(known) : LastKnownElr,
             Leader = leaderChanges ? change.Leader : Leader,
             LeaderRecoveryState = change.LeaderRecoveryState == -1 ? LeaderRecoveryState : (LeaderRecoveryState)change.LeaderRecoveryState,
             LeaderEpoch = leaderChanges ? LeaderEpoch + 1 : LeaderEpoch,
@@ -171,6 +189,8 @@ public sealed class PartitionRegistration
         return record;
     }
 
+    private static int[] Shared(List<int>? brokers) => SharedArrays<int>.Of(brokers);
+
     private Uuid[] CarryDirectories(int[] replicas)
     {
         var result = new Uuid[replicas.Length];
@@ -180,5 +200,11 @@ public sealed class PartitionRegistration
             result[i] = old >= 0 ? Directories[old] : DirectoryId.Unassigned;
         }
         return result;
+    }
+
+    /// <summary>The lists that are empty in almost all partitions. One shared instance saves three references per partition.</summary>
+    private sealed record RareLists(int[] RemovingReplicas, int[] AddingReplicas, int[] Elr, int[] LastKnownElr)
+    {
+        public static RareLists Empty { get; } = new([], [], [], []);
     }
 }

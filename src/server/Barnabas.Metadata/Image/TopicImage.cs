@@ -44,6 +44,9 @@ public sealed class TopicImage
     /// <summary>Returns the partition with the given index, or null if it does not exist.</summary>
     public PartitionRegistration? Partition(int index) => (uint)index < (uint)_partitions.Length ? _partitions[index] : null;
 
+    /// <summary>One more than the highest partition index.</summary>
+    internal int IndexLimit => _partitions.Length;
+
     internal TopicImage With(Dictionary<int, PartitionRegistration> changes)
     {
         var length = _partitions.Length;

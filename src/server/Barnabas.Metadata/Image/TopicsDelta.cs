@@ -8,7 +8,11 @@ public sealed class TopicDelta
 {
     private readonly Dictionary<int, PartitionRegistration> _changes = [];
 
-    internal TopicDelta(TopicImage image) => Image = image;
+    internal TopicDelta(TopicImage image)
+    {
+        Image = image;
+        PartitionChanges = _changes;
+    }
 
     /// <summary>The topic before the change; without partitions when it is new.</summary>
     public TopicImage Image { get; }
@@ -20,10 +24,13 @@ public sealed class TopicDelta
     public Uuid Id => Image.Id;
 
     /// <summary>The new state of the partitions that changed, new ones included.</summary>
-    public IReadOnlyDictionary<int, PartitionRegistration> PartitionChanges => _changes;
+    public IReadOnlyDictionary<int, PartitionRegistration> PartitionChanges { get; private init; }
 
     /// <summary>The state of a partition after the changes, or null.</summary>
-    public PartitionRegistration? Partition(int index) => _changes.GetValueOrDefault(index) ?? Image.Partition(index);
+    public PartitionRegistration? Partition(int index) => PartitionChanges.GetValueOrDefault(index) ?? Image.Partition(index);
+
+    /// <summary>Describes the creation of an existing topic, for publishers. The result cannot be applied.</summary>
+    internal static TopicDelta Creating(TopicImage topic) => new(new TopicImage(topic.Name, topic.Id, [])) { PartitionChanges = new AllPartitions(topic) };
 
     internal void Replay(PartitionRecord record)
     {
@@ -93,6 +100,20 @@ public sealed class TopicsDelta
 
     /// <summary>The last images of the deleted topics.</summary>
     public IReadOnlyDictionary<Uuid, TopicImage> DeletedTopics => _deleted;
+
+    /// <summary>Describes the creation of all topics of an image, in the order of their names. The result cannot be applied.</summary>
+    internal static TopicsDelta Creating(TopicsImage topics)
+    {
+        var delta = new TopicsDelta(TopicsImage.Empty);
+        delta._changed.EnsureCapacity(topics.ById.Count);
+        delta._created.EnsureCapacity(topics.ById.Count);
+        foreach (var topic in topics.ByName.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            delta._changed[topic.Id] = TopicDelta.Creating(topic);
+            delta._created[topic.Name] = topic.Id;
+        }
+        return delta;
+    }
 
     internal void Replay(TopicRecord record)
     {

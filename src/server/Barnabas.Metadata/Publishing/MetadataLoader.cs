@@ -39,7 +39,7 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
         _ownThread = options.OwnThread;
         _supportedFeatures = options.SupportedFeatures;
         _loop = new EventLoop("metadata-loader", time, options.OwnThread);
-        _snapshots = new SnapshotGenerator(raft, options.MaxBytesBetweenSnapshots, options.MaxSnapshotInterval, time, logger);
+        _snapshots = new SnapshotGenerator(raft, options, time, logger);
         _loop.Start();
     }
 
@@ -72,7 +72,7 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
             _publishers.Add(publisher);
             if (!_caughtUp.Task.IsCompleted)
                 return;
-            Publish(publisher, CreateFullDelta(_image), _image);
+            Publish(publisher, MetadataDelta.Creating(_image), _image);
         });
 
     /// <inheritdoc/>
@@ -105,25 +105,29 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
                     for (var i = 0; i < batch.Records.Count; i++)
                     {
                         _transactions.Add(MetadataRecordSerde.Deserialize(batch.Records[i]), batch.BaseOffset + i, visible);
+                        // Replay immediately, so that the decoded records of a large commit do not survive a garbage collection.
+                        foreach (var (record, offset) in visible)
+                            delta.Replay(record, offset);
+                        visible.Clear();
                     }
                 }
-                foreach (var (record, offset) in visible)
-                    delta.Replay(record, offset);
                 var last = batches[^1];
                 // Do not advance the provenance during a transaction, or a snapshot would skip the buffered records.
                 var provenance = _transactions.OpenOffset is null
                     ? new MetadataProvenance(last.LastOffset, last.Epoch, last.AppendTimestampMs)
                     : _image.Provenance;
                 Advance(delta, provenance, last.LastOffset);
-                if (_transactions.OpenOffset is null)
-                    _snapshots.Appended(bytes, _image);
+                _snapshots.Appended(bytes);
+                // A snapshot during the catch-up would delay the startup and be outdated at once.
+                if (_transactions.OpenOffset is null && _caughtUp.Task.IsCompleted)
+                    _snapshots.WriteIfDue(_image);
             })
         );
 
     /// <inheritdoc/>
     public void HandleLeaderChange(LeaderAndEpoch leader) => _loop.Post(() => _leader = new LeaderBox(leader));
 
-    /// <summary>Stops the loader after processing the queued events.</summary>
+    /// <summary>Stops the loader after processing the queued events and finishing a snapshot that is in progress.</summary>
     public async ValueTask DisposeAsync()
     {
         _loop.Close();
@@ -131,14 +135,7 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
             _loop.RunPending();
         await _loop.Completion.Ended();
         _loop.Dispose();
-    }
-
-    private static MetadataDelta CreateFullDelta(MetadataImage image)
-    {
-        var delta = new MetadataDelta(MetadataImage.Empty);
-        foreach (var record in image.ToRecords())
-            delta.Replay(record.Record, image.Provenance.LastContainedOffset);
-        return delta;
+        await _snapshots.DisposeAsync();
     }
 
     private void Advance(MetadataDelta delta, MetadataProvenance provenance, long lastOffset)
@@ -153,7 +150,7 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
                 return;
             CheckFeatures(image.Features);
             MetadataLoaderLogMessages.CaughtUp(_logger, lastOffset, image.Topics.ById.Count, image.Cluster.Brokers.Count);
-            delta = CreateFullDelta(image);
+            delta = MetadataDelta.Creating(image);
             foreach (var publisher in _publishers)
                 Publish(publisher, delta, image);
             _caughtUp.TrySetResult();

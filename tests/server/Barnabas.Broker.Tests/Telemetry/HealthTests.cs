@@ -29,14 +29,15 @@ public sealed class HealthTests
     public void Broker_readiness_ignores_replicas_that_cannot_catch_up(int leader, int[] isr, int[] adding, bool isOffline, string? reason)
     {
         var image = ImageWith(leader, isr, adding, removing: []);
+        TopicPartition[] online = isOffline ? [] : [new("orders", 0), new("deleted", 0)];
 
-        Assert.Equal(reason, Readiness.OfBroker(image, 1, _ => isOffline));
-        Assert.Equal("the controller has fenced this broker", Readiness.OfBroker(image, 2, _ => isOffline));
+        Assert.Equal(reason, Readiness.OfBroker(image, 1, online));
+        Assert.Equal("the controller has fenced this broker", Readiness.OfBroker(image, 2, online));
     }
 
     [Fact]
     public void Broker_readiness_waits_for_a_replica_that_a_reassignment_has_not_removed_yet() =>
-        Assert.Equal("replicas not in the ISR: orders-0", Readiness.OfBroker(ImageWith(leader: 2, isr: [2], adding: [], removing: [1]), 1, _ => false));
+        Assert.Equal("replicas not in the ISR: orders-0", Readiness.OfBroker(ImageWith(leader: 2, isr: [2], adding: [], removing: [1]), 1, [new("orders", 0)]));
 
     private static MetadataImage ImageWith(int leader, int[] isr, int[] adding, int[] removing)
     {
