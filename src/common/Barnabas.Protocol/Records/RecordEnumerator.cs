@@ -51,12 +51,7 @@ public struct RecordEnumerator : IDisposable
         if (!Varint.TryRead(payload, ref _position, out int bodyBytes))
             throw new InvalidRecordException("Incorrect declared batch size, premature EOF reached");
         if (bodyBytes < 0 || bodyBytes > payload.Length - _position)
-        {
-            throw new InvalidRecordException(
-                $"Invalid record size: "
-                    + $"expected {bodyBytes} bytes in record payload, but instead the buffer has only {payload.Length - _position} remaining bytes."
-            );
-        }
+            throw WrongSize(bodyBytes, payload.Length - _position);
         _current.Read(_payload, payload.Slice(_position, bodyBytes), _position, _baseOffset, _baseTimestamp, _baseSequence);
         if (_isLogAppendTime)
             _current.Timestamp = _logAppendTime;
@@ -74,6 +69,9 @@ public struct RecordEnumerator : IDisposable
         _rented = null;
         _pool.Return(rented);
     }
+
+    private static InvalidRecordException WrongSize(int expected, int remaining) =>
+        new($"Invalid record size: expected {expected} bytes in record payload, but instead the buffer has only {remaining} remaining bytes.");
 
     private static ReadOnlyMemory<byte> Decompress(RecordBatch batch, BufferPool pool, out byte[] rented)
     {

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Barnabas.Protocol.Records;
 
 /// <summary>
@@ -76,11 +78,9 @@ public struct RecordView
             throw Malformed();
         _headersStart = bodyStart + position;
         if (headerCount != 0)
-            SkipHeaders(body, bodyStart, headerCount, ref position);
+            position = SkipHeaders(body, bodyStart, headerCount, position);
         if (position != body.Length)
-        {
-            throw new InvalidRecordException($"Invalid record size: expected to read {body.Length} bytes in record payload, but instead read {position}");
-        }
+            throw WrongSize(body.Length, position);
         HeaderCount = headerCount;
         OffsetDelta = offsetDelta;
         Offset = baseOffset + offsetDelta;
@@ -90,6 +90,7 @@ public struct RecordView
     }
 
     // As in Kafka, any negative length means null.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static (int Start, int Bytes) ReadField(ReadOnlySpan<byte> body, int bodyStart, ref int position)
     {
         if (!Varint.TryRead(body, ref position, out int length) || length > body.Length - position)
@@ -101,7 +102,7 @@ public struct RecordView
         return (start, length);
     }
 
-    private static void SkipHeaders(ReadOnlySpan<byte> body, int bodyStart, int headerCount, ref int position)
+    private static int SkipHeaders(ReadOnlySpan<byte> body, int bodyStart, int headerCount, int position)
     {
         if (headerCount < 0)
             throw new InvalidRecordException($"Found invalid number of record headers {headerCount}");
@@ -117,7 +118,12 @@ public struct RecordView
             ReadField(body, bodyStart, ref position);
             ReadField(body, bodyStart, ref position);
         }
+        return position;
     }
+
+    // Formatting the message in Read would make every call clear a larger stack frame.
+    private static InvalidRecordException WrongSize(int expected, int read) =>
+        new($"Invalid record size: expected to read {expected} bytes in record payload, but instead read {read}");
 
     private static InvalidRecordException Malformed() => new("Found invalid record structure");
 }

@@ -25,52 +25,46 @@ internal static class Varint
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> input, ref int position, out int value)
     {
-        if ((uint)position < (uint)input.Length && input[position] < 0x80)
-        {
-            uint first = input[position++];
-            value = (int)(first >> 1) ^ -(int)(first & 1);
-            return true;
-        }
-        return TryReadLong(input, ref position, out value);
+        var (raw, length) = ReadUnsigned(input, position, MaxInt32Bytes);
+        value = (int)((uint)raw >> 1) ^ -(int)(raw & 1);
+        position += length;
+        return length > 0;
     }
 
     /// <summary>Reads a value and advances <paramref name="position"/>. Returns false if the encoding is truncated or too long.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> input, ref int position, out long value)
     {
-        ulong raw = 0;
-        for (var shift = 0; shift < 64; shift += 7)
-        {
-            if ((uint)position >= (uint)input.Length)
-                break;
-            var next = input[position++];
-            raw |= (ulong)(next & 0x7f) << shift;
-            if (next < 0x80)
-            {
-                value = (long)(raw >> 1) ^ -(long)(raw & 1);
-                return true;
-            }
-        }
-        value = 0;
-        return false;
+        var (raw, length) = ReadUnsigned(input, position, MaxInt64Bytes);
+        value = (long)(raw >> 1) ^ -(long)(raw & 1);
+        position += length;
+        return length > 0;
     }
 
-    private static bool TryReadLong(ReadOnlySpan<byte> input, ref int position, out int value)
+    // The length is 0 if the encoding is invalid. The position is passed by value, so that callers can keep it in a register.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static (ulong Raw, int Length) ReadUnsigned(ReadOnlySpan<byte> input, int position, int maxBytes)
     {
-        uint raw = 0;
-        for (var shift = 0; shift < 35; shift += 7)
+        if ((uint)position >= (uint)input.Length)
+            return default;
+        uint first = input[position];
+        if (first < 0x80)
+            return (first, 1);
+        return (uint)(position + 1) < (uint)input.Length && input[position + 1] is < 0x80 and var second
+            ? ((first & 0x7f) | ((uint)second << 7), 2)
+            : ReadLongUnsigned(input[position..], maxBytes);
+    }
+
+    private static (ulong Raw, int Length) ReadLongUnsigned(ReadOnlySpan<byte> input, int maxBytes)
+    {
+        ulong raw = 0;
+        for (var index = 0; index < maxBytes && index < input.Length; index++)
         {
-            if ((uint)position >= (uint)input.Length)
-                break;
-            var next = input[position++];
-            raw |= (uint)(next & 0x7f) << shift;
-            if (next < 0x80)
-            {
-                value = (int)(raw >> 1) ^ -(int)(raw & 1);
-                return true;
-            }
+            raw |= (ulong)(input[index] & 0x7f) << (7 * index);
+            if (input[index] < 0x80)
+                return (raw, index + 1);
         }
-        value = 0;
-        return false;
+        return default;
     }
 
     private static int SizeOfUnsigned(uint value) => (BitOperations.Log2(value | 1) + 7) / 7;

@@ -21,7 +21,7 @@ public sealed class ServerConnection
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _closed = new();
-    private readonly List<IThreadPoolWorkItem> _leftBehind = [];
+    private readonly AfterResponse.WorkList _deferred = new();
     private long _lastActivity;
     private long _mutedUntil = long.MinValue;
     private bool _lastIsPipelined;
@@ -164,7 +164,7 @@ public sealed class ServerConnection
         try
         {
             await writing;
-            RunLeftBehind();
+            _deferred.Execute();
             _reader.Release();
             await _connection.DisposeAsync();
             TransportLogMessages.Closed(_logger, RemoteEndPoint, ListenerName, CloseReason!);
@@ -277,7 +277,7 @@ public sealed class ServerConnection
     private void EnterRequest(Frame frame)
     {
         var place = _responses.Enter();
-        var outer = AfterResponse.Collect(_leftBehind);
+        var outer = AfterResponse.Collect(_deferred);
         ValueTask<IOutgoingFrame?> handling;
         try
         {
@@ -296,14 +296,7 @@ public sealed class ServerConnection
     private void Respond()
     {
         _responses.Signal();
-        RunLeftBehind();
-    }
-
-    private void RunLeftBehind()
-    {
-        foreach (var work in _leftBehind)
-            work.Execute();
-        _leftBehind.Clear();
+        _deferred.Execute();
     }
 
     private async Task CompleteLaterAsync(long place, ValueTask<IOutgoingFrame?> handling)

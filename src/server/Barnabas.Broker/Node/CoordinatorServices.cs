@@ -7,7 +7,6 @@ using Barnabas.Broker.Topics;
 using Barnabas.Broker.Transactions;
 using Barnabas.Coordination.Groups;
 using Barnabas.Coordination.Transactions;
-using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Broker.Node;
 
@@ -60,7 +59,7 @@ internal sealed class CoordinatorServices
             new CoordinatorLogs(replicas, static () => 0),
             _core.Environment.Time,
             _core.Environment.NewRandom(),
-            OneThread.Scheduler,
+            new CoordinatorScheduler(),
             _core.Environment.Loggers.CreateLogger("Barnabas.GroupCoordinator")
         )
         {
@@ -85,7 +84,7 @@ internal sealed class CoordinatorServices
             () => TransactionVersions.Of(metadata),
             environment.Time,
             environment.NewRandom(),
-            OneThread.Scheduler,
+            new CoordinatorScheduler(),
             logger
         );
     }

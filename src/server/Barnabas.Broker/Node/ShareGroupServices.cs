@@ -8,7 +8,6 @@ using Barnabas.Broker.Topics;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Coordination.Sharing;
 using Barnabas.Protocol;
-using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Node;
@@ -35,7 +34,7 @@ internal sealed class ShareGroupServices : IDisposable
             Prune,
             time,
             random,
-            OneThread.Scheduler,
+            new CoordinatorScheduler(),
             loggers.CreateLogger("Barnabas.ShareCoordinator")
         );
         State = config.GetString("group.share.persister.class.name") is "" or NoShareGroupState.ClassName

@@ -33,6 +33,10 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
             return outcomes;
 
         var startedAt = time.GetTimestamp();
+        RemoveFailed(partitions, outcomes);
+        // With a backlog, the fetch needs no timer and watches no partition.
+        if (Acquire(context, fetch, partitions, outcomes, takesAnything: false) || partitions.Count == 0)
+            return outcomes;
         while (true)
         {
             var left = TimeSpan.FromMilliseconds(fetch.MaxWaitMs) - time.GetElapsedTime(startedAt);
@@ -85,7 +89,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
         }
     }
 
-    /// <summary>One pass over the partitions.</summary>
+    /// <summary>One pass over the partitions, which ends as soon as the fetch has reached one of its limits.</summary>
     /// <returns>Whether there are records or errors to return.</returns>
     private bool Acquire(
         RequestContext context,
@@ -95,44 +99,43 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
         bool takesAnything
     )
     {
-        var reads = new List<(SharedPartition Requested, SharePartition Share, long FetchOffset, ShareRead? Data)>();
+        // The partitions that were read, and wait for the fetch to reach its minimum size.
+        var reads = new Queue<(SharedPartition Requested, SharePartition Share, long FetchOffset, ShareRead? Data)>();
+        var isolation = manager.Settings.IsolationOf(fetch.GroupId);
+        var (recordsLeft, bytes, outcomesBefore) = (fetch.Acquisition.MaxRecords, 0L, outcomes.Count);
         try
         {
-            var isolation = manager.Settings.IsolationOf(fetch.GroupId);
-            var (redelivers, hasFailed) = (false, false);
-            foreach (var (requested, share, _) in partitions)
+            for (var i = 0; i < partitions.Count && recordsLeft > 0 && bytes < fetch.MaxBytes; i++)
             {
-                if (!share.TryBeginFetch(out var fetchOffset, out var isNew))
+                var (requested, share, _) = partitions[i];
+                if (!share.TryBeginFetch(out var fetchOffset, out var newRecords))
                     continue;
-                reads.Add((requested, share, fetchOffset, null));
-                redelivers |= !isNew;
-            }
-
-            var bytes = 0;
-            for (var i = 0; i < reads.Count; i++)
-            {
+                ShareRead? data = null;
                 try
                 {
-                    var share = reads[i].Share;
-                    var (fetchOffset, data) = Read(share, reads[i].FetchOffset, Math.Max(1, fetch.MaxBytes / reads.Count), isolation);
-                    // A waiting fetch can outlive the leadership. The log may then hold records that the new leader has already delivered.
-                    if (!share.Partition.IsLeader || share.Partition.LeaderEpoch != share.LeaderEpoch)
-                    {
-                        data?.Dispose();
-                        throw new KafkaException(ErrorCode.NotLeaderOrFollower, ErrorCodes.Message(ErrorCode.NotLeaderOrFollower));
-                    }
-
-                    reads[i] = reads[i] with { FetchOffset = fetchOffset, Data = data };
-                    bytes += data?.Records.Length ?? 0;
+                    // Released records can be anywhere in the window. Whole reads are also needed to tell when a larger minimum size is reached.
+                    var records = newRecords is { } capacity && fetch.MinBytes <= 1 ? Math.Min(capacity, recordsLeft) : int.MaxValue;
+                    (fetchOffset, data) = Read(share, fetchOffset, new(records, share.BytesPerRecord, (int)(fetch.MaxBytes - bytes)), isolation);
                 }
                 catch (KafkaException e)
                 {
-                    outcomes.Add(new ShareFetchOutcome(reads[i].Requested, e, default, []));
-                    hasFailed = true;
+                    outcomes.Add(new ShareFetchOutcome(requested, e, default, []));
+                }
+                finally
+                {
+                    reads.Enqueue((requested, share, fetchOffset, data));
+                }
+
+                bytes += data?.Records.Length ?? 0;
+                takesAnything |= newRecords is null || bytes >= fetch.MinBytes;
+                while (takesAnything && reads.TryDequeue(out var read))
+                {
+                    var (acquiredRecords, unusedBytes) = Acquire(context, fetch.MemberId, fetch.Acquisition with { MaxRecords = recordsLeft }, read, outcomes);
+                    (recordsLeft, bytes) = (recordsLeft - acquiredRecords, bytes - unusedBytes);
                 }
             }
 
-            return ((takesAnything || redelivers || bytes >= fetch.MinBytes) && Acquire(context, fetch, reads, outcomes)) || hasFailed;
+            return outcomes.Count > outcomesBefore;
         }
         finally
         {
@@ -144,48 +147,55 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
         }
     }
 
-    private static bool Acquire(
+    /// <summary>Acquires records from a read, and ends the partition's fetch.</summary>
+    private static (int Records, int UnusedBytes) Acquire(
         RequestContext context,
-        ShareFetchParameters fetch,
-        List<(SharedPartition Requested, SharePartition Share, long FetchOffset, ShareRead? Data)> reads,
+        string memberId,
+        ShareAcquisition acquisition,
+        (SharedPartition Requested, SharePartition Share, long FetchOffset, ShareRead? Data) read,
         List<ShareFetchOutcome> outcomes
     )
     {
-        var left = fetch.Acquisition.MaxRecords;
-        var any = false;
-        for (var i = 0; i < reads.Count && left > 0; i++)
+        var (requested, share, fetchOffset, data) = read;
+        try
         {
-            var (requested, share, fetchOffset, data) = reads[i];
-            if (data is not { Records.Length: > 0 })
-                continue;
-            var acquired = share.Acquire(fetch.MemberId, fetch.Acquisition with { MaxRecords = left }, fetchOffset, data);
-            if (acquired.Count == 0)
-                continue;
-            any = true;
-            foreach (var range in acquired)
-                left -= (int)Math.Min(left, range.Count);
+            if (data is not { Records.Length: > 0 and var readBytes })
+                return default;
+            if (share.Acquire(memberId, acquisition, fetchOffset, data) is not { Count: > 0 } acquired)
+                return (0, readBytes);
             var records = ShareFetchRecords.Slice(data.Records, acquired[0].First, acquired[^1].Last);
             outcomes.Add(new ShareFetchOutcome(requested, null, records, acquired));
             share.Partition.TopicTraffic.CountOut(records.Length);
             // The response now owns the records.
             context.DisposeWhenSent(data);
-            reads[i] = reads[i] with { Data = null };
+            data = null;
+            return ((int)Math.Min(acquisition.MaxRecords, acquired.Sum(static range => range.Count)), readBytes - records.Length);
         }
-
-        return any;
+        finally
+        {
+            data?.Dispose();
+            share.EndFetch();
+        }
     }
 
     /// <summary>Reads one partition. If the fetch offset has been deleted, reads from the log start offset instead.</summary>
-    private static (long FetchOffset, ShareRead? Data) Read(SharePartition share, long fetchOffset, int maxBytes, FetchIsolation isolation)
+    private static (long FetchOffset, ShareRead? Data) Read(SharePartition share, long fetchOffset, ShareReadSize size, FetchIsolation isolation)
     {
+        ShareRead? data;
         try
         {
-            return (fetchOffset, ShareRead.Of(share.Partition.Log, fetchOffset, maxBytes, isolation));
+            data = ShareRead.Of(share.Partition.Log, fetchOffset, size, isolation);
         }
         catch (KafkaException e) when (e.ErrorCode == ErrorCode.OffsetOutOfRange)
         {
             var next = share.MoveStart(share.Partition.Log.LogStartOffset);
-            return next > fetchOffset ? (next, ShareRead.Of(share.Partition.Log, next, maxBytes, isolation)) : (fetchOffset, null);
+            (fetchOffset, data) = next > fetchOffset ? (next, ShareRead.Of(share.Partition.Log, next, size, isolation)) : (fetchOffset, null);
         }
+
+        // A waiting fetch can outlive the leadership. The log may then hold records that the new leader has already delivered.
+        if (share.Partition.IsLeader && share.Partition.LeaderEpoch == share.LeaderEpoch)
+            return (fetchOffset, data);
+        data?.Dispose();
+        throw new KafkaException(ErrorCode.NotLeaderOrFollower, ErrorCodes.Message(ErrorCode.NotLeaderOrFollower));
     }
 }

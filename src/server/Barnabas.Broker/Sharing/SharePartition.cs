@@ -55,6 +55,9 @@ internal sealed partial class SharePartition : IDisposable
     /// <summary>The leader epoch in which the state was loaded. It must be reloaded when the epoch changes.</summary>
     public int LeaderEpoch { get; }
 
+    /// <summary>The average size of the records in the last read, or 0 before the first one.</summary>
+    public int BytesPerRecord { get; private set; }
+
     private long NowMs => (long)_time.GetElapsedTime(_startTimestamp).TotalMilliseconds;
 
     /// <summary>Counts the records that are currently acquired.</summary>
@@ -88,12 +91,12 @@ internal sealed partial class SharePartition : IDisposable
 
     /// <summary>Starts a fetch if records can be acquired and no other fetch is in progress. A competing fetch is woken when the current one ends.</summary>
     /// <param name="fetchOffset">The offset to read from.</param>
-    /// <param name="isNew">Whether no record at or after that offset has been acquired yet.</param>
-    public bool TryBeginFetch(out long fetchOffset, out bool isNew)
+    /// <param name="newRecords">How many more records can be in flight; null if the fetch starts with a redelivery.</param>
+    public bool TryBeginFetch(out long fetchOffset, out int? newRecords)
     {
         lock (_lock)
         {
-            (fetchOffset, isNew) = (-1, false);
+            (fetchOffset, newRecords) = (-1, null);
             if (_state is null)
                 return false;
             if (_isFetching)
@@ -102,10 +105,11 @@ internal sealed partial class SharePartition : IDisposable
                 return false;
             }
 
-            if (!_state.CanAcquire(_settings()))
+            var settings = _settings();
+            if (!_state.CanAcquire(settings))
                 return false;
             fetchOffset = _state.NextFetchOffset;
-            isNew = fetchOffset == _state.NextOffset;
+            newRecords = fetchOffset == _state.NextOffset ? (int)(settings.MaxRecordLocks - _state.InFlight) : null;
             return _isFetching = true;
         }
     }
@@ -126,6 +130,7 @@ internal sealed partial class SharePartition : IDisposable
         {
             if (_state is null)
                 return [];
+            BytesPerRecord = read.BytesPerRecord;
             var acquired = _state.Acquire(memberId, request, fetchOffset, read.Records, _settings(), NowMs);
             if (read.AbortedTransactions is { Count: > 0 } aborted)
                 acquired = AbortedRecords.Remove(acquired, read.Records, aborted, _state);

@@ -85,7 +85,8 @@ internal sealed partial class SharePartitionState
 
     internal IReadOnlyList<InFlightRange> Ranges => _records.All;
 
-    private long InFlight => _records.IsEmpty ? 0 : NextOffset - StartOffset;
+    /// <summary>The number of records that count toward the limit of record locks.</summary>
+    public long InFlight => _records.IsEmpty ? 0 : NextOffset - StartOffset;
 
     /// <summary>Whether more records can be acquired.</summary>
     public bool CanAcquire(SharePartitionSettings settings) => NextFetchOffset != NextOffset || InFlight < settings.MaxRecordLocks;

@@ -5,14 +5,23 @@ using Barnabas.Storage.Indexes;
 
 namespace Barnabas.Broker.Sharing;
 
+/// <summary>How much a share fetch needs from one partition.</summary>
+/// <param name="Records">The number of offsets after which the read can stop.</param>
+/// <param name="BytesPerRecord">The expected size of a record, or 0 if it is unknown.</param>
+/// <param name="MaxBytes">The limit, unless the first batch is larger.</param>
+internal readonly record struct ShareReadSize(int Records, int BytesPerRecord, int MaxBytes);
+
 /// <summary>
 /// The records that a share fetch has read from one partition. Small reads from several segments or cache chunks are joined, so that a member gets full
 /// batches. The records count toward the memory limit of fetch responses until this object is disposed.
 /// </summary>
 internal sealed class ShareRead : IDisposable
 {
-    /// <summary>The limit for one partition, unless its first batch is larger. A fetch reads all of its partitions, but usually acquires few records.</summary>
+    /// <summary>The limit for one partition, unless its first batch is larger.</summary>
     private const int MaxBytes = 1 << 20;
+
+    // The last record is usually in the middle of a batch. This is the producers' default batch size.
+    private const int LastBatchBytes = 16 * 1024;
 
     // Acquisition needs the batches in memory, so they cannot be sent from the file instead.
     private const int MaxBytesWithoutMemory = 64 * 1024;
@@ -26,10 +35,12 @@ internal sealed class ShareRead : IDisposable
         _data = data;
         Records = data.Records;
         AbortedTransactions = data.AbortedTransactions;
+        BytesPerRecord = Average(data.Records.Length, data.NextOffset - data.FetchOffsetMetadata.Offset);
     }
 
-    private ShareRead(byte[] rented, int length, List<AbortedTransaction> aborted)
+    private ShareRead(byte[] rented, int length, long offsets, List<AbortedTransaction> aborted)
     {
+        BytesPerRecord = Average(length, offsets);
         _rented = rented;
         Records = rented.AsMemory(0, length);
         AbortedTransactions = aborted;
@@ -40,16 +51,20 @@ internal sealed class ShareRead : IDisposable
 
     public IReadOnlyList<AbortedTransaction>? AbortedTransactions { get; }
 
+    public int BytesPerRecord { get; }
+
     private int HeldBytes => _rented?.Length ?? Records.Length;
 
-    public static ShareRead Of(UnifiedLog log, long offset, int maxBytes, FetchIsolation isolation)
+    public static ShareRead Of(UnifiedLog log, long offset, ShareReadSize size, FetchIsolation isolation)
     {
-        var limit = Math.Min(maxBytes, log.IsFetchMemoryExhausted ? MaxBytesWithoutMemory : MaxBytes);
-        var first = log.Read(offset, limit, isolation, minOneMessage: true);
+        var limit = Math.Min(size.MaxBytes, log.IsFetchMemoryExhausted ? MaxBytesWithoutMemory : MaxBytes);
+        var expected = size.BytesPerRecord == 0 ? limit : (int)Math.Min(limit, ((long)size.Records * size.BytesPerRecord) + LastBatchBytes);
+        var first = log.Read(offset, expected, isolation, minOneMessage: true);
+        var endOffset = Math.Min(offset + size.Records, FetchReader.ReadableEndOffset(log, isolation));
         var read =
-            first.Records.Length == 0 || first.Records.Length >= limit || first.NextOffset >= FetchReader.ReadableEndOffset(log, isolation)
+            first.Records.Length == 0 || first.Records.Length >= limit || first.NextOffset >= endOffset
                 ? new ShareRead(first)
-                : Join(log, first, limit, isolation);
+                : Join(log, first, limit, endOffset, isolation);
         read._countedIn = log.FetchMemory;
         read._countedIn.Add(read.HeldBytes);
         return read;
@@ -64,11 +79,13 @@ internal sealed class ShareRead : IDisposable
             ByteArrayPool.Instance.Return(rented);
     }
 
-    private static ShareRead Join(UnifiedLog log, FetchDataInfo first, int limit, FetchIsolation isolation)
+    private static int Average(int bytes, long offsets) => (int)((bytes + offsets - 1) / Math.Max(1, offsets));
+
+    private static ShareRead Join(UnifiedLog log, FetchDataInfo first, int limit, long endOffset, FetchIsolation isolation)
     {
         var joined = ByteArrayPool.Instance.Rent(limit);
         var aborted = new List<AbortedTransaction>();
-        var length = 0;
+        var (length, baseOffset, nextOffset) = (0, first.FetchOffsetMetadata.Offset, first.NextOffset);
         try
         {
             for (var next = first; ; )
@@ -76,16 +93,19 @@ internal sealed class ShareRead : IDisposable
                 using (next)
                 {
                     if (next.Records.Length == 0 || next.Records.Length > limit - length)
-                        return new ShareRead(joined, length, aborted);
+                        break;
                     next.Records.CopyTo(joined.AsMemory(length));
-                    length += next.Records.Length;
+                    (length, nextOffset) = (length + next.Records.Length, next.NextOffset);
                     aborted.AddRange((next.AbortedTransactions ?? []).Except(aborted));
                 }
 
-                if (length == limit)
-                    return new ShareRead(joined, length, aborted);
-                next = log.Read(next.NextOffset, limit - length, isolation, minOneMessage: false);
+                if (length == limit || nextOffset >= endOffset)
+                    break;
+                var expected = ((endOffset - nextOffset) * Average(length, nextOffset - baseOffset)) + LastBatchBytes;
+                next = log.Read(nextOffset, (int)Math.Min(limit - length, expected), isolation, minOneMessage: true);
             }
+
+            return new ShareRead(joined, length, nextOffset - baseOffset, aborted);
         }
         catch
         {

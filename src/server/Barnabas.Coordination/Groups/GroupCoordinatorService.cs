@@ -57,7 +57,7 @@ public sealed class GroupCoordinatorService(
     /// <summary>Runs a write operation whose records take effect when the producer's transaction commits.</summary>
     /// <exception cref="KafkaException">The log rejected the producer, or any error of <see cref="CoordinatorService{TShard}.WriteAsync"/>.</exception>
     public Task<T> WriteTransactionalAsync<T>(string groupId, TransactionalProducer producer, Func<GroupCoordinatorShard, CoordinatorResult<T>> operation) =>
-        ForClientsAsync(Runtime.WriteTransactionalAsync(ShardOf(groupId), producer, operation));
+        ResumeAsync(Runtime.WriteTransactionalAsync(ShardOf(groupId), producer, operation));
 
     /// <summary>Completes a producer's transaction in one partition of <see cref="TopicName"/>, committing or discarding its pending offsets.</summary>
     /// <exception cref="KafkaException">NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, INVALID_PRODUCER_EPOCH or TRANSACTION_COORDINATOR_FENCED.</exception>

@@ -42,7 +42,7 @@ internal sealed partial class CoordinatorContext<TShard>
         ICoordinatorPartition? partition = null;
         try
         {
-            partition = _environment.Logs.Open(_topicPartition, hw => Post(self => self.OnHighWatermark(partition, hw)));
+            partition = _environment.Logs.Open(_topicPartition, highWatermark => PostHighWatermark(partition, highWatermark));
             var rollback = new RollbackLog { IsRecording = false };
             var timers = new TimerQueue(() => TickMs);
             var context = new CoordinatorShardContext(_topicPartition, timers, rollback, NewRandom(), _environment.Logger)

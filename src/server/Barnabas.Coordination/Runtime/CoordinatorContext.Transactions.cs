@@ -10,7 +10,7 @@ internal sealed partial class CoordinatorContext<TShard>
     public Task<T> WriteTransactionalAsync<T>(TransactionalProducer producer, Func<TShard, CoordinatorResult<T>> operation)
     {
         var reply = new ParkedReply<T>().FailWhen(Abandoned);
-        Post(self =>
+        PostRequest(self =>
             self.Execute(operation, reply, (parts, result) =>
                 self.WriteTransactional(parts, producer, result, new DeferredReply<T>(result.OnCommitted, result.Response, reply))
             )

@@ -130,6 +130,7 @@ internal sealed partial class CoordinatorContext<TShard>
             {
                 bytes = batch.Build();
                 using var timeout = AbandonOnTimeout(parts);
+                _flushingThreadId = Environment.CurrentManagedThreadId;
                 endOffset = parts.Partition.Append(bytes, _epoch);
             }
             catch (Exception e)
@@ -141,6 +142,10 @@ internal sealed partial class CoordinatorContext<TShard>
                 parts.Rollback.Unwind();
                 batch.FailAll(failure);
                 return failure;
+            }
+            finally
+            {
+                _flushingThreadId = 0;
             }
 
             parts.Rollback.ClearToCheckpoint();
@@ -159,6 +164,13 @@ internal sealed partial class CoordinatorContext<TShard>
             Advance(parts, parts.Partition.HighWatermark);
             return null;
         }
+    }
+
+    // A flush reads the high watermark after its append, and so needs no event, which would wake another thread.
+    private void PostHighWatermark(ICoordinatorPartition? partition, long highWatermark)
+    {
+        if (_flushingThreadId != Environment.CurrentManagedThreadId)
+            Post(self => self.OnHighWatermark(partition, highWatermark));
     }
 
     private void OnHighWatermark(ICoordinatorPartition? partition, long highWatermark)

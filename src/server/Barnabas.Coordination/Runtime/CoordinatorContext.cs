@@ -22,6 +22,7 @@ internal sealed partial class CoordinatorContext<TShard>
 
     private volatile CoordinatorContextState _state = CoordinatorContextState.Loading;
     private int _epoch = -1;
+    private int _flushingThreadId;
     private LoadedShard? _parts;
     private long _wakeUpAtMs = long.MaxValue;
     private long _loadBackoffMs;
@@ -83,16 +84,19 @@ internal sealed partial class CoordinatorContext<TShard>
     public Task<T> WriteAsync<T>(Func<TShard, CoordinatorResult<T>> operation)
     {
         var reply = new ParkedReply<T>().FailWhen(Abandoned);
-        Post(self =>
+        PostRequest(self =>
             self.Execute(operation, reply, (parts, result) => self.Write(parts, result, new DeferredReply<T>(result.OnCommitted, result.Response, reply)))
         );
         return reply.Task;
     }
 
-    private void Post(Action<CoordinatorContext<TShard>> shardEvent)
+    // A request's thread must not take over the steps of a load.
+    private void PostRequest(Action<CoordinatorContext<TShard>> shardEvent) => Post(shardEvent, isRequest: _state == CoordinatorContextState.Active);
+
+    private void Post(Action<CoordinatorContext<TShard>> shardEvent, bool isRequest = false)
     {
         if (!_abandoned.IsCancellationRequested)
-            _mailbox.Post(() => Guard(shardEvent));
+            _mailbox.Post(() => Guard(shardEvent), isRequest);
     }
 
     /// <summary>Abandons the context if the disk times out before the returned registration is disposed.</summary>

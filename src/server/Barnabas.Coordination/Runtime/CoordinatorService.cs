@@ -14,6 +14,7 @@ public abstract class CoordinatorService<TShard> : IDisposable
     where TShard : class, ICoordinatorShard
 {
     private readonly string _topic;
+    private readonly TaskScheduler _scheduler;
     private readonly HashSet<int> _led = [];
     private volatile int _partitionCount;
 
@@ -34,7 +35,7 @@ public abstract class CoordinatorService<TShard> : IDisposable
         ILogger logger
     )
     {
-        _topic = topic;
+        (_topic, _scheduler) = (topic, scheduler);
         Logger = logger;
         Runtime = new CoordinatorRuntime<TShard>(options, logs, serde, CreateShard, time, random, scheduler, logger);
     }
@@ -103,11 +104,11 @@ public abstract class CoordinatorService<TShard> : IDisposable
     /// <summary>Runs an operation that may write on the shard of <paramref name="key"/>.</summary>
     /// <returns>The response, once the operation's records are committed.</returns>
     /// <exception cref="KafkaException">The operation failed or could not be committed. The error is mapped to a client error.</exception>
-    public Task<T> WriteAsync<T>(string key, Func<TShard, CoordinatorResult<T>> operation) => ForClientsAsync(Runtime.WriteAsync(ShardOf(key), operation));
+    public Task<T> WriteAsync<T>(string key, Func<TShard, CoordinatorResult<T>> operation) => ResumeAsync(Runtime.WriteAsync(ShardOf(key), operation));
 
     /// <summary>Runs an operation that only reads on the shard of <paramref name="key"/>.</summary>
     /// <exception cref="KafkaException">As <see cref="WriteAsync"/>.</exception>
-    public Task<T> ReadAsync<T>(string key, Func<TShard, T> operation) => ForClientsAsync(Runtime.ReadAsync(ShardOf(key), operation));
+    public Task<T> ReadAsync<T>(string key, Func<TShard, T> operation) => ResumeAsync(Runtime.ReadAsync(ShardOf(key), operation));
 
     /// <summary>Collects results from every shard on this node. Unloaded shards are skipped; a loading shard fails the whole request, as in Kafka.</summary>
     /// <exception cref="KafkaException">As <see cref="WriteAsync"/>.</exception>
@@ -177,6 +178,15 @@ public abstract class CoordinatorService<TShard> : IDisposable
         {
             throw new KafkaException(error, ErrorCodes.Message(error), e);
         }
+    }
+
+    /// <summary>As <see cref="ForClientsAsync"/>, but continues on the scheduler, which can reuse the thread that ran the shard.</summary>
+    private protected async Task<T> ResumeAsync<T>(Task<T> operation)
+    {
+        const TaskContinuationOptions Options = TaskContinuationOptions.DenyChildAttach | TaskContinuationOptions.HideScheduler;
+        if (!operation.IsCompleted)
+            await operation.ContinueWith(static _ => { }, CancellationToken.None, Options, _scheduler);
+        return await (operation.IsCompletedSuccessfully ? operation : ForClientsAsync(operation));
     }
 
     /// <summary>

@@ -12,24 +12,32 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause)
     private const int MaxEventsPerRun = 256;
 
     private readonly ConcurrentQueue<Action> _events = new();
-    private int _isScheduled;
+    private int _isRunning;
 
-    public void Post(Action shardEvent)
+    /// <param name="shardEvent">The event.</param>
+    /// <param name="isRequest">
+    /// Whether the caller waits for the event, so that the scheduler may run the shard on the caller's thread. Other events get
+    /// <see cref="TaskCreationOptions.PreferFairness"/>, because their callers must not be delayed by the shard's disk.
+    /// </param>
+    public void Post(Action shardEvent, bool isRequest = false)
     {
         _events.Enqueue(shardEvent);
-        Wake();
+        Wake(isRequest ? TaskCreationOptions.None : TaskCreationOptions.PreferFairness);
     }
 
-    private void Wake()
+    // A scheduled run does not own the mailbox until it starts, because its thread may block first.
+    private void Wake(TaskCreationOptions options)
     {
-        if (Interlocked.CompareExchange(ref _isScheduled, 1, 0) == 0)
-        {
-            Task.Factory.StartNew(static self => ((ShardMailbox)self!).Run(), this, CancellationToken.None, TaskCreationOptions.DenyChildAttach, scheduler);
-        }
+        if (Interlocked.CompareExchange(ref _isRunning, 1, 1) != 0)
+            return;
+        options |= TaskCreationOptions.DenyChildAttach | TaskCreationOptions.HideScheduler;
+        Task.Factory.StartNew(static self => ((ShardMailbox)self!).Run(), this, CancellationToken.None, options, scheduler);
     }
 
     private void Run()
     {
+        if (_events.IsEmpty || Interlocked.Exchange(ref _isRunning, 1) != 0)
+            return;
         try
         {
             for (var i = 0; i < MaxEventsPerRun && _events.TryDequeue(out var shardEvent); i++)
@@ -41,8 +49,8 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause)
             // Even the event's error handling has failed. The shard can neither continue nor reload, and would block its groups while the node looks healthy.
             Environment.FailFast("A coordinator ran out of memory. Raise the memory limit (docs/operate.md#memory).", e);
         }
-        Volatile.Write(ref _isScheduled, 0);
+        Interlocked.Exchange(ref _isRunning, 0);
         if (!_events.IsEmpty)
-            Wake();
+            Wake(TaskCreationOptions.PreferFairness);
     }
 }

@@ -43,6 +43,19 @@ public sealed class CoordinatorServiceTests : IDisposable
         Assert.Equal(told, await ErrorOfAsync(() => _coordinator.WriteAsync("a", shard => shard.Add("a"))));
     }
 
+    [Fact]
+    public async Task A_request_whose_thread_blocks_before_it_runs_the_shard_does_not_block_later_requests()
+    {
+        _coordinator.Start(MetadataImage.Empty, 1);
+        _coordinator.OnElection(0, 1);
+        _scheduler.RunAll();
+        var first = _coordinator.WriteAsync("a", shard => shard.Add("a"));
+        _scheduler.DropAll();
+
+        Assert.Equal(ErrorCode.None, await ErrorOfAsync(() => _coordinator.WriteAsync("a", shard => shard.Add("a"))).WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(ErrorCode.None, await ErrorOfAsync(() => first));
+    }
+
     private async Task<ErrorCode> ErrorOfAsync<T>(Func<Task<T>> ask)
     {
         try

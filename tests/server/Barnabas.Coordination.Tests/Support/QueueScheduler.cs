@@ -11,6 +11,9 @@ internal sealed class QueueScheduler : TaskScheduler
             TryExecuteTask(task);
     }
 
+    /// <summary>Discards the queued tasks, as if their thread were blocked.</summary>
+    public void DropAll() => _tasks.Clear();
+
     protected override IEnumerable<Task> GetScheduledTasks() => _tasks;
 
     protected override void QueueTask(Task task) => _tasks.Enqueue(task);
