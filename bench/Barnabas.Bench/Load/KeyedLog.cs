@@ -28,7 +28,7 @@ internal sealed class KeyedLog(BrokerProcess broker, string topic, int records)
     public async Task WriteAsync(CancellationToken cancellationToken)
     {
         await using var client = new NodeClient(broker.Port, cancellationToken);
-        await Topics.VerifyAsync(broker, topic, 1, 0, cancellationToken);
+        await Topics.AwaitReadyAsync(broker, topic, 1, cancellationToken);
         var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         for (var offset = 0; offset < records; offset += RecordsPerBatch)
             await AppendAsync(client, offset, Math.Min(RecordsPerBatch, records - offset), now - (2 * SegmentMs));

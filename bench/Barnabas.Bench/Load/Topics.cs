@@ -2,6 +2,7 @@ using Barnabas.Bench.Systems;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Bench.Load;
 
@@ -35,6 +36,15 @@ internal static class Topics
         if ((await admin.CreateTopicsAsync([topic], cancellationToken: cancellationToken))[name].Error is { } error)
             throw error;
         return name;
+    }
+
+    /// <summary>Waits until a node leads all partitions of a new topic. CreateTopics can return before the node has created the logs.</summary>
+    public static async Task AwaitReadyAsync(BrokerProcess broker, string topic, int partitions, CancellationToken cancellationToken)
+    {
+        await using var client = new NodeClient(broker.Port, cancellationToken);
+        var request = new MetadataRequest { AllowAutoTopicCreation = false, Topics = [new() { Name = topic }] };
+        await Poll.UntilAsync(topic, async () => (await client.SendAsync(request, version: 12)).Topics[0].Partitions.Count == partitions, cancellationToken);
+        await VerifyAsync(broker, topic, partitions, 0, cancellationToken);
     }
 
     /// <summary>Counts the records between the start and end offsets of all partitions.</summary>

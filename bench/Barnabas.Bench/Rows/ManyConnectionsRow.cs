@@ -36,6 +36,7 @@ internal sealed class ManyConnectionsRow : IRow
     {
         var written = 0L;
         var topic = await Topics.CreateAsync(broker, Partitions, context.Cancellation);
+        await Topics.AwaitReadyAsync(broker, topic, Partitions, context.Cancellation);
         var requests = Enumerable.Range(0, Partitions).Select(partition => SmallProducer.Request(topic, partition, RecordBytes)).ToList();
         var producers = new List<SmallProducer>();
         try

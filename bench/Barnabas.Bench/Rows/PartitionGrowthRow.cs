@@ -26,8 +26,7 @@ internal sealed class PartitionGrowthRow : IRow
         var records = context.Options.Scale(250_000, 1000);
         var topic = await Topics.CreateAsync(broker, partitions, context.Cancellation);
         var kbench = new Kbench(context.Options, broker.Bootstrap);
-        // The broker creates the logs after it has responded. Listing their offsets waits for that.
-        await Topics.VerifyAsync(broker, topic, partitions, 0, context.Cancellation);
+        await Topics.AwaitReadyAsync(broker, topic, partitions, context.Cancellation);
         var cpu = broker.CpuSeconds;
         await kbench.ProduceAsync(
             topic,

@@ -6,11 +6,14 @@ namespace Barnabas.Interop.Tests;
 [Collection(Alone.Name)]
 public sealed class BenchSmokeTests
 {
-    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(4);
 
-    [Fact]
+    [Theory]
     [LongScenario]
-    public async Task A_quick_benchmark_reports_all_results_and_delivers_all_records()
+    [InlineData("^(produce/kbench/1024B/6p/all/none|consume/kbench/1024B/.*|latency/kbench/1000|fsync/50|client/produce/1024B)$", "produce")]
+    [InlineData("^(workload/lz4|compaction)$", "workload")]
+    [InlineData("^scale/", "scale")]
+    public async Task A_quick_benchmark_reports_all_results_and_delivers_all_records(string rows, string chart)
     {
         Distribution.ApacheKafka();
         var results = Directory.CreateTempSubdirectory("barnabas-bench-smoke.").FullName;
@@ -19,20 +22,7 @@ public sealed class BenchSmokeTests
             // Each benchmark verifies delivery itself and reports errors through the exit code and the failure list.
             var run = await Command.RunAsync(
                 Path.Combine(Distribution.Checkout, "bench", "compare.sh"),
-                [
-                    "--quick",
-                    "--rounds",
-                    "1",
-                    "--home",
-                    Distribution.Barnabas.Home,
-                    "--work",
-                    Path.GetTempPath(),
-                    "--results",
-                    results,
-                    "--rows",
-                    "^(produce/kbench/1024B/6p/all/none|consume/kbench/1024B/.*|latency/kbench/1000|fsync/50"
-                        + "|client/produce/1024B|workload/lz4|compaction|scale/.*)$",
-                ],
+                ["--quick", "--rounds", "1", "--home", Distribution.Barnabas.Home, "--work", Path.GetTempPath(), "--results", results, "--rows", rows],
                 environment: new Dictionary<string, string> { ["BARNABAS_PEERS"] = Peers.Folder() },
                 timeout: RunTimeout
             );
@@ -40,7 +30,7 @@ public sealed class BenchSmokeTests
             using var json = JsonDocument.Parse(await File.ReadAllTextAsync(Path.Combine(results, "quick.json"), TestContext.Current.CancellationToken));
             Assert.Equal(0, json.RootElement.GetProperty("failures").GetArrayLength());
             var figures = json.RootElement.GetProperty("figures").EnumerateArray().ToList();
-            Assert.True(figures.Count > 10, $"{figures.Count} figures");
+            Assert.NotEmpty(figures);
             foreach (var figure in figures)
             {
                 var name = $"{figure.GetProperty("row").GetString()} {figure.GetProperty("figure").GetString()}";
@@ -52,18 +42,18 @@ public sealed class BenchSmokeTests
                     figure.GetProperty("ratio_max").GetDouble()
                 );
             }
-            var warmUps = json.RootElement.GetProperty("warm_ups").EnumerateArray().Where(warmUp => warmUp.GetProperty("load").GetString() == "fsync/50");
-            Assert.Equal(["barnabas", "kafka"], warmUps.Select(warmUp => warmUp.GetProperty("system").GetString()));
+            var warmUps = json.RootElement.GetProperty("warm_ups").EnumerateArray();
+            Assert.Equal(["barnabas", "kafka"], warmUps.Select(warmUp => warmUp.GetProperty("system").GetString()).Distinct());
             foreach (var limit in json.RootElement.GetProperty("limits").EnumerateObject())
                 Assert.True(limit.Value.GetDouble() > 0, $"{limit.Name} is {limit.Value}");
             Assert.Contains(
-                "](quick-produce.svg)",
+                $"](quick-{chart}.svg)",
                 await File.ReadAllTextAsync(Path.Combine(results, "quick.md"), TestContext.Current.CancellationToken),
                 StringComparison.Ordinal
             );
             Assert.StartsWith(
                 "<svg",
-                await File.ReadAllTextAsync(Path.Combine(results, "quick-produce.svg"), TestContext.Current.CancellationToken),
+                await File.ReadAllTextAsync(Path.Combine(results, $"quick-{chart}.svg"), TestContext.Current.CancellationToken),
                 StringComparison.Ordinal
             );
         }
