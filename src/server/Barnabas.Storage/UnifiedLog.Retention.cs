@@ -107,6 +107,7 @@ public sealed partial class UnifiedLog
         _epochs.TruncateFromStart(newLogStartOffset);
         _producers.OnLogStartOffsetIncremented(newLogStartOffset);
         UpdateFirstUnstableOffset();
+        OnBoundsChanged?.Invoke();
         StorageLogMessages.LogStartOffsetMoved(_services.Logger, TopicPartition, newLogStartOffset, reason);
         return true;
     }

@@ -128,6 +128,7 @@ public sealed partial class UnifiedLog
     private void FinishTruncation()
     {
         SetHighWatermark(Math.Min(_highWatermark, LogEndOffset));
+        OnBoundsChanged?.Invoke();
         StorageLogMessages.Truncated(_services.Logger, TopicPartition, LogEndOffset);
     }
 

@@ -132,6 +132,9 @@ public sealed partial class UnifiedLog : IDisposable
     /// <summary>Limits the number of threads that produce requests can block in appends to this log.</summary>
     internal IoGate AppendGate { get; }
 
+    /// <summary>Called under the append lock after the log start offset has advanced or the log was truncated. Must not block or throw.</summary>
+    internal Action? OnBoundsChanged { get; set; }
+
     internal long ActiveSegmentBaseOffset => Segments[^1].BaseOffset;
 
     /// <summary>The high watermark in the checkpoint file when the log was loaded; 0 for a new log.</summary>

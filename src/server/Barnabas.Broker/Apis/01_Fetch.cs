@@ -40,8 +40,7 @@ internal sealed class FetchApi(
         var isFollower = client.IsReplica && context.Probe(AclOperation.ClusterAction, ResourceType.Cluster, AclBinding.ClusterName);
         context.IsExemptFromRequestQuota = isFollower;
         var fetch = FetchContext.Create(request, context.ApiVersion, sessions, isFollower);
-        if (isFollower)
-            reader.BeginFollowerFetch(fetch, client);
+        reader.BeginFetch(fetch);
         var image = metadata.Image;
         var pass = await ReadAllAsync(context, image, fetch, request, client, isReread: false);
         return pass.IsEnough || request.MaxWaitMs <= 0 || fetch.IsEmpty
@@ -135,7 +134,8 @@ internal sealed class FetchApi(
         var left = Math.Min(request.MaxBytes, limits.MaxBytes);
         if (quota.IsEnabled && !client.IsReplica)
             left = (int)Math.Min(left, quota.MaxInWindow(context.User, context.ClientId ?? ""));
-        var pass = new ReadPass(fetch.NextTargets().Count, Math.Min(request.MinBytes, Math.Max(1, left)));
+        reader.BeginPass(fetch, context, image, client);
+        var pass = new ReadPass(fetch.Targets.Count, Math.Min(request.MinBytes, Math.Max(1, left)));
         try
         {
             foreach (var target in fetch.Targets)
@@ -198,12 +198,11 @@ internal sealed class FetchApi(
                 pass.Partitions[i]!.CountBytesOut(client.ReplicaId, read.Records.Length);
             else if (read.Error != ErrorCode.None)
                 pass.Partitions[i]?.TopicTraffic.CountFetchError(read.Error);
-            if (!fetch.RecordRead(target, read))
-            {
-                if (client.IsReplica)
-                    reader.SkipIfIdle(fetch, target, pass.Partitions[i]!, read, client);
+            var isIncluded = fetch.RecordRead(target, read);
+            if (fetch.SessionId != 0 && pass.Partitions[i] is { } partition)
+                reader.SkipIfIdle(image, fetch, target, partition, read, client);
+            if (!isIncluded)
                 continue;
-            }
             if (topic is null || topic.Topic != target.Topic || topic.TopicId != target.TopicId)
             {
                 topic = new FetchResponse.FetchableTopicResponse { Topic = target.Topic, TopicId = target.TopicId };

@@ -10,6 +10,7 @@ internal sealed class FetchContext
 {
     private readonly FetchSession? _session;
     private readonly bool _isFull;
+    private long _pass;
 
     private FetchContext(List<FetchTarget> targets, FetchSession? session, bool isFull)
     {
@@ -53,22 +54,24 @@ internal sealed class FetchContext
         return new FetchContext([], session, isFull: false);
     }
 
-    /// <inheritdoc cref="FetchSession.BeginFollowerFetch"/>
-    public void BeginFollowerFetch(in FetchingClient follower, ReplicationContext replication) =>
-        _session?.BeginFollowerFetch(follower, replication.NowMs, replication.IdleReadIntervalMs);
+    /// <inheritdoc cref="FetchSession.BeginFetch"/>
+    public void BeginFetch(ReplicationContext replication) => _session?.BeginFetch(replication.NowMs, replication.IdleReadIntervalMs);
 
     /// <summary>Selects the partitions of the next read.</summary>
-    public List<FetchTarget> NextTargets() => _isFull || _session is null ? Targets : Targets = _session.ActiveTargets();
-
-    /// <inheritdoc cref="FetchSession.Watch"/>
-    public void WatchIdlePartitions(DelayedFetch delayed)
+    public void BeginPass(in FetchConditions conditions)
     {
-        if (_session is { IsFollower: true })
-            _session.Watch(delayed);
+        if (_session is null)
+            return;
+        (_pass, var active) = _session.BeginPass(conditions);
+        if (!_isFull)
+            Targets = active;
     }
 
+    /// <inheritdoc cref="FetchSession.Watch"/>
+    public void WatchIdlePartitions(DelayedFetch delayed) => _session?.Watch(delayed, _pass);
+
     /// <inheritdoc cref="FetchSession.TryMarkIdle"/>
-    public IIdleFetch? TryMarkIdle(FetchTarget target) => _session is { IsFollower: true } ? _session.TryMarkIdle(target) : null;
+    public IIdleFetch? TryMarkIdle(FetchTarget target, FetchWaiters waiters) => _session?.TryMarkIdle(target, _pass, waiters);
 
     /// <summary>
     /// Prepares for an empty response by removing the session if this request created it. A client does not adopt a new session from an empty response.

@@ -1,6 +1,7 @@
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Quotas;
 using Barnabas.Broker.Replication;
+using Barnabas.Broker.Requests;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
@@ -101,29 +102,52 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
         return null;
     }
 
-    /// <inheritdoc cref="FetchSession.BeginFollowerFetch"/>
-    public void BeginFollowerFetch(FetchContext fetch, in FetchingClient follower) => fetch.BeginFollowerFetch(follower, replicas.Context);
+    /// <inheritdoc cref="FetchSession.BeginFetch"/>
+    public void BeginFetch(FetchContext fetch) => fetch.BeginFetch(replicas.Context);
+
+    /// <inheritdoc cref="FetchContext.BeginPass"/>
+    public void BeginPass(FetchContext fetch, RequestContext context, MetadataImage image, in FetchingClient client) =>
+        fetch.BeginPass(new(client, context.Principal, context.ClientAddress, image.Acls, image.Cluster, replicas.OfflineDirectoryCount));
 
     /// <summary>
-    /// Marks a partition as idle, so that the follower's later fetches skip the partition until it changes. Applies only if the follower is in the ISR and
-    /// has all records, and all records are committed.
+    /// Marks a partition as idle, so that the session's later fetches skip the partition until it changes. Applies only if the client has all records and all
+    /// of them are committed. A follower must also be in the ISR.
     /// </summary>
-    public void SkipIfIdle(FetchContext fetch, FetchTarget target, Partition partition, in PartitionRead read, in FetchingClient follower)
+    public void SkipIfIdle(MetadataImage image, FetchContext fetch, FetchTarget target, Partition partition, in PartitionRead read, in FetchingClient client)
     {
+        var (log, registration) = (partition.Log, partition.Registration);
         if (
-            target.FetchOffset != read.ReadableEndOffset
+            read is not { Error: ErrorCode.None, Records.IsEmpty: true, DivergingEpoch: null, PreferredReplica: null }
+            || target.FetchOffset != read.ReadableEndOffset
             || target.FetchOffset != read.HighWatermark
-            || partition.Registration is var registration && !registration.Isr.Contains(follower.ReplicaId)
-            || fetch.TryMarkIdle(target) is not { } idle
+            || target.FetchOffset != log.LogEndOffset
+            || (client.IsReplica ? !registration.Isr.Contains(client.ReplicaId) : MayRedirect(image, registration, client))
+            || fetch.TryMarkIdle(target, partition.WaitersOf(client.IsReplica)) is not { } idle
         )
             return;
-        partition.IdleFollowers.Add(follower.ReplicaId, idle);
         if (
-            HasChangedSinceRead(target, partition, read, follower)
-            || partition.Log.LogStartOffset != read.LogStartOffset
+            HasChangedSinceRead(target, partition, read, client)
+            || log.HighWatermark != read.HighWatermark
+            || log.LastStableOffset != read.LastStableOffset
+            || log.LogStartOffset != read.LogStartOffset
+            || !ReferenceEquals(partition.Log, log)
             || !ReferenceEquals(partition.Registration, registration)
         )
-            idle.Resume(mustRespond: false);
+            idle.Resume(bytes: 1);
+    }
+
+    /// <summary>Whether a follower in the consumer's rack can become the preferred read replica by catching up, which does not notify fetch sessions.</summary>
+    private bool MayRedirect(MetadataImage image, PartitionRegistration registration, in FetchingClient consumer)
+    {
+        var localId = replicas.Context.LocalId;
+        if (!prefersRack || consumer.Rack is not { Length: > 0 } rack || registration.Leader != localId || image.Cluster.Broker(localId)?.Rack == rack)
+            return false;
+        foreach (var id in registration.Replicas)
+        {
+            if (image.Cluster.AliveBroker(id)?.Rack == rack)
+                return true;
+        }
+        return false;
     }
 
     /// <summary>Refunds the replication quota for records that were read but will not be sent.</summary>

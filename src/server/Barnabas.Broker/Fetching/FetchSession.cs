@@ -5,23 +5,29 @@ using Barnabas.Client.Networking;
 namespace Barnabas.Broker.Fetching;
 
 /// <summary>
-/// The partitions that one client fetches repeatedly (KIP-227), in read order. A partition that returned records moves to the end of the order. A follower's
-/// idle partitions are not read until they change, so the cost of a fetch depends only on the active partitions. Thread-safe.
+/// The partitions that one client fetches repeatedly (KIP-227), in read order. A partition that returned records moves to the end of the order. Idle
+/// partitions are not read until they change, so the cost of a fetch depends only on the active partitions. Thread-safe. <see cref="FetchWaiters"/> calls
+/// the session under its own lock, so the session must not call it under the session's lock.
 /// </summary>
-internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, long createdTimestamp)
+internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
 {
     public const int FinalEpoch = -1;
     public const int InitialEpoch = 0;
 
-    private const long IdleAfterMs = 1000;
+    // A follower's reads also report its position, from which the leader decides on ISR changes.
+    private const long FollowerIdleAfterMs = 1000;
 
     private readonly Lock _lock = new();
     private readonly LinkedList<Entry> _active = [];
     private readonly Dictionary<FetchKey, Entry> _byKey = [];
-    private DelayedFetch? _waiting;
+    private FetchConditions _conditions;
+    private volatile DelayedFetch? _waiting;
+    private volatile int _count;
     private bool _hasResumed;
+    private bool _isClosed;
+    private long _pass;
     private long _nowMs;
-    private (long Ms, FetchingClient Follower) _lastFullRead;
+    private long _lastFullReadMs;
 
     public int Id { get; } = id;
 
@@ -30,26 +36,16 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
     /// <summary>Whether the session belongs to a follower, which takes precedence over consumers in the cache.</summary>
     public bool IsFollower { get; } = isFollower;
 
-    public long CreatedTimestamp { get; } = createdTimestamp;
-
-    public long LastUsedTimestamp { get; set; } = createdTimestamp;
-
     /// <summary>The epoch that the next request must have.</summary>
     public int Epoch { get; private set; } = 1;
 
-    public int Count
-    {
-        get
-        {
-            lock (_lock)
-                return _byKey.Count;
-        }
-    }
+    public int Count => _count;
 
     /// <summary>Checks and increments the epoch, and applies the changes of an incremental request.</summary>
     /// <returns>False if the epoch is not the expected one.</returns>
     public bool TryUpdate(int epoch, IEnumerable<FetchTarget> changed, IEnumerable<FetchKey> forgotten)
     {
+        List<Entry>? removed = null;
         lock (_lock)
         {
             if (epoch != Epoch)
@@ -58,11 +54,17 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
             Put(changed);
             foreach (var key in forgotten)
             {
-                if (_byKey.Remove(key, out var entry) && !entry.IsIdle)
+                if (!_byKey.Remove(key, out var entry))
+                    continue;
+                if (!entry.IsIdle)
                     _active.Remove(entry.Node);
+                entry.IsRemoved = true;
+                (removed ??= []).Add(entry);
             }
-            return true;
+            _count = _byKey.Count;
         }
+        removed?.ForEach(static entry => entry.Unsubscribe());
+        return true;
     }
 
     public void Put(IEnumerable<FetchTarget> targets)
@@ -77,47 +79,59 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
                 if (entry.IsIdle)
                     _active.AddLast(entry.Node);
             }
+            _count = _byKey.Count;
         }
     }
 
     /// <summary>
-    /// Prepares the session for a follower's fetch request. Once per interval, the fetch also reads the idle partitions. This shows each partition that the
-    /// follower is alive, and detects changes that do not notify the session, such as deletion by retention.
+    /// Prepares the session for a fetch request. Once per interval, the fetch also reads the idle partitions, which shows each partition that a follower is
+    /// alive.
     /// </summary>
-    public void BeginFollowerFetch(in FetchingClient follower, long nowMs, long intervalMs)
+    public void BeginFetch(long nowMs, long intervalMs)
     {
         lock (_lock)
         {
             _nowMs = nowMs;
-            if (follower == _lastFullRead.Follower && nowMs - _lastFullRead.Ms < intervalMs)
+            if (nowMs - _lastFullReadMs < intervalMs)
                 return;
-            _lastFullRead = (nowMs, follower);
-            foreach (var entry in _byKey.Values.Where(entry => entry.IsIdle))
-                _active.AddLast(entry.Node);
+            _lastFullReadMs = nowMs;
+            ActivateAll();
         }
     }
 
-    /// <summary>The partitions to read now, in order.</summary>
-    public List<FetchTarget> ActiveTargets()
+    /// <summary>Starts a pass over the active partitions. Ends the wait of any other fetch of this session, because only one can be notified.</summary>
+    /// <returns>The number of the pass, and the partitions to read, in order.</returns>
+    public (long Pass, List<FetchTarget> Targets) BeginPass(in FetchConditions conditions)
     {
         lock (_lock)
         {
-            _hasResumed = false;
+            if (conditions != _conditions)
+            {
+                _conditions = conditions;
+                ActivateAll();
+            }
+            if (_waiting is { IsWaiting: true } displaced)
+                displaced.OnAppended(DelayedFetch.Interrupt);
+            (_waiting, _hasResumed) = (null, false);
             var targets = new List<FetchTarget>(_active.Count);
             foreach (var entry in _active)
                 targets.Add(entry.Target);
-            return targets;
+            return (++_pass, targets);
         }
     }
 
     /// <summary>
-    /// Registers a delayed fetch to complete when an idle partition changes. The fetch completes immediately if an idle partition has changed since the
-    /// last call to <see cref="ActiveTargets"/>.
+    /// Registers a delayed fetch for the changes of the partitions that its pass skipped. The fetch completes immediately if one has changed already.
     /// </summary>
-    public void Watch(DelayedFetch fetch)
+    public void Watch(DelayedFetch fetch, long pass)
     {
         lock (_lock)
         {
+            if (pass != _pass)
+            {
+                fetch.OnAppended(DelayedFetch.Interrupt);
+                return;
+            }
             _waiting = fetch;
             if (!_hasResumed)
                 return;
@@ -125,22 +139,59 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
         fetch.Complete();
     }
 
-    /// <summary>Marks a partition as idle so that later fetches skip it. Does nothing if the partition has changed recently.</summary>
-    /// <returns>A handle that the caller must register with the partition, or null if the partition stays active.</returns>
-    public IIdleFetch? TryMarkIdle(FetchTarget target)
+    /// <summary>
+    /// Marks a partition as idle, so that later passes skip it until the given waiters are woken. The caller must then check that the partition has not changed
+    /// since it was read.
+    /// </summary>
+    /// <returns>The entry, or null if the partition stays active.</returns>
+    public IIdleFetch? TryMarkIdle(FetchTarget target, long pass, FetchWaiters waiters)
     {
+        Entry? entry;
+        FetchWaiters? previous;
         lock (_lock)
         {
             if (
-                !_byKey.TryGetValue(target.Key, out var entry)
+                _isClosed
+                || pass != _pass
+                || !_byKey.TryGetValue(target.Key, out entry)
                 || !ReferenceEquals(entry.Target, target)
                 || entry.IsIdle
-                || _nowMs - entry.ChangedMs < IdleAfterMs
+                || (_conditions.Client.IsReplica && _nowMs - entry.ChangedMs < FollowerIdleAfterMs)
             )
                 return null;
             _active.Remove(entry.Node);
-            return entry;
+            (previous, entry.Waiters) = (entry.Waiters, waiters);
         }
+        if (previous != waiters)
+            previous?.Remove(entry);
+        waiters.Add(entry);
+        // Another thread may have unsubscribed the entry just before it was added.
+        lock (_lock)
+        {
+            if (!_isClosed && !entry.IsRemoved)
+                return entry;
+        }
+        waiters.Remove(entry);
+        return null;
+    }
+
+    /// <summary>Releases the partitions' references to the session. A fetch that is in progress continues, and reads all partitions.</summary>
+    public void Close()
+    {
+        List<Entry> entries;
+        lock (_lock)
+        {
+            _isClosed = true;
+            if (_active.Count < _byKey.Count)
+            {
+                ActivateAll();
+                _hasResumed = true;
+                if (_waiting is { IsWaiting: true } waiting)
+                    waiting.OnAppended(DelayedFetch.Interrupt - 1);
+            }
+            entries = [.. _byKey.Values];
+        }
+        entries.ForEach(static entry => entry.Unsubscribe());
     }
 
     /// <summary>Whether an incremental response must include the partition.</summary>
@@ -182,18 +233,32 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
         || entry.LastStableOffset != read.LastStableOffset
         || entry.LogStartOffset != read.LogStartOffset;
 
-    private void Resume(Entry entry, bool mustRespond)
+    private void ActivateAll()
     {
-        DelayedFetch? waiting;
+        foreach (var entry in _byKey.Values)
+        {
+            if (entry.IsIdle)
+                _active.AddLast(entry.Node);
+        }
+    }
+
+    private bool Resume(Entry entry, int bytes)
+    {
         lock (_lock)
         {
-            if (!entry.IsIdle || _byKey.GetValueOrDefault(entry.Target.Key) != entry)
-                return;
-            _active.AddLast(entry.Node);
-            (_hasResumed, waiting) = (true, _waiting);
+            if (entry.IsRemoved)
+                return false;
+            if (entry.IsIdle)
+            {
+                _active.AddLast(entry.Node);
+                (entry.ResumedInPass, _hasResumed) = (_pass, true);
+            }
+            // A fetch watches the partitions of its own pass. For the others, the entry forwards the bytes that count towards the fetch's minimum.
+            if (entry.ResumedInPass != _pass || _waiting is not { IsWaiting: true } waiting)
+                return false;
+            waiting.OnAppended(bytes);
+            return true;
         }
-        // The fetch does not watch this partition yet, so it reads again regardless of its minimum bytes.
-        waiting?.OnAppended(mustRespond ? DelayedFetch.Interrupt : DelayedFetch.Interrupt - 1);
     }
 
     private sealed class Entry : IIdleFetch
@@ -206,6 +271,15 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
 
         public bool IsIdle => Node.List is null;
 
+        public bool IsRemoved { get; set; }
+
+        public bool IsWaiting => _session._waiting is { IsWaiting: true } && (IsIdle || ResumedInPass == _session._pass);
+
+        /// <summary>The waiters to which the entry was last added.</summary>
+        public FetchWaiters? Waiters { get; set; }
+
+        public long ResumedInPass { get; set; } = -1;
+
         public FetchTarget Target { get; set; }
 
         public long ChangedMs { get; set; }
@@ -216,6 +290,8 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower, l
 
         public long LogStartOffset { get; set; } = -1;
 
-        public void Resume(bool mustRespond) => _session.Resume(this, mustRespond);
+        public bool Resume(int bytes) => _session.Resume(this, bytes);
+
+        public void Unsubscribe() => Waiters?.Remove(this);
     }
 }

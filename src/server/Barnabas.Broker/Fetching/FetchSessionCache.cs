@@ -1,75 +1,52 @@
 namespace Barnabas.Broker.Fetching;
 
 /// <summary>
-/// The fetch sessions of a broker, at most max.incremental.fetch.session.cache.slots. If the cache is full, a new session evicts one that has been
-/// unused for two minutes. Otherwise it evicts a smaller session that is older than two minutes, except that a follower can evict any consumer
-/// and a consumer cannot evict a follower (KIP-227). Thread-safe.
+/// The fetch sessions of a broker, at most max.incremental.fetch.session.cache.slots. On large machines the slots are divided among shards, and a session's id
+/// determines its shard. A new session takes a free slot in any shard before it evicts another session. Thread-safe.
 /// </summary>
-internal sealed class FetchSessionCache(int maxSessions, TimeProvider time, Random random)
+internal sealed class FetchSessionCache
 {
-    private static readonly TimeSpan EvictionAge = TimeSpan.FromMinutes(2);
+    private const int ProcessorsPerShard = 4;
 
-    private readonly Lock _lock = new();
-    private readonly Dictionary<int, FetchSession> _sessions = [];
+    // With fewer slots, a shard would be a poor sample for choosing the session to evict.
+    private const int MinSlotsPerShard = 64;
 
-    public int Count
+    private readonly FetchSessionShard[] _shards;
+    private uint _nextShard;
+
+    public FetchSessionCache(int maxSessions, TimeProvider time, Random random, int processors)
     {
-        get
-        {
-            lock (_lock)
-                return _sessions.Count;
-        }
+        var count = Math.Max(1, Math.Min(processors / ProcessorsPerShard, maxSessions / MinSlotsPerShard));
+        _shards = new FetchSessionShard[count];
+        for (var i = 0; i < count; i++)
+            _shards[i] = new(i, count, (maxSessions / count) + (i < maxSessions % count ? 1 : 0), time, new Random(random.Next()));
     }
 
-    public FetchSession? Find(int id)
-    {
-        lock (_lock)
-        {
-            if (!_sessions.TryGetValue(id, out var session))
-                return null;
-            session.LastUsedTimestamp = time.GetTimestamp();
-            return session;
-        }
-    }
+    public int Count => _shards.Sum(shard => shard.Count);
 
-    public void Remove(int id)
-    {
-        lock (_lock)
-            _sessions.Remove(id);
-    }
+    public FetchSession? Find(int id) => ShardOf((uint)id).Find(id);
+
+    public void Remove(int id) => ShardOf((uint)id).Remove(id)?.Close();
 
     /// <summary>Creates a session for the partitions. Returns null if there are no partitions or the cache is full.</summary>
     public FetchSession? TryCreate(bool usesTopicIds, IReadOnlyCollection<FetchTarget> targets, bool isFollower)
     {
         if (targets.Count == 0)
             return null;
-        lock (_lock)
+        var first = Interlocked.Increment(ref _nextShard);
+        for (var i = 1; i < _shards.Length && ShardOf(first).IsFull; i++)
+            first++;
+        // A consumer without a session retries with its next fetch, probably in another shard. A follower must not depend on that.
+        for (var i = 0u; i < (isFollower ? _shards.Length : 1); i++)
         {
-            if (_sessions.Count >= maxSessions && !TryEvict(targets.Count, isFollower))
-                return null;
-            var session = new FetchSession(NewId(), usesTopicIds, isFollower, time.GetTimestamp());
+            if (ShardOf(first + i).TryCreate(usesTopicIds, targets.Count, isFollower, out var evicted) is not { } session)
+                continue;
+            evicted?.Close();
             session.Put(targets);
-            _sessions.Add(session.Id, session);
             return session;
         }
+        return null;
     }
 
-    private bool TryEvict(int newCount, bool isFollower)
-    {
-        var victim = _sessions.Values.MinBy(session => session.LastUsedTimestamp);
-        if (victim is not null && time.GetElapsedTime(victim.LastUsedTimestamp) <= EvictionAge)
-            victim = _sessions.Values.Where(IsEvictable).MinBy(session => (session.IsFollower, session.Count, session.LastUsedTimestamp));
-        return victim is not null && _sessions.Remove(victim.Id);
-
-        bool IsEvictable(FetchSession session) =>
-            session.IsFollower == isFollower ? time.GetElapsedTime(session.CreatedTimestamp) > EvictionAge && session.Count < newCount : isFollower;
-    }
-
-    private int NewId()
-    {
-        int id;
-        do id = random.Next(1, int.MaxValue);
-        while (_sessions.ContainsKey(id));
-        return id;
-    }
+    private FetchSessionShard ShardOf(uint number) => _shards[number % (uint)_shards.Length];
 }

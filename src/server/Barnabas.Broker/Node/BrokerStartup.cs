@@ -9,6 +9,7 @@ using Barnabas.Broker.Topics;
 using Barnabas.Broker.Transactions;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Publishing;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Broker.Node;
 
@@ -89,7 +90,12 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
             ShareCoordinator = coordinators.Sharing.Coordinator,
             ShareState = coordinators.Sharing.State,
             SharePartitions = coordinators.Sharing.Partitions,
-            FetchSessions = new FetchSessionCache(Config.GetInt("max.incremental.fetch.session.cache.slots"), Time, core.Environment.NewRandom()),
+            FetchSessions = new FetchSessionCache(
+                Config.GetInt("max.incremental.fetch.session.cache.slots"),
+                Time,
+                core.Environment.NewRandom(),
+                Processors.Count
+            ),
             AutoTopicCreation = coordinators.AutoTopicCreation,
             ClientTelemetry = new ClientTelemetry(Config.GetInt("telemetry.max.bytes"), core.Services.Decompression, core.Environment.NewRandom(), Time),
         };

@@ -44,6 +44,9 @@ internal sealed class DelayedFetch : IThreadPoolWorkItem, IDisposable
     /// </summary>
     public bool MustRespond => _mustRespond;
 
+    /// <summary>Whether the wait has not ended yet.</summary>
+    public bool IsWaiting => !_completion.Task.IsCompleted;
+
     /// <summary>Completes when the wait ends. Cancelled if the connection closes.</summary>
     public Task Completion => _completion.Task;
 

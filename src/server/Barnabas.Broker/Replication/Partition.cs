@@ -54,6 +54,7 @@ internal sealed partial class Partition
         _registration = registration;
         _context = context;
         TopicTraffic = context.Traffic.ForTopic(topicId);
+        log.OnBoundsChanged = ResumeIdleFetches;
         ApplyRegistration(registration, isNew: true);
     }
 
@@ -98,8 +99,6 @@ internal sealed partial class Partition
     /// <summary>Whether the replica cannot accept records for lack of disk space. The coordinators' topics may use the reserve.</summary>
     public bool LacksDiskSpace => TopicNames.IsInternal(TopicPartition.Topic) ? _log.LogDirectory.IsExhausted : _log.LogDirectory.IsFull;
 
-    public IdleFollowers IdleFollowers { get; } = new();
-
     /// <summary>The number of fetches waiting for this partition.</summary>
     public int WaitingFetches => _consumers.Count + _replicas.Count;
 
@@ -129,7 +128,9 @@ internal sealed partial class Partition
     {
         log.UpdateConfig(_log.Config);
         log.FenceBefore(_fencedBefore);
+        log.OnBoundsChanged = ResumeIdleFetches;
         _log = log;
+        ResumeIdleFetches();
     }
 
     /// <summary>Applies a change of leader, epoch or ISR, and wakes all waiting requests.</summary>
@@ -192,7 +193,6 @@ internal sealed partial class Partition
                 Volatile.Write(ref _leaderOnlyEndOffset, info.LogEndOffset);
             Interlocked.Add(ref _uncommittedBytes, info.SizeInBytes);
             _replicas.Wake(info.SizeInBytes);
-            IdleFollowers.ResumeAll(mustRespond: false);
         }
         if (!info.RequiresFlush)
             OnLocalAppendComplete(info);
@@ -254,16 +254,14 @@ internal sealed partial class Partition
     }
 
     /// <summary>Subscribes a delayed fetch to newly readable data.</summary>
-    public void Watch(DelayedFetch fetch) => WaitersOf(fetch).Add(fetch);
+    public void Watch(DelayedFetch fetch) => WaitersOf(fetch.IsReplica).Add(fetch);
 
-    public void Unwatch(DelayedFetch fetch) => WaitersOf(fetch).Remove(fetch);
+    public void Unwatch(DelayedFetch fetch) => WaitersOf(fetch.IsReplica).Remove(fetch);
+
+    public FetchWaiters WaitersOf(bool isReplica) => isReplica ? _replicas : _consumers;
 
     /// <summary>Completes the waiting fetches of followers, so that they learn of a change immediately.</summary>
-    public void CompleteFollowerFetches()
-    {
-        _replicas.Wake(DelayedFetch.Interrupt);
-        IdleFollowers.ResumeAll(mustRespond: true);
-    }
+    public void CompleteFollowerFetches() => _replicas.Wake(DelayedFetch.Interrupt);
 
     /// <summary>Marks the replica as removed from this broker and fails all waiting requests.</summary>
     public void MarkRemoved()
@@ -281,7 +279,12 @@ internal sealed partial class Partition
         CompleteFollowerFetches();
     }
 
-    private FetchWaiters WaitersOf(DelayedFetch fetch) => fetch.IsReplica ? _replicas : _consumers;
+    /// <summary>Makes fetch sessions read the partition again, without ending the wait of a fetch.</summary>
+    private void ResumeIdleFetches()
+    {
+        _consumers.Wake(bytes: 0);
+        _replicas.Wake(bytes: 0);
+    }
 
     private void ApplyRegistration(PartitionRegistration registration, bool isNew)
     {

@@ -52,6 +52,18 @@ internal sealed partial class ReplicaManager(
     /// <summary>Replicas that could not be opened, were taken offline, or are in a failed log directory.</summary>
     public int OfflineCount => _offline.Count + _partitions.Count(entry => entry.Value.Log.LogDirectory.IsOffline);
 
+    /// <summary>The number of failed log directories. Does not allocate, because every fetch reads it.</summary>
+    public int OfflineDirectoryCount
+    {
+        get
+        {
+            var count = 0;
+            for (var i = 0; i < logs.Directories.Count; i++)
+                count += logs.Directories[i].State.IsOffline ? 1 : 0;
+            return count;
+        }
+    }
+
     /// <summary>The replicas that are offline only for lack of disk space. They are opened when space is available.</summary>
     public IEnumerable<TopicIdPartition> AwaitingDiskSpace =>
         _offline.Where(entry => entry.Value.Cause == OfflineCause.DiskFull).Select(entry => IdOf(entry.Key, entry.Value.TopicId));

@@ -39,7 +39,7 @@ internal sealed class ReplicationContext(int localId, MetadataCache metadata, Dy
     public long MaxLagMs => config.Current.GetLong("replica.lag.time.max.ms");
 
     /// <summary>
-    /// How often a follower's fetch also reads its idle partitions. The interval must be well below half of replica.lag.time.max.ms, because a follower
+    /// How often a fetch session also reads its idle partitions. The interval must be well below half of replica.lag.time.max.ms, because a follower
     /// that is silent for that long can be treated as failed.
     /// </summary>
     public long IdleReadIntervalMs => Math.Min(MaxLagMs / 4, 10_000);

@@ -1,10 +1,13 @@
 using System.Diagnostics;
+using System.Net;
 using Barnabas.Broker.Fetching;
 using Barnabas.Broker.Purgatory;
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Tests.Support;
 using Barnabas.Client.Admin;
+using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Acls;
 using Barnabas.Storage;
 
 namespace Barnabas.Broker.Tests.Replication;
@@ -16,73 +19,114 @@ public sealed class IdlePartitionTests
     private static readonly FetchingClient Follower = new(FetchIsolation.LogEnd, ReplicaId: 2, BrokerEpoch: 5);
     private static readonly FetchTarget Busy = new("topic", Uuid.Zero, 0, 0, 1000, 0, -1, 0);
     private static readonly FetchTarget Idle = Busy with { Partition = 1 };
+    private static readonly FetchConditions Conditions = new(Follower, KafkaPrincipal.Anonymous, IPAddress.Loopback, AclsImage.Empty, ClusterImage.Empty, 0);
 
-    private readonly FetchSession _session = new(1, usesTopicIds: false, isFollower: true, 0);
+    private readonly FetchSession _session = new(1, usesTopicIds: false, isFollower: true);
+    private readonly FetchWaiters _waiters = new();
 
-    public IdlePartitionTests()
-    {
-        _session.Put([Busy, Idle]);
-        _session.BeginFollowerFetch(Follower, 0, IntervalMs);
-    }
+    public IdlePartitionTests() => _session.Put([Busy, Idle]);
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task An_idle_partition_is_not_read_until_it_changes()
     {
-        Assert.Null(_session.TryMarkIdle(Idle));
-        var followers = new IdleFollowers();
-        followers.Add(2, MarkIdle());
-        Assert.Equal([Busy], _session.ActiveTargets());
+        Assert.Null(_session.TryMarkIdle(Idle, _session.BeginPass(Conditions).Pass, _waiters));
+        MarkIdle();
+        var (pass, targets) = _session.BeginPass(Conditions);
+        Assert.Equal([Busy], targets);
         using var waiting = NewWait();
-        _session.Watch(waiting);
+        _session.Watch(waiting, pass);
         Assert.False(waiting.Completion.IsCompleted);
 
-        followers.ResumeAll(mustRespond: false);
+        _waiters.Wake(1);
 
         await waiting.Completion;
-        Assert.Equal([Busy, Idle], _session.ActiveTargets());
+        Assert.Equal([Busy, Idle], _session.BeginPass(Conditions).Targets);
     }
 
     [Fact]
     public void A_delayed_fetch_completes_if_an_idle_partition_changed_just_before_the_wait_began()
     {
-        var idle = MarkIdle();
-        _session.ActiveTargets();
-        idle.Resume(mustRespond: false);
+        MarkIdle();
+        var pass = _session.BeginPass(Conditions).Pass;
+        _waiters.Wake(1);
         using var waiting = NewWait();
-        _session.Watch(waiting);
+        _session.Watch(waiting, pass);
         Assert.True(waiting.Completion.IsCompleted);
     }
 
     [Theory]
-    [InlineData(IntervalMs, 5)]
-    [InlineData(3_000, 6)]
-    public void Idle_partitions_become_active_when_the_recheck_interval_elapses_or_the_broker_epoch_changes(long nowMs, long brokerEpoch)
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_second_fetch_of_a_session_ends_the_wait_of_the_first(bool isFirstWaiting)
+    {
+        var pass = _session.BeginPass(Conditions).Pass;
+        using var first = NewWait();
+        if (isFirstWaiting)
+            _session.Watch(first, pass);
+        _session.BeginPass(Conditions);
+        if (!isFirstWaiting)
+            _session.Watch(first, pass);
+
+        await first.Completion;
+        Assert.True(first.MustRespond);
+    }
+
+    [Fact]
+    public void Idle_partitions_become_active_when_the_recheck_interval_elapses()
     {
         MarkIdle();
-        _session.BeginFollowerFetch(Follower with { BrokerEpoch = brokerEpoch }, nowMs, IntervalMs);
-        Assert.Equal([Busy, Idle], _session.ActiveTargets());
+        _session.BeginFetch(IntervalMs, IntervalMs);
+        Assert.Equal([Busy, Idle], _session.BeginPass(Conditions).Targets);
     }
 
     [Fact]
-    public void Marking_a_partition_idle_in_a_new_fetch_session_reactivates_it_in_the_previous_session()
+    public void Idle_partitions_become_active_when_the_client_changes_or_a_directory_fails()
     {
-        var (followers, other) = (new IdleFollowers(), new FetchSession(2, usesTopicIds: false, isFollower: true, 0));
-        followers.Add(2, MarkIdle());
-        other.Put([Idle]);
-        other.BeginFollowerFetch(Follower, 2_000, IntervalMs);
-        followers.Add(2, other.TryMarkIdle(Idle)!);
-        Assert.Equal([Busy, Idle], _session.ActiveTargets());
+        FetchConditions[] changes =
+        [
+            Conditions with
+            {
+                Client = Follower with { BrokerEpoch = 6 },
+            },
+            Conditions with
+            {
+                Principal = new("User", "other"),
+            },
+            Conditions with
+            {
+                Address = IPAddress.IPv6Loopback,
+            },
+            Conditions with
+            {
+                OfflineDirectories = 1,
+            },
+        ];
+        foreach (var changed in changes)
+        {
+            MarkIdle();
+            Assert.Equal([Busy, Idle], _session.BeginPass(changed).Targets);
+        }
     }
 
-    [Fact]
-    public void Reactivating_an_idle_partition_has_no_effect_after_its_removal_from_the_fetch_session()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_partition_does_not_retain_an_entry_that_was_forgotten_or_whose_session_was_closed(bool isClosed)
     {
-        var idle = MarkIdle();
-        Assert.True(_session.TryUpdate(1, [], [Idle.Key]));
-        idle.Resume(mustRespond: true);
-        Assert.Equal([Busy], _session.ActiveTargets());
+        MarkIdle();
+        using var waiting = NewWait();
+        _session.Watch(waiting, _session.BeginPass(Conditions).Pass);
+        Assert.Equal(1, _waiters.Count);
+
+        if (isClosed)
+            _session.Close();
+        else
+            Assert.True(_session.TryUpdate(1, [], [Idle.Key]));
+
+        Assert.True(_waiters.IsEmpty);
+        Assert.Equal(isClosed ? [Busy, Idle] : [Busy], _session.BeginPass(Conditions).Targets);
     }
 
     [Fact]
@@ -119,11 +163,11 @@ public sealed class IdlePartitionTests
         }
     }
 
-    private static DelayedFetch NewWait() => new(1_000_000, Timeout.InfiniteTimeSpan, TimeProvider.System, Token, isReplica: true);
+    private static DelayedFetch NewWait() => new(missingBytes: 1, Timeout.InfiniteTimeSpan, TimeProvider.System, Token, isReplica: true);
 
-    private IIdleFetch MarkIdle()
+    private void MarkIdle()
     {
-        _session.BeginFollowerFetch(Follower, 2_000, IntervalMs);
-        return _session.TryMarkIdle(Idle)!;
+        _session.BeginFetch(2_000, IntervalMs);
+        Assert.NotNull(_session.TryMarkIdle(Idle, _session.BeginPass(Conditions).Pass, _waiters));
     }
 }
