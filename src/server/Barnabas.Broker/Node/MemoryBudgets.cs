@@ -14,7 +14,8 @@ internal readonly record struct MemoryBudgets(long AvailableBytes)
     /// <summary>The budgets for the heap limit of this process: the configured one, or three quarters of a container's limit, or the physical memory.</summary>
     public static MemoryBudgets OfProcess => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
-    public long TailCache => Math.Min(32 * MiB, AvailableBytes / 16);
+    /// <summary>Grows slowly above 32 MiB, because the page cache holds the same records.</summary>
+    public long TailCache => Math.Min(Math.Clamp(AvailableBytes / 256, 32 * MiB, 1024 * MiB), AvailableBytes / 16);
 
     public long FetchResponses => Math.Min(64 * MiB, AvailableBytes / 16);
 

@@ -13,6 +13,7 @@ internal sealed class TailCache(TailCacheBudget budget)
     private const int MaxChecksWithoutReader = 2;
 
     private readonly Lock _lock = new();
+    private readonly TailCacheShard _shard = budget.NextShard();
     private TailChunk[] _chunks = [];
     private long _lastReadCheck = -MaxChecksWithoutReader;
 
@@ -39,15 +40,11 @@ internal sealed class TailCache(TailCacheBudget budget)
             return;
         }
 
-        var capacity = Math.Max(
-            records.Length,
-            Math.Clamp((last?.Capacity ?? 0) * 2, SmallestChunkBytes, Math.Max(SmallestChunkBytes, Math.Min(LargestChunkBytes, budget.BytesPerLog / 2)))
-        );
-        var chunk = new TailChunk(budget, capacity, baseOffset, segmentBaseOffset, segmentPosition);
+        var chunk = new TailChunk(_shard, NextCapacity(last, records.Length), baseOffset, segmentBaseOffset, segmentPosition);
         chunk.Append(records, endOffset);
         lock (_lock)
             _chunks = WithinLimit(chunk);
-        budget.Admit(chunk);
+        _shard.Admit(chunk);
     }
 
     /// <summary>Reads from the cache. Returns null if the offset is not cached.</summary>
@@ -86,9 +83,20 @@ internal sealed class TailCache(TailCacheBudget budget)
         lock (_lock)
         {
             foreach (var chunk in _chunks)
-                budget.Evict(chunk);
+                _shard.Evict(chunk);
             _chunks = [];
         }
+    }
+
+    /// <summary>
+    /// The size of a new chunk. It doubles only if the previous chunk filled up while it was cached, and is otherwise what that chunk used. When many logs
+    /// compete for the budget, each log's chunks therefore shrink to the amount that it appends before they are evicted.
+    /// </summary>
+    private int NextCapacity(TailChunk? last, int appendBytes)
+    {
+        var wanted = last is { IsEvicted: false } && last.RemainingBytes < appendBytes ? last.Capacity * 2 : last?.Length ?? 0;
+        var largest = Math.Clamp(budget.BytesPerLog / 2, SmallestChunkBytes, LargestChunkBytes);
+        return Math.Max(appendBytes, Math.Clamp(wanted, SmallestChunkBytes, largest));
     }
 
     private TailChunk[] WithinLimit(TailChunk added)
@@ -98,7 +106,7 @@ internal sealed class TailCache(TailCacheBudget budget)
         while (keepFrom > 0 && !_chunks[keepFrom - 1].IsEvicted && bytes + _chunks[keepFrom - 1].Capacity <= budget.BytesPerLog)
             bytes += _chunks[--keepFrom].Capacity;
         for (var i = 0; i < keepFrom; i++)
-            budget.Evict(_chunks[i]);
+            _shard.Evict(_chunks[i]);
         return [.. _chunks.AsSpan(keepFrom), added];
     }
 }

@@ -6,7 +6,7 @@ namespace Barnabas.Storage.Segments;
 /// </summary>
 internal sealed class TailChunk
 {
-    private readonly TailCacheBudget _budget;
+    private readonly TailCacheShard _shard;
     private byte[] _bytes;
     private bool _isUsed = true;
     private int _references = 1;
@@ -14,10 +14,10 @@ internal sealed class TailChunk
     private int _length;
     private long _endOffset;
 
-    public TailChunk(TailCacheBudget budget, int capacity, long baseOffset, long segmentBaseOffset, int segmentPosition)
+    public TailChunk(TailCacheShard shard, int capacity, long baseOffset, long segmentBaseOffset, int segmentPosition)
     {
-        _bytes = budget.Rent(capacity);
-        _budget = budget;
+        _bytes = shard.Rent(capacity);
+        _shard = shard;
         BaseOffset = _endOffset = baseOffset;
         SegmentBaseOffset = segmentBaseOffset;
         SegmentPosition = segmentPosition;
@@ -33,6 +33,8 @@ internal sealed class TailChunk
     public int SegmentPosition { get; }
 
     public long EndOffset => Volatile.Read(ref _endOffset);
+
+    public int Length => _length;
 
     public int RemainingBytes => Capacity - _length;
 
@@ -56,12 +58,9 @@ internal sealed class TailChunk
 
     public void Release()
     {
-        if (Interlocked.Decrement(ref _references) == 0)
-        {
-            var bytes = _bytes;
-            _bytes = [];
-            _budget.Return(bytes);
-        }
+        // The cache holds a reference, so this is the last one only if the chunk was evicted while in use.
+        if (ReleaseReference())
+            _shard.Budget.AddEvictedBytesInUse(-Capacity);
     }
 
     /// <summary>Clears the chunk's usage flag. Returns true if the chunk was created, read or appended to since the previous call.</summary>
@@ -77,7 +76,8 @@ internal sealed class TailChunk
     {
         if (Interlocked.Exchange(ref _isEvicted, 1) != 0)
             return false;
-        Release();
+        if (!ReleaseReference())
+            _shard.Budget.AddEvictedBytesInUse(Capacity);
         return true;
     }
 
@@ -113,4 +113,15 @@ internal sealed class TailChunk
     }
 
     public ReadOnlyMemory<byte> Slice(int start, int length) => _bytes.AsMemory(start, length);
+
+    /// <returns>Whether this was the last reference.</returns>
+    private bool ReleaseReference()
+    {
+        if (Interlocked.Decrement(ref _references) != 0)
+            return false;
+        var bytes = _bytes;
+        _bytes = [];
+        _shard.Return(bytes);
+        return true;
+    }
 }

@@ -10,6 +10,8 @@ public sealed class MemoryBudgetsTests
     [Theory]
     [InlineData(96, "12 32 12 6 6")]
     [InlineData(4096, "512 512 128 32 64")]
+    [InlineData(65_536, "512 512 128 256 64")]
+    [InlineData(1_048_576, "512 512 128 1024 64")]
     public void The_default_budgets_follow_the_heap_limit(long limitMiB, string expectedMiB) => Assert.Equal(expectedMiB, Describe(limitMiB));
 
     [Fact]
