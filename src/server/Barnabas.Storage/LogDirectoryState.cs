@@ -1,3 +1,4 @@
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage.Loading;
 using Microsoft.Extensions.Logging;
 
@@ -15,10 +16,10 @@ public sealed class LogDirectoryState
     private readonly CancellationTokenSource _timedOut = new();
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
+    private readonly StripedCounters _bytesAppended = new(1);
     private volatile KafkaStorageException? _failure;
     private volatile bool _isFull;
     private volatile bool _isExhausted;
-    private long _bytesAppended;
 
     /// <summary>Creates the state of an online directory.</summary>
     public LogDirectoryState(string path, ILogger logger)
@@ -66,7 +67,7 @@ public sealed class LogDirectoryState
     internal CancellationToken OfflineToken => _offline.Token;
 
     /// <summary>The bytes appended to the directory's logs since startup.</summary>
-    internal long BytesAppended => Interlocked.Read(ref _bytesAppended);
+    internal long BytesAppended => _bytesAppended.Read(0);
 
     internal IoGate AppendGate { get; }
 
@@ -184,7 +185,7 @@ public sealed class LogDirectoryState
             StorageLogMessages.DirectoryFull(_logger, Path, reason);
     }
 
-    internal void CountAppended(int bytes) => Interlocked.Add(ref _bytesAppended, bytes);
+    internal void CountAppended(int bytes) => _bytesAppended.Add(0, bytes);
 
     internal void ClearFull()
     {

@@ -10,9 +10,8 @@ public sealed class ByteArrayPool : ArrayPool<byte>
 {
     private const int LargestSharedBytes = 64 * 1024;
     internal const int LargestBytes = 4 * 1024 * 1024;
-    private const int ArraysOfASizePerProcessor = 8;
 
-    private ArrayPool<byte> _large = NewLarge();
+    private LargeArrayPool _large = NewLarge();
 
     private ByteArrayPool() { }
 
@@ -36,10 +35,5 @@ public sealed class ByteArrayPool : ArrayPool<byte>
     /// <summary>Releases all idle large arrays to the garbage collector.</summary>
     public void Trim() => Volatile.Write(ref _large, NewLarge());
 
-    // One array of each size adds up to twice the largest size. The idle arrays take an eighth of the available memory at most.
-    private static ArrayPool<byte> NewLarge() =>
-        Create(
-            LargestBytes,
-            (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8 / (2 * LargestBytes), 1, ArraysOfASizePerProcessor * Environment.ProcessorCount)
-        );
+    private static LargeArrayPool NewLarge() => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Broker.Replication;
 
@@ -40,35 +41,28 @@ internal sealed class BrokerTraffic
 /// <summary>Bytes, records and requests since the broker started. Thread-safe.</summary>
 internal sealed class TrafficCounters(TrafficCounters? total = null)
 {
-    private long _bytesIn;
-    private long _bytesOut;
-    private long _messagesIn;
-    private long _bytesRejected;
-    private long _appends;
-    private long _failedAppends;
-    private long _fetches;
-    private long _failedFetches;
+    private readonly StripedCounters _counters = new((int)Counter.FailedFetches + 1);
 
-    public long BytesIn => Interlocked.Read(ref _bytesIn);
+    public long BytesIn => Read(Counter.BytesIn);
 
-    public long BytesOut => Interlocked.Read(ref _bytesOut);
+    public long BytesOut => Read(Counter.BytesOut);
 
-    public long MessagesIn => Interlocked.Read(ref _messagesIn);
+    public long MessagesIn => Read(Counter.MessagesIn);
 
-    public long BytesRejected => Interlocked.Read(ref _bytesRejected);
+    public long BytesRejected => Read(Counter.BytesRejected);
 
-    public long Appends => Interlocked.Read(ref _appends);
+    public long Appends => Read(Counter.Appends);
 
-    public long FailedAppends => Interlocked.Read(ref _failedAppends);
+    public long FailedAppends => Read(Counter.FailedAppends);
 
-    public long Fetches => Interlocked.Read(ref _fetches);
+    public long Fetches => Read(Counter.Fetches);
 
-    public long FailedFetches => Interlocked.Read(ref _failedFetches);
+    public long FailedFetches => Read(Counter.FailedFetches);
 
     /// <summary>Counts an attempt to append to one partition.</summary>
     public void CountAppend()
     {
-        Interlocked.Increment(ref _appends);
+        Add(Counter.Appends, 1);
         total?.CountAppend();
     }
 
@@ -76,15 +70,15 @@ internal sealed class TrafficCounters(TrafficCounters? total = null)
     public void CountAppendError(ErrorCode error, int bytes)
     {
         if (error == ErrorCode.MessageTooLarge)
-            Interlocked.Add(ref _bytesRejected, bytes);
+            Add(Counter.BytesRejected, bytes);
         else if (error is not (ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError or ErrorCode.RecordListTooLarge or ErrorCode.CorruptMessage))
-            Interlocked.Increment(ref _failedAppends);
+            Add(Counter.FailedAppends, 1);
         total?.CountAppendError(error, bytes);
     }
 
     public void CountFetches(int partitions)
     {
-        Interlocked.Add(ref _fetches, partitions);
+        Add(Counter.Fetches, partitions);
         total?.CountFetches(partitions);
     }
 
@@ -93,20 +87,36 @@ internal sealed class TrafficCounters(TrafficCounters? total = null)
     {
         if (error is not (ErrorCode.UnknownServerError or ErrorCode.CorruptMessage))
             return;
-        Interlocked.Increment(ref _failedFetches);
+        Add(Counter.FailedFetches, 1);
         total?.CountFetchError(error);
     }
 
     public void CountIn(int bytes, long messages)
     {
-        Interlocked.Add(ref _bytesIn, bytes);
-        Interlocked.Add(ref _messagesIn, messages);
+        Add(Counter.BytesIn, bytes);
+        Add(Counter.MessagesIn, messages);
         total?.CountIn(bytes, messages);
     }
 
     public void CountOut(int bytes)
     {
-        Interlocked.Add(ref _bytesOut, bytes);
+        Add(Counter.BytesOut, bytes);
         total?.CountOut(bytes);
+    }
+
+    private long Read(Counter counter) => _counters.Read((int)counter);
+
+    private void Add(Counter counter, long amount) => _counters.Add((int)counter, amount);
+
+    private enum Counter
+    {
+        BytesIn,
+        BytesOut,
+        MessagesIn,
+        BytesRejected,
+        Appends,
+        FailedAppends,
+        Fetches,
+        FailedFetches,
     }
 }

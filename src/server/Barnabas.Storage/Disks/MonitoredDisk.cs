@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Storage.Disks;
 
@@ -103,7 +104,7 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
     {
         private const int Slots = 2 * TicksPerTimeout;
 
-        private readonly int[] _inProgress = new int[Slots];
+        private readonly StripedCounters _inProgress = new(Slots);
         private readonly string _root = Path.TrimEndingDirectorySeparator(state.Path);
         private uint _tick;
 
@@ -116,13 +117,13 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
         {
             ThrowIfTimedOut();
             var slot = Volatile.Read(ref _tick) % Slots;
-            Interlocked.Increment(ref _inProgress[slot]);
+            _inProgress.Add((int)slot, 1);
             return new(this, slot);
         }
 
         public void End(uint slot)
         {
-            Interlocked.Decrement(ref _inProgress[slot]);
+            _inProgress.Add((int)slot, -1);
             ThrowIfTimedOut();
         }
 
@@ -130,7 +131,7 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
         public uint Tick()
         {
             var (tick, age) = (Interlocked.Increment(ref _tick), (uint)TicksPerTimeout + 1);
-            while (age > 0 && Volatile.Read(ref _inProgress[(tick - age) % Slots]) == 0)
+            while (age > 0 && _inProgress.Read((int)((tick - age) % Slots)) == 0)
                 age--;
             return age;
         }
