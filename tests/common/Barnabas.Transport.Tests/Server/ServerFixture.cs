@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Barnabas.Transport.Memory;
 using Barnabas.Transport.Server;
 using Barnabas.Transport.Sockets;
+using Barnabas.Transport.Sockets.Polling;
 
 namespace Barnabas.Transport.Tests.Server;
 
@@ -34,11 +35,14 @@ internal sealed class ServerFixture : IAsyncDisposable
         ServerOptions? options = null,
         ConnectionLimits? limits = null,
         TimeProvider? time = null,
-        int? descriptorLimit = null
+        int? descriptorLimit = null,
+        RequestThreads? threads = null
     )
     {
         time ??= TimeProvider.System;
         var socketOptions = new SocketOptions { DescriptorLimit = descriptorLimit }.WithRequestThreads();
+        if (threads is not null)
+            socketOptions = socketOptions with { RequestThreads = threads };
         ITransport transport = sockets ? new SocketTransport(socketOptions) : new MemoryTransport(time);
         var handler = new EchoHandler();
         var log = new RecordingLogger();

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Barnabas.Transport.Sockets;
 using Barnabas.Transport.Sockets.Polling;
 using Barnabas.Transport.Tests.Server;
@@ -10,11 +11,13 @@ public sealed class RequestThreadsTests
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact]
-    public async Task Blocked_handlers_do_not_stop_the_polling_of_other_connections()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(32)]
+    public async Task Blocked_handlers_do_not_stop_the_polling_of_other_connections(int processors)
     {
         const int Blocked = 100;
-        await using var server = await ServerFixture.StartAsync(sockets: true);
+        await using var server = await ServerFixture.StartAsync(sockets: true, threads: new RequestThreads(processors));
         using var release = new ManualResetEventSlim();
         using var entered = new SemaphoreSlim(0);
         List<ITransportConnection> clients = [];
@@ -47,6 +50,23 @@ public sealed class RequestThreadsTests
             await ServerFixture.AssertNextAsync(client, 1);
         foreach (var client in clients)
             await client.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(2, 1)]
+    [InlineData(9, 2)]
+    [InlineData(32, 4)]
+    public void Every_second_connection_is_spread_evenly_over_the_epoll_instances(int processors, int instances)
+    {
+        var threads = new RequestThreads(processors);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        var polled = new PolledSocket(socket.SafeHandle, threads);
+
+        var assigned = Enumerable.Range(0, 400).Select(_ => threads.Register(polled).Epoll).ToList();
+
+        var counts = assigned.Where((_, index) => index % 2 == 0).CountBy(epoll => epoll).ToList();
+        Assert.Equal(instances, counts.Count);
+        Assert.All(counts, count => Assert.InRange(count.Value, (200 / instances) - 5, (200 / instances) + 5));
     }
 
     [Fact]

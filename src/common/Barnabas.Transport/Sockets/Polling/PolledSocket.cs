@@ -19,6 +19,7 @@ internal sealed partial class PolledSocket
 
     private readonly SafeSocketHandle _handle;
     private readonly RequestThreads _threads;
+    private readonly Epoll _epoll;
     private readonly long _id;
     private readonly Lock _lock = new();
     private readonly Waiter _reader = new(SocketEvents.Readable);
@@ -30,7 +31,7 @@ internal sealed partial class PolledSocket
     public PolledSocket(SafeSocketHandle handle, RequestThreads threads)
     {
         (_handle, _threads) = (handle, threads);
-        _id = threads.Register(this);
+        (_epoll, _id) = threads.Register(this);
     }
 
     /// <summary>
@@ -114,7 +115,7 @@ internal sealed partial class PolledSocket
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isClosed, this);
-            _threads.Epoll.Arm(_handle, _id, _awaited | waiter.Event, isFirst: !_wasArmed);
+            _epoll.Arm(_handle, _id, _awaited | waiter.Event, isFirst: !_wasArmed);
             (_wasArmed, _awaited) = (true, _awaited | waiter.Event);
             return waiter.Reset();
         }
@@ -124,7 +125,7 @@ internal sealed partial class PolledSocket
     {
         try
         {
-            _threads.Epoll.Arm(_handle, _id, _awaited, isFirst: false);
+            _epoll.Arm(_handle, _id, _awaited, isFirst: false);
             return true;
         }
         catch (Exception error) when (error is IOException or ObjectDisposedException)

@@ -1,18 +1,20 @@
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
 
 namespace Barnabas.Transport.Sockets.Polling;
 
 /// <summary>
-/// The threads that serve accepted connections (docs/threading.md). All idle threads wait on one epoll instance. A thread that receives an event stops
-/// polling and runs that connection's code, without a thread switch. If it blocks or runs long, another thread takes its place. Thread-safe.
+/// The threads that serve accepted connections (docs/threading.md). There is one epoll instance for up to eight processors, and each connection belongs to
+/// one instance. A thread that receives an event stops polling and runs that connection's code, without a thread switch. If it blocks or runs long, another
+/// thread takes its place. The instances share the spare threads and the thread limit, so blocked threads are replaced wherever they are. Thread-safe.
 /// </summary>
-/// <param name="activeThreads">How many threads poll or run short handlers.</param>
-/// <param name="maxThreads">The limit including blocked threads.</param>
-internal sealed class RequestThreads(int activeThreads, int maxThreads)
+internal sealed class RequestThreads
 {
+    private const int MaxProcessorsPerPoller = 8;
+
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan SpareLifetime = TimeSpan.FromSeconds(30);
-    private static readonly Lazy<RequestThreads> Instance = new(() => new(Environment.ProcessorCount + 1, Math.Max(512, 16 * Environment.ProcessorCount)));
+    private static readonly Lazy<RequestThreads> Instance = new(() => new(Environment.ProcessorCount));
 
     // A slow disk delays only the requests that miss the page cache, so one fast event does not prove much.
     private const int EventsToForgetSlowness = 4;
@@ -20,26 +22,35 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
     private readonly ConcurrentDictionary<long, PolledSocket> _sockets = new();
     private readonly SemaphoreSlim _allBusy = new(0);
     private readonly Lock _lock = new();
+    private readonly Poller[] _pollers;
+    private readonly int _activeThreadsPerPoller;
+    private readonly int _maxThreads;
 
-    // Guarded by the lock. Active threads are polling, or running a handler that has not been found slow.
-    private readonly List<Worker> _active = [];
+    // Guarded by the lock.
     private readonly List<Worker> _spare = [];
     private int _threads;
     private bool _isStarted;
 
-    private int _polling;
     private bool _isMonitoring;
     private long _lastId;
+
+    public RequestThreads(int processors)
+    {
+        var count = (processors + MaxProcessorsPerPoller - 1) / MaxProcessorsPerPoller;
+        _pollers = [.. Enumerable.Range(0, count).Select(_ => new Poller())];
+        _activeThreadsPerPoller = ((processors + count - 1) / count) + 1;
+        _maxThreads = Math.Max(512, 16 * processors);
+    }
 
     public static bool IsSupported => OperatingSystem.IsLinux();
 
     public static RequestThreads Shared => Instance.Value;
 
-    public Epoll Epoll { get; } = new();
+    private bool IsAnyPollerBusy => Array.Exists(_pollers, static poller => Volatile.Read(ref poller.Polling.Count) == 0);
 
     /// <summary>Delivers the events of a socket until <see cref="Unregister"/>.</summary>
-    /// <returns>The ID for <see cref="Epoll.Arm"/>.</returns>
-    public long Register(PolledSocket socket)
+    /// <returns>The socket's epoll instance, and the ID for <see cref="Epoll.Arm"/>.</returns>
+    public (Epoll Epoll, long Id) Register(PolledSocket socket)
     {
         lock (_lock)
         {
@@ -50,7 +61,9 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
         }
         var id = Interlocked.Increment(ref _lastId);
         _sockets[id] = socket;
-        return id;
+        // Fibonacci hashing. With round robin, clients that each open the same number of connections would put all their busy ones on the same instance.
+        var hash = unchecked((uint)id * 0x9E3779B9);
+        return (_pollers[(hash * (ulong)_pollers.Length) >> 32].Epoll, id);
     }
 
     public void Unregister(long id) => _sockets.TryRemove(id, out _);
@@ -59,10 +72,11 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
     {
         do
         {
-            Interlocked.Increment(ref _polling);
-            var (id, events) = Epoll.Wait();
+            var poller = worker.Poller;
+            Interlocked.Increment(ref poller.Polling.Count);
+            var (id, events) = poller.Epoll.Wait();
             worker.Sequence++;
-            if (Interlocked.Decrement(ref _polling) == 0 && !Interlocked.Exchange(ref _isMonitoring, true))
+            if (Interlocked.Decrement(ref poller.Polling.Count) == 0 && !Volatile.Read(ref _isMonitoring) && !Interlocked.Exchange(ref _isMonitoring, true))
                 _allBusy.Release();
             if (_sockets.TryGetValue(id, out var socket))
                 Dispatch(worker, socket, events);
@@ -73,7 +87,7 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
     private void Dispatch(Worker worker, PolledSocket socket, SocketEvents events)
     {
         // Otherwise, each of many slow connections would hold a thread for a tick or two while other connections wait.
-        if (socket.SlowEvents > 0 && Volatile.Read(ref _polling) == 0)
+        if (socket.SlowEvents > 0 && Volatile.Read(ref worker.Poller.Polling.Count) == 0)
         {
             lock (_lock)
                 Replace(worker);
@@ -105,7 +119,7 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
         return true;
     }
 
-    // Sleeps while any thread is polling, so that an idle or lightly loaded node has no timer.
+    // Sleeps while every epoll instance has a polling thread, so that an idle or lightly loaded node has no timer.
     private void Monitor()
     {
         while (true)
@@ -117,7 +131,7 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
 #pragma warning disable RS0030 // The monitor samples the threads; a timer would depend on the thread pool.
                 Thread.Sleep(Tick);
 #pragma warning restore RS0030
-            } while (Volatile.Read(ref _polling) == 0 || !TryStopMonitoring());
+            } while (IsAnyPollerBusy || !TryStopMonitoring());
         }
     }
 
@@ -125,20 +139,23 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
     private bool TryStopMonitoring()
     {
         Interlocked.Exchange(ref _isMonitoring, false);
-        return Volatile.Read(ref _polling) > 0 || Interlocked.Exchange(ref _isMonitoring, true);
+        return !IsAnyPollerBusy || Interlocked.Exchange(ref _isMonitoring, true);
     }
 
     private void ReplaceSlowThreads()
     {
         lock (_lock)
         {
-            for (var i = _active.Count - 1; i >= 0; i--)
+            foreach (var poller in _pollers)
             {
-                var worker = _active[i];
-                var sequence = worker.Sequence;
-                if (int.IsOddInteger(sequence) && sequence == worker.SequenceAtLastTick)
-                    Replace(worker);
-                worker.SequenceAtLastTick = sequence;
+                for (var i = poller.Active.Count - 1; i >= 0; i--)
+                {
+                    var worker = poller.Active[i];
+                    var sequence = worker.Sequence;
+                    if (int.IsOddInteger(sequence) && sequence == worker.SequenceAtLastTick)
+                        Replace(worker);
+                    worker.SequenceAtLastTick = sequence;
+                }
             }
             Refill();
         }
@@ -147,32 +164,40 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
     private void Replace(Worker worker)
     {
         worker.IsActive = false;
-        _active.Remove(worker);
+        worker.Poller.Active.Remove(worker);
         Refill();
     }
 
+    // The poller with the fewest threads comes first, so that none is starved at the thread limit.
     private void Refill()
     {
-        while (_active.Count < activeThreads && (TryResume() ?? TryStart()) is { } worker)
-            _active.Add(worker);
+        while (true)
+        {
+            var poller = _pollers[0];
+            foreach (var other in _pollers)
+                poller = other.Active.Count < poller.Active.Count ? other : poller;
+            if (poller.Active.Count >= _activeThreadsPerPoller || (TryResume(poller) ?? TryStart(poller)) is not { } worker)
+                return;
+            poller.Active.Add(worker);
+        }
     }
 
     // The most recent one, so that the others expire.
-    private Worker? TryResume()
+    private Worker? TryResume(Poller poller)
     {
         if (_spare is not [.., var worker])
             return null;
         _spare.RemoveAt(_spare.Count - 1);
-        worker.IsActive = true;
+        (worker.Poller, worker.IsActive) = (poller, true);
         worker.Resume.Release();
         return worker;
     }
 
-    private Worker? TryStart()
+    private Worker? TryStart(Poller poller)
     {
-        if (_threads == maxThreads)
+        if (_threads == _maxThreads)
             return null;
-        var worker = new Worker();
+        var worker = new Worker { Poller = poller };
         try
         {
             new Thread(() => Run(worker)) { IsBackground = true, Name = "request" }.UnsafeStart();
@@ -186,12 +211,35 @@ internal sealed class RequestThreads(int activeThreads, int maxThreads)
         return worker;
     }
 
+    /// <summary>An epoll instance and its threads.</summary>
+    private sealed class Poller
+    {
+        /// <summary>The number of threads that are waiting for an event.</summary>
+        public PaddedCount Polling;
+
+        public Epoll Epoll { get; } = new();
+
+        /// <summary>The threads that are polling, or running a handler that has not been found slow. Guarded by the lock.</summary>
+        public List<Worker> Active { get; } = [];
+    }
+
+    /// <summary>A count that has a cache line to itself.</summary>
+    [StructLayout(LayoutKind.Explicit, Size = 128)]
+    private struct PaddedCount
+    {
+        [FieldOffset(64)]
+        public int Count;
+    }
+
     private sealed class Worker
     {
         /// <summary>A counter whose value is odd while this thread is running a handler. Only this thread writes the counter.</summary>
         public volatile int Sequence;
 
         public volatile bool IsActive = true;
+
+        /// <summary>Changes only while the thread is a spare.</summary>
+        public required Poller Poller { get; set; }
 
         public int SequenceAtLastTick { get; set; }
 
