@@ -7,6 +7,9 @@ using Barnabas.Server.Memory;
 using Barnabas.WorkerHost;
 
 HeapLimit.Apply(Environment.GetEnvironmentVariable("DOTNET_GCHeapHardLimit"));
+var isServer = ServerCommands.Matches(args);
+if (isServer)
+    ServerGarbageCollector.Select(static () => Console.Error);
 JvmOptions.Parse(args.Length > 0 ? args[0] : "", Environment.GetEnvironmentVariable, File.ReadAllText).ApplyToProcess();
 
 // A signal requests a graceful stop, and a second Ctrl+C terminates the process. As in Kafka, repeated SIGTERMs are harmless: a node can receive one from both
@@ -23,7 +26,7 @@ using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Handle)
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Handle);
 
 // Under nohup, the runtime leaves SIGHUP ignored. A tool must exit immediately, or it could commit offsets of records that it can no longer print.
-using var hangup = ServerCommands.Matches(args) ? PosixSignalRegistration.Create(PosixSignal.SIGHUP, Handle) : null;
+using var hangup = isServer ? PosixSignalRegistration.Create(PosixSignal.SIGHUP, Handle) : null;
 var context = VerbContext.OfProcess(stop.Token);
 int exitCode;
 using (RunningNodes.Register(context, args, stop.Cancel, context.Error))

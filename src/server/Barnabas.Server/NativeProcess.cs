@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Runtime.InteropServices;
 
 namespace Barnabas.Server;
@@ -22,8 +23,21 @@ internal static partial class NativeProcess
         return Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
     }
 
+    /// <summary>Replaces the process image like the other overload, but adds or replaces environment variables.</summary>
+    /// <returns>The OS error message.</returns>
+    public static string Exec(string file, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string> variables)
+    {
+        var inherited = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Where(entry => !variables.ContainsKey((string)entry.Key));
+        string?[] environment = [.. inherited.Select(entry => $"{entry.Key}={entry.Value}"), .. variables.Select(pair => $"{pair.Key}={pair.Value}"), null];
+        _ = Execute(file, [.. arguments, null], environment);
+        return Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
+    }
+
     [LibraryImport("libc", EntryPoint = "execv", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Execute(string file, string?[] arguments);
+
+    [LibraryImport("libc", EntryPoint = "execve", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Execute(string file, string?[] arguments, string?[] environment);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int Kill(int processId, int signal);
