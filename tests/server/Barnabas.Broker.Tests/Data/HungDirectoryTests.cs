@@ -18,7 +18,8 @@ public sealed class HungDirectoryTests
     {
         ["log.dirs"] = "/data,/slow",
         ["socket.request.max.bytes"] = "8388608",
-        ["queued.max.request.bytes"] = "8388608",
+        // Each blocked thread holds a request, and their number depends on the processor count.
+        ["queued.max.request.bytes"] = $"{(12 + IoGate.ThreadsPerLog) * 512 * 1024}",
         ["transaction.state.log.num.partitions"] = "1",
     };
 
