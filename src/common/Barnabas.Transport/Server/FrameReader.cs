@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 
 namespace Barnabas.Transport.Server;
 
@@ -77,6 +78,7 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     /// <summary>Receives at least one byte more.</summary>
     /// <returns>False at the end of the stream.</returns>
     /// <exception cref="TransportException">The connection is broken.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> ReceiveAsync(CancellationToken cancellationToken)
     {
         if (_end == _start && _receiveBytes > MinReceiveBytes)

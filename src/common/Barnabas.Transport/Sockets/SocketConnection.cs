@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Barnabas.Protocol.Buffers;
 using Barnabas.Transport.Sockets.Polling;
 
@@ -52,6 +53,7 @@ internal sealed class SocketConnection : ITransportConnection
 
     void ITransportConnection.OnHandshakeFailed() => OnFailure?.Invoke();
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
         try

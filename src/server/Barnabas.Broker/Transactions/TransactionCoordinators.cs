@@ -18,16 +18,17 @@ internal sealed class TransactionCoordinators(int localId, TransactionCoordinato
         ProducerIdAndEpoch producer,
         IReadOnlyList<TopicPartition> partitions,
         CancellationToken cancellation
-    ) => VerifyOrAddAsync(transactionalId, producer, partitions, isVerifyOnly: true, cancellation);
+    ) => VerifyOrAddAsync(transactionalId, producer, partitions, isVerifyOnly: true, TimeSpan.Zero, cancellation);
 
-    /// <summary>Atomically adds partitions to a producer's transaction.</summary>
+    /// <summary>Atomically adds partitions to a producer's transaction. A local coordinator first waits for the previous transaction's markers.</summary>
     public async Task<ErrorCode> AddAsync(
         string transactionalId,
         ProducerIdAndEpoch producer,
         IReadOnlyList<TopicPartition> partitions,
+        TimeSpan maxWait,
         CancellationToken cancellation
     ) =>
-        (await VerifyOrAddAsync(transactionalId, producer, partitions, isVerifyOnly: false, cancellation)).FirstOrDefault(error =>
+        (await VerifyOrAddAsync(transactionalId, producer, partitions, isVerifyOnly: false, maxWait, cancellation)).FirstOrDefault(error =>
             error is not (ErrorCode.None or ErrorCode.OperationNotAttempted)
         );
 
@@ -36,6 +37,7 @@ internal sealed class TransactionCoordinators(int localId, TransactionCoordinato
         ProducerIdAndEpoch producer,
         IReadOnlyList<TopicPartition> partitions,
         bool isVerifyOnly,
+        TimeSpan maxWait,
         CancellationToken cancellation
     )
     {
@@ -47,7 +49,7 @@ internal sealed class TransactionCoordinators(int localId, TransactionCoordinato
                 return await SendToRemoteAsync(coordinator, transactionalId, producer, partitions, isVerifyOnly, cancellation);
             if (isVerifyOnly)
                 return await local.WriteAsync(transactionalId, shard => shard.VerifyPartitions(transactionalId, producer, partitions));
-            error = await local.WriteAsync(transactionalId, shard => shard.AddPartitions(transactionalId, producer, partitions, TransactionVersions.EpochBump));
+            error = await local.AddPartitionsAsync(transactionalId, producer, partitions, TransactionVersions.EpochBump, maxWait, cancellation);
         }
         catch (KafkaException e)
         {

@@ -125,7 +125,7 @@ internal sealed class TransactionVerifier(
         var startedAt = time.GetTimestamp();
         while (true)
         {
-            var error = await coordinators.AddAsync(transactionalId, producer, partitions, cancellationToken);
+            var error = await coordinators.AddAsync(transactionalId, producer, partitions, maxRetryTime - time.GetElapsedTime(startedAt), cancellationToken);
             if (error != ErrorCode.ConcurrentTransactions || time.GetElapsedTime(startedAt) >= maxRetryTime)
                 return [.. Enumerable.Repeat(error, partitions.Count)];
             await Task.Delay(retryBackoff, time, cancellationToken);

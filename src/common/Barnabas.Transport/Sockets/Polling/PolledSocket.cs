@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Threading.Tasks.Sources;
 
@@ -17,6 +18,10 @@ internal sealed partial class PolledSocket
     private const int MaxSegmentsPerWrite = 128;
     private const int WouldBlock = -1;
 
+    // A client that waits for each response has sent nothing when the next receive starts. After one such receive, this many wait for an event without
+    // reading first. That loses no data, because arming a readable socket reports it at once.
+    private const int SkippedProbes = 15;
+
     private readonly SafeSocketHandle _handle;
     private readonly RequestThreads _threads;
     private readonly Epoll _epoll;
@@ -27,6 +32,10 @@ internal sealed partial class PolledSocket
     private SocketEvents _awaited;
     private bool _wasArmed;
     private bool _isClosed;
+
+    // Whether the last receive returned less than it could hold.
+    private bool _isDrained;
+    private int _probesToSkip;
 
     public PolledSocket(SafeSocketHandle handle, RequestThreads threads)
     {
@@ -41,17 +50,25 @@ internal sealed partial class PolledSocket
     public int SlowEvents { get; set; }
 
     /// <inheritdoc cref="ITransportConnection.ReceiveAsync"/>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken)
     {
-        while (true)
+        cancellationToken.ThrowIfCancellationRequested();
+        var received = WouldBlock;
+        if (_isDrained && _probesToSkip > 0)
+            _probesToSkip--;
+        else if ((received = Receive(buffer.Span)) == WouldBlock && _isDrained)
+            _probesToSkip = SkippedProbes;
+        while (received == WouldBlock)
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            if (Receive(buffer.Span) is not WouldBlock and var received)
-                return received;
             var ready = WaitAsync(_reader);
             using (cancellationToken.UnsafeRegister(static socket => ((PolledSocket)socket!).Interrupt(SocketEvents.Readable), this))
                 await ready;
+            cancellationToken.ThrowIfCancellationRequested();
+            received = Receive(buffer.Span);
         }
+        _isDrained = received < buffer.Length;
+        return received;
     }
 
     /// <summary>Sends all segments in order.</summary>
