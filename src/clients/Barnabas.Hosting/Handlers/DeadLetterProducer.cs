@@ -61,14 +61,14 @@ internal sealed class DeadLetterProducer : IAsyncDisposable, IDisposable
             Headers =
             [
                 // A record that is replayed from a dead letter topic has the headers of its previous failure.
-                .. record.Headers.Where(static header => !FailedRecords.IsErrorHeader(header.Key)),
-                Header(FailedRecords.ErrorTopic, record.Topic),
-                Header(FailedRecords.ErrorPartition, record.Partition.ToString(CultureInfo.InvariantCulture)),
-                Header(FailedRecords.ErrorOffset, record.Offset.ToString(CultureInfo.InvariantCulture)),
-                Header(FailedRecords.ErrorTimestamp, record.Timestamp.ToString(CultureInfo.InvariantCulture)),
-                Header(FailedRecords.ErrorGroup, _groupId),
-                Header(FailedRecords.ErrorException, cause.GetType().FullName!),
-                Header(FailedRecords.ErrorMessage, Truncate(cause.Message)),
+                .. record.Headers.Where(static header => !DeadLetterFormat.IsErrorHeader(header.Key)),
+                Header(DeadLetterFormat.ErrorTopic, record.Topic),
+                Header(DeadLetterFormat.ErrorPartition, record.Partition.ToString(CultureInfo.InvariantCulture)),
+                Header(DeadLetterFormat.ErrorOffset, record.Offset.ToString(CultureInfo.InvariantCulture)),
+                Header(DeadLetterFormat.ErrorTimestamp, record.Timestamp.ToString(CultureInfo.InvariantCulture)),
+                Header(DeadLetterFormat.ErrorGroup, _groupId),
+                Header(DeadLetterFormat.ErrorException, cause.GetType().FullName!),
+                Header(DeadLetterFormat.ErrorMessage, Truncate(cause.Message)),
                 .. CauseHeaders(cause),
                 .. headers,
             ],
@@ -98,7 +98,7 @@ internal sealed class DeadLetterProducer : IAsyncDisposable, IDisposable
         List<string> causes = [];
         for (var inner = error.InnerException; inner is not null; inner = inner.InnerException)
             causes.Add($"{inner.GetType().FullName}: {inner.Message}");
-        return causes.Count == 0 ? [] : [Header(FailedRecords.ErrorCause, Truncate(string.Join(" ---> ", causes)))];
+        return causes.Count == 0 ? [] : [Header(DeadLetterFormat.ErrorCause, Truncate(string.Join(" ---> ", causes)))];
     }
 
     private static string Truncate(string text) => text.Length > MaxMessageLength ? text[..MaxMessageLength] : text;

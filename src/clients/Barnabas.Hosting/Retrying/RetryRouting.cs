@@ -16,7 +16,7 @@ internal sealed record RetryStage(string Origin, int Number);
 /// </summary>
 internal sealed class RetryRouting(IReadOnlyList<string> origins, string groupId, IReadOnlyList<TimeSpan> delays)
 {
-    private readonly string _infix = FailedRecords.RetryInfix(groupId);
+    private readonly string _infix = DeadLetterFormat.RetryInfix(groupId);
 
     public IReadOnlyList<string> Origins { get; } = origins;
 
@@ -39,7 +39,7 @@ internal sealed class RetryRouting(IReadOnlyList<string> origins, string groupId
     /// </summary>
     public TimeSpan WaitOf(in ConsumeResult<byte[]?, byte[]?> record, RetryStage stage, DateTimeOffset now)
     {
-        var left = (double)(NumberOf(record, FailedRecords.RetryDue) ?? 0) - now.ToUnixTimeMilliseconds();
+        var left = (double)(NumberOf(record, DeadLetterFormat.RetryDue) ?? 0) - now.ToUnixTimeMilliseconds();
         return TimeSpan.FromMilliseconds(Math.Clamp(left, 0, Delays.Take(stage.Number).LastOrDefault().TotalMilliseconds));
     }
 
@@ -48,9 +48,14 @@ internal sealed class RetryRouting(IReadOnlyList<string> origins, string groupId
     {
         if (StageOf(record.Topic) is not { } stage)
             return record;
-        var partition = NumberOf(record, FailedRecords.RetryPartition) is { } number and <= int.MaxValue ? (int)number : -1;
-        var (offset, timestamp) = (NumberOf(record, FailedRecords.RetryOffset) ?? -1, NumberOf(record, FailedRecords.RetryTimestamp) ?? record.Timestamp);
-        return record.At(new(stage.Origin, partition), offset, timestamp, [.. record.Headers.Where(static header => !FailedRecords.IsRetryHeader(header.Key))]);
+        var partition = NumberOf(record, DeadLetterFormat.RetryPartition) is { } number and <= int.MaxValue ? (int)number : -1;
+        var (offset, timestamp) = (NumberOf(record, DeadLetterFormat.RetryOffset) ?? -1, NumberOf(record, DeadLetterFormat.RetryTimestamp) ?? record.Timestamp);
+        return record.At(
+            new(stage.Origin, partition),
+            offset,
+            timestamp,
+            [.. record.Headers.Where(static header => !DeadLetterFormat.IsRetryHeader(header.Key))]
+        );
     }
 
     /// <summary>The retry topic for a record that has failed, and the headers to add; null if it was in the last one.</summary>
@@ -63,11 +68,11 @@ internal sealed class RetryRouting(IReadOnlyList<string> origins, string groupId
         return (
             NameOf(new(original.Topic, passed + 1)),
             [
-                new(FailedRecords.RetryTopic, Encoding.UTF8.GetBytes(original.Topic)),
-                Header(FailedRecords.RetryPartition, original.Partition),
-                Header(FailedRecords.RetryOffset, original.Offset),
-                Header(FailedRecords.RetryTimestamp, original.Timestamp),
-                Header(FailedRecords.RetryDue, now.ToUnixTimeMilliseconds() + (long)Delays[passed].TotalMilliseconds),
+                new(DeadLetterFormat.RetryTopic, Encoding.UTF8.GetBytes(original.Topic)),
+                Header(DeadLetterFormat.RetryPartition, original.Partition),
+                Header(DeadLetterFormat.RetryOffset, original.Offset),
+                Header(DeadLetterFormat.RetryTimestamp, original.Timestamp),
+                Header(DeadLetterFormat.RetryDue, now.ToUnixTimeMilliseconds() + (long)Delays[passed].TotalMilliseconds),
             ]
         );
     }

@@ -9,7 +9,7 @@ namespace Barnabas.Operations.DeadLetters;
 /// <summary>A record of a dead letter topic, and the origin and error that its headers describe. Each member is null if its header is missing.</summary>
 internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
 {
-    private const string BarnabasTopic = FailedRecords.ErrorTopic;
+    private const string BarnabasTopic = DeadLetterFormat.ErrorTopic;
     private const string ConnectTopic = "__connect.errors.topic";
     private const string SpringTopic = "kafka_dlt-original-topic";
 
@@ -37,8 +37,8 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
     /// <summary>The headers that the record had before it failed.</summary>
     public IEnumerable<RecordHeader> ApplicationHeaders =>
         Record.Headers.Where(static header =>
-            !FailedRecords.IsErrorHeader(header.Key)
-            && !FailedRecords.IsRetryHeader(header.Key)
+            !DeadLetterFormat.IsErrorHeader(header.Key)
+            && !DeadLetterFormat.IsRetryHeader(header.Key)
             && !DroppedPrefixes.Any(prefix => header.Key.StartsWith(prefix, StringComparison.Ordinal))
         );
 
@@ -50,8 +50,8 @@ internal sealed record DeadLetter(ConsumeResult<byte[]?, byte[]?> Record)
         {
             BarnabasTopic => FromText("errors.", "exception", "message") with
             {
-                Group = Last(FailedRecords.ErrorGroup),
-                Timestamp = Last(FailedRecords.ErrorTimestamp),
+                Group = Last(DeadLetterFormat.ErrorGroup),
+                Timestamp = Last(DeadLetterFormat.ErrorTimestamp),
             },
             ConnectTopic => FromText("__connect.errors.", "exception.class.name", "exception.message"),
             // Spring appends the origin headers at each failure, and writes numbers in binary.

@@ -53,12 +53,12 @@ internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
         {
             // Only the group that failed consumes its retry topic.
             headers.AddRange([
-                Header(FailedRecords.RetryTopic, topic),
-                Header(FailedRecords.RetryPartition, $"{letter.Partition}"),
-                Header(FailedRecords.RetryOffset, $"{letter.Offset}"),
+                Header(DeadLetterFormat.RetryTopic, topic),
+                Header(DeadLetterFormat.RetryPartition, $"{letter.Partition}"),
+                Header(DeadLetterFormat.RetryOffset, $"{letter.Offset}"),
             ]);
             if (letter.Timestamp is { } timestamp)
-                headers.Add(Header(FailedRecords.RetryTimestamp, timestamp));
+                headers.Add(Header(DeadLetterFormat.RetryTimestamp, timestamp));
             topic = retryTopic;
         }
 
@@ -89,7 +89,7 @@ internal sealed class ReplayRouter(IAdminClient admin, ReplayOptions options)
     private static RecordHeader Header(string name, string text) => new(name, Encoding.UTF8.GetBytes(text));
 
     private static string? RetryTopicOf(DeadLetter letter) =>
-        letter is { Topic: { } topic, Group: { } group, Partition: not null, Offset: not null } ? $"{topic}{FailedRecords.RetryInfix(group)}1" : null;
+        letter is { Topic: { } topic, Group: { } group, Partition: not null, Offset: not null } ? $"{topic}{DeadLetterFormat.RetryInfix(group)}1" : null;
 
     // A handler reads its retry topics for as long as it has a dead letter topic. Only a running group can show that it no longer does.
     private async Task<bool> IsConsumedAsync(string retryTopic, string groupId, CancellationToken cancellationToken)

@@ -7,7 +7,7 @@ using Barnabas.Connect.Records;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>Converts consumed records to sink records: converters first, then transforms. Belongs to one task's loop.</summary>
-internal sealed class SinkRecordConversion(SinkTaskSetup setup, ErrorHandling.FailedRecords failures) : IRecordConversion<SinkRecord>
+internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords failures) : IRecordConversion<SinkRecord>
 {
     private readonly TaskPipeline _pipeline = setup.Pipeline;
     private readonly string _keyConverterName = setup.Pipeline.KeyConverter.GetType().FullName!;

@@ -31,7 +31,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     private readonly SinkTaskSetup _setup;
     private readonly SinkRecordConversion _conversion;
     private readonly SkippedRecords _skipped;
-    private readonly ErrorHandling.FailedRecords _failures;
+    private readonly FailedRecords _failures;
     private readonly SinkCommitter _committer;
     private readonly SinkProblems _problems;
     private readonly PollSize _pollSize;
@@ -68,7 +68,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         _task = task;
         _setup = setup;
         _skipped = new SkippedRecords(id, setup.Errors, time, logger);
-        _failures = new ErrorHandling.FailedRecords(id, task.GetType().FullName!, setup, _skipped);
+        _failures = new FailedRecords(id, task.GetType().FullName!, setup, _skipped);
         _committer = new SinkCommitter(id, setup, _offsets, time, logger, _abandoned.Token);
         _pollSize = new PollSize(setup.MaxPollInterval);
         _problems = new SinkProblems(setup, Waits, time);

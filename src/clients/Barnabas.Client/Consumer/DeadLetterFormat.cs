@@ -1,7 +1,7 @@
 namespace Barnabas.Client.Consumer;
 
 /// <summary>The format of retry topics and dead letters, which handlers and the replay command share.</summary>
-internal static class FailedRecords
+internal static class DeadLetterFormat
 {
     public const string ErrorTopic = "errors.topic";
     public const string ErrorPartition = "errors.partition";
