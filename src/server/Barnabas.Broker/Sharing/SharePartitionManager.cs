@@ -93,11 +93,9 @@ internal sealed class SharePartitionManager(
         ended.ForEach(session => SharingLogMessages.SessionLost(_logger, session.GroupId, session.MemberId));
         await Task.WhenAll(ended.Select(ReleaseAsync));
 
-        // A session is opened before its partitions are loaded, so the partitions are listed first.
-        var loaded = _partitions.Values;
-        var active = sessions.Groups();
-        foreach (var partition in loaded.Where(partition => !active.Contains(partition.Key.GroupId)))
-            Remove(partition);
+        // Otherwise a new session could acquire records from a partition just before its removal, and their acknowledgements would fail.
+        var removed = sessions.WithGroups(active => _partitions.Where(one => !active.Contains(one.Key.GroupId) && _partitions.TryRemove(one)).ToList());
+        removed.ForEach(static one => one.Value.Dispose());
     }
 
     /// <summary>Removes the share partitions of deleted topics. Called by the metadata publisher.</summary>

@@ -105,11 +105,11 @@ internal sealed class ShareSessionCache(int maxSessions)
         }
     }
 
-    /// <summary>Returns the groups that have a session.</summary>
-    public HashSet<string> Groups()
+    /// <summary>Passes the groups that have a session to a function. No session is opened until the function returns, so it must not block.</summary>
+    public T WithGroups<T>(Func<HashSet<string>, T> function)
     {
         lock (_lock)
-            return [.. _sessions.Keys.Select(key => key.GroupId)];
+            return function([.. _sessions.Keys.Select(key => key.GroupId)]);
     }
 
     private ShareSession Get(string groupId, string memberId) =>
