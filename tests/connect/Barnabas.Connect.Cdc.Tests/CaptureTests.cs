@@ -140,23 +140,31 @@ public sealed class CaptureTests(Servers servers)
         Assert.Equal([$"r {{'id':1,{Values}", $"c {{'id':2,{Values}"], capture.Changes);
     }
 
-    [Fact]
-    public async Task Changed_filters_restart_an_unfinished_snapshot_and_are_reported_after_it()
+    [Theory]
+    [InlineData("postgres", "t_1", "create table t_1 partition of t default", "partition by list (id)")]
+    [InlineData("mariadb", "_t_new", "create table _t_new like t", "")]
+    public async Task Masks_and_column_filters_cover_partitions_and_the_copy_of_an_online_schema_change(string server, string copy, string ddl, string options)
     {
         var database = await servers.CreateAsync(
-            "postgres",
-            "create table a (id int primary key); insert into a values (0); create table m (id int primary key); insert into m select generate_series(1, 9);"
+            server,
+            $"create table t (id int primary key, a text, b text) {options}; {ddl}; insert into {copy} values (1, 'secret', 'secret');"
         );
-        await using var capture = new TestCapture(database, "max.batch.size=1");
-        await capture.RestartAsync("table.include.list=public.m");
-        await capture.TakeAsync(2);
+        var table = $"{database.Namespace}.t";
+        await using var capture = await TestCapture.StartAsync(database, $"column.mask.with.3.chars={table}.a,t.typo", $"column.exclude.list={table}.b");
+        await database.QueryAsync($"insert into {copy} values (2, 'secret', 'secret')");
 
-        await capture.RestartAsync("table.include.list=public.a,public.m");
-        Assert.Equal(Enumerable.Range(0, 10).Select(id => $"r {{'id':{id}}}"), await capture.TakeAsync(10));
-        await capture.PollUntilAsync(() => !capture.Offset!.ContainsKey("snapshot"));
+        Assert.Equal(["r {'id':1,'a':'***'}", "c {'id':2,'a':'***'}"], await capture.TakeAsync(2));
+        Assert.Contains("hide nothing: t.typo.", capture.Warnings, StringComparison.Ordinal);
+    }
 
-        await capture.RestartAsync("table.include.list=public.*");
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains("The table filters have changed", StringComparison.Ordinal) == true);
+    [Fact]
+    public async Task A_unique_key_with_a_null_is_no_record_key()
+    {
+        var database = await servers.CreateAsync("postgres", "create table t (e int unique); insert into t values (1), (null);");
+
+        await using var capture = await TestCapture.StartAsync(database);
+
+        Assert.Equal(["{'e':1}", "null"], capture.Records.Select(record => capture.Json(record.Key)));
     }
 
     [Theory]

@@ -153,20 +153,6 @@ public sealed class PostgreSqlTests(Servers servers)
     }
 
     [Fact]
-    public async Task A_filtered_publication_covers_later_partitions_and_reports_a_table_that_it_adds()
-    {
-        var database = await servers.CreateAsync(
-            "postgres",
-            "create table t (id int primary key) partition by list (id); create table t_1 partition of t for values in (1); insert into t values (1);"
-        );
-        await using var capture = await TestCapture.StartAsync(database, "table.include.list=public.t_.*", "publication.autocreate.mode=filtered");
-        await database.QueryAsync("create table t_2 partition of t for values in (2); insert into t values (2); create table t_other (id int primary key);");
-        Assert.Equal(["r {'id':1}", "c {'id':2}"], await capture.TakeAsync(2));
-
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains("Added \"public\".\"t_other\" to", StringComparison.Ordinal) == true);
-    }
-
-    [Fact]
     public async Task A_later_table_without_the_SELECT_privilege_does_not_stop_streaming()
     {
         var database = await servers.CreateAsync("postgres", "create table t (id int primary key);");

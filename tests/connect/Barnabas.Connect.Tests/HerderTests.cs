@@ -232,6 +232,23 @@ public sealed class HerderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_exclusive_resource_belongs_to_one_connector_until_it_is_deleted()
+    {
+        await PutAsync("c");
+        await PutAsync("other");
+        await ClaimAsync("c");
+        await _herder.SetTargetAsync("c", TargetState.Stopped, Token);
+
+        var error = await Assert.ThrowsAsync<RestException>(() => ClaimAsync("other"));
+        Assert.Contains("The slot one belongs to the connector c. Give this connector its own slot", error.Message, StringComparison.Ordinal);
+        await ClaimAsync("c");
+        await _herder.DeleteAsync("c", Token);
+        await ClaimAsync("other");
+
+        Task ClaimAsync(string name) => _herder.PatchAsync(name, current => new Dictionary<string, string>(current) { ["slot"] = "one" }, Token);
+    }
+
+    [Fact]
     public async Task Concurrent_patches_lose_no_setting()
     {
         await PutAsync("c");
@@ -310,6 +327,9 @@ public sealed class HerderTests : IAsyncLifetime
             IReadOnlyDictionary<string, string> configs,
             IReadOnlyList<KeyValuePair<IReadOnlyDictionary<string, object?>, IReadOnlyDictionary<string, object?>?>> offsets
         ) => Call(true);
+
+        internal override ExclusiveResource? ResourceOf(IReadOnlyDictionary<string, string> configs) =>
+            configs.TryGetValue("slot", out var slot) ? new("slot", $"slot {slot}") : null;
 
         private T Call<T>(T result, CancellationToken token = default, [System.Runtime.CompilerServices.CallerMemberName] string method = "")
         {

@@ -33,7 +33,16 @@ public abstract class Connector
 
     /// <summary>Validates constraints that involve several keys. Returns the error messages by key.</summary>
     public virtual IReadOnlyDictionary<string, string> ValidateTogether(IReadOnlyDictionary<string, string> configs) => new Dictionary<string, string>();
+
+    /// <summary>Returns the external resource that no other connector of this class may use, even while this one is stopped, or null.</summary>
+    /// <exception cref="Configuration.ConfigException">The configuration is invalid.</exception>
+    internal virtual ExclusiveResource? ResourceOf(IReadOnlyDictionary<string, string> configs) => null;
 }
+
+/// <summary>An external resource that belongs to one connector.</summary>
+/// <param name="Key">The configuration key that selects it.</param>
+/// <param name="Name">Its kind and address, which are equal for the same resource.</param>
+internal sealed record ExclusiveResource(string Key, string Name);
 
 /// <summary>A connector that imports data into Kafka.</summary>
 public abstract class SourceConnector : Connector

@@ -66,6 +66,14 @@ public static class ConnectorValidation
         return new ValidationResult(plugin.ClassName, groups, entries);
     }
 
+    /// <summary>Returns a result with another error.</summary>
+    internal static ValidationResult WithError(this ValidationResult result, string key, string error)
+    {
+        var entries = result.Keys.ToList();
+        AddError(entries, key, error);
+        return result with { Keys = entries };
+    }
+
     private static void Add(List<(ConnectKey, ValidatedValue)> entries, ConfigDef definition, IReadOnlyDictionary<string, string> configs) =>
         entries.AddRange(definition.Keys.Zip(definition.Validate(configs)));
 

@@ -32,6 +32,8 @@ internal sealed class CdcConnector(DatabaseKind kind) : SourceConnector
 
     public override bool? SupportsExactlyOnce(IReadOnlyDictionary<string, string> configs) => true;
 
+    internal override ExclusiveResource? ResourceOf(IReadOnlyDictionary<string, string> configs) => kind.ResourceOf(new CdcConfig(kind, configs));
+
     public override bool AlterOffsets(
         IReadOnlyDictionary<string, string> configs,
         IReadOnlyList<KeyValuePair<IReadOnlyDictionary<string, object?>, IReadOnlyDictionary<string, object?>?>> offsets

@@ -1,4 +1,6 @@
+using Barnabas.Configuration;
 using Barnabas.Connect.Plugins;
+using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Stores;
 using Barnabas.Connect.Tasks;
 using Barnabas.Connect.Worker;
@@ -57,7 +59,33 @@ internal sealed class ConnectorQueries(
     }
 
     /// <summary>Validates a connector configuration. Runs plugin code on the calling thread.</summary>
-    public ValidationResult Validate(IReadOnlyDictionary<string, string> values) => secrets.Validate(values, overrides, options.IsExactlyOnce);
+    public ValidationResult Validate(IReadOnlyDictionary<string, string> values)
+    {
+        var result = secrets.Validate(values, overrides, options.IsExactlyOnce);
+        if (result.ErrorCount > 0 || PluginOf(values) is not { } plugin || ResourceOf(plugin, values) is not { } resource)
+            return result;
+        var owners = configs
+            .State.Connectors.Where(other => PluginOf(other.Value.Configs) == plugin && ResourceOf(plugin, other.Value.Configs) == resource)
+            .Select(other => other.Key)
+            .ToList();
+        if (owners.Count == 0 || owners.Contains(values.GetValueOrDefault("name") ?? ""))
+            return result;
+        var problem = $"The {resource.Name} belongs to the connector {owners[0]}. Give this connector its own {resource.Key}, or delete the other one.";
+        return result.WithError(resource.Key, secrets.MaskOf(secrets.ResolveIfPossible(values)).Apply(problem));
+    }
+
+    private ExclusiveResource? ResourceOf(ConnectorPlugin plugin, IReadOnlyDictionary<string, string> values)
+    {
+        try
+        {
+            return plugin.Create().ResourceOf(secrets.ResolveIfPossible(values).Resolved);
+        }
+        catch (ConfigException)
+        {
+            // A stored configuration that is invalid on this worker fails its own connector.
+            return null;
+        }
+    }
 }
 
 /// <summary>The topics that connectors have used (KIP-558). Thread-safe.</summary>

@@ -9,7 +9,6 @@ namespace Barnabas.Connect.Cdc.Capture;
 /// </summary>
 internal sealed class CaptureSession(CdcConfig config, IDatabase database, CaptureOutput output, CaptureStatus status, TimeProvider time) : IChangeHandler
 {
-    private const string FiltersKey = "table_filters";
     private const int MaxBatchBytes = 2 * 1024 * 1024;
     private static readonly TimeSpan IdleTick = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxBlockedTime = TimeSpan.FromSeconds(10);
@@ -17,13 +16,17 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
     private readonly int _maxBatchRecords = config.Values.GetInt("max.batch.size");
     private readonly TimeSpan _statusInterval = config.Values.GetMilliseconds("status.update.interval.ms");
     private readonly TimeSpan _heartbeatInterval = config.Values.GetMilliseconds("heartbeat.interval.ms");
-    private InitialSnapshot? _snapshot;
+    private readonly DatabaseMonitor _monitor = new(config, database, status);
+    private TableCoverage _coverage = null!;
+    private CapturedTables _tables = null!;
+    private BlockingSnapshot? _snapshot;
     private IncrementalSnapshot _incremental = null!;
     private Action _onProgress = () => { };
     private long _batchBytes;
     private long _lastCheckpoint = time.GetTimestamp();
     private long _lastHeartbeat;
     private bool _isStreaming;
+    private bool _isOffsetResumable;
     private bool _isCommitRequested;
     private bool _hasWrittenSinceCheckpoint;
     private bool _hasUncommittedBatch;
@@ -40,11 +43,14 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         _onProgress = onProgress;
         await database.OpenAsync(isNew: output.Offset is null, cancellationToken);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var background = Task.WhenAll(ReportAsync(ending.Token), Log.MaintainAsync(output.ReadCommittedAsync, time, ending.Token));
+        var background = ReportAsync(ending.Token);
         try
         {
             await FindPositionAsync(ending.Token);
-            await TakeSnapshotAsync(ending.Token);
+            if (config.Snapshot.Streams)
+                background = Task.WhenAll(background, _monitor.RunAsync(ending.Token), Log.MaintainAsync(output.ReadCommittedAsync, time, ending.Token));
+            await TakeInitialSnapshotAsync(ending.Token);
+            await ApplyAsync(await _tables.SurveyAsync(database.Sql, ending.Token), ending.Token);
             if (config.Snapshot.Streams)
                 await StreamAsync(ending);
             onProgress();
@@ -87,11 +93,15 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
             (offset, copiesRows) = (null, true);
         }
 
-        var resumesSnapshot = offset is { IsInSnapshot: true } && policy.CopiesRows;
-        var hasOtherFilters = offset?.Number(FiltersKey) is { } filters && filters != config.FiltersHash;
-        copiesRows |= resumesSnapshot || (!output.HasWritten && config.Choice("snapshot.mode") == "always");
+        // Filters that have matched no table yet are probably being corrected.
+        _coverage = new TableCoverage(config.FiltersHash, offset);
+        var resumesSnapshot = policy.CopiesRows && (offset is { IsInSnapshot: true } || _coverage is { IsEmpty: true, HasOtherFilters: true });
+        if (!resumesSnapshot && !output.HasWritten && config.Choice("snapshot.mode") == "always")
+            (copiesRows, _coverage) = (true, new TableCoverage(config.FiltersHash, null));
+        copiesRows |= resumesSnapshot;
         Writer = new EventWriter(config, offset, output.Headers, time);
-        _incremental = new IncrementalSnapshot(config, database, status, offset);
+        _tables = new CapturedTables(config, database, status, _coverage);
+        _incremental = new IncrementalSnapshot(config, database, status, offset) { OnFinished = _tables.OnIncrementalSnapshotFinished };
         if (copiesRows)
             await Task.Delay(config.Values.GetMilliseconds("snapshot.delay.ms"), time, cancellationToken);
         if (offset is null)
@@ -99,10 +109,10 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         else if (copiesRows)
             await database.BeginReadAsync(cancellationToken);
 
-        // The snapshot's cursor is valid only for the same tables.
-        _snapshot = copiesRows ? new InitialSnapshot(config, database, status, resumesSnapshot && !hasOtherFilters ? offset : null) : null;
-        if (hasOtherFilters && !copiesRows && policy.CopiesRows)
-            status.Warn("The table filters have changed. To copy the existing rows of added tables, request an incremental snapshot or reset the offsets.");
+        if (copiesRows)
+            _snapshot = new BlockingSnapshot(config, database, status, _coverage, resumesSnapshot ? offset : null) { IsInitial = true };
+        else
+            await _tables.AdoptAsync(cancellationToken);
         if (offset is not null)
             return;
 
@@ -111,18 +121,44 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         await output.AwaitCommitAsync(cancellationToken);
     }
 
-    private async Task TakeSnapshotAsync(CancellationToken cancellationToken)
+    private async Task TakeInitialSnapshotAsync(CancellationToken cancellationToken)
     {
         if (_snapshot is null)
             return;
         try
         {
-            await _snapshot.RunAsync(Writer, bytes => IsBatchFull(bytes) ? FlushAsync(false, cancellationToken) : default, cancellationToken);
+            await CopyAsync(await _tables.PlanSnapshotAsync(cancellationToken), cancellationToken);
         }
         catch (DbException error) when (database.IsPermanent(error))
         {
             throw new ConnectException($"Failed to take the snapshot: {error.Message}", error);
         }
+    }
+
+    // Copies the rows that the log has missed. A table that cannot be read must not stop the other tables.
+    private async Task ApplyAsync(TableSurvey survey, CancellationToken cancellationToken)
+    {
+        if (_tables.Apply(survey) is not { Count: > 0 } copies)
+            return;
+        try
+        {
+            await database.BeginReadAsync(cancellationToken);
+            _snapshot = new BlockingSnapshot(config, database, status, _coverage, output.Offset) { IsInitial = false };
+            await CopyAsync(copies, cancellationToken);
+        }
+        catch (DbException error) when (database.IsPermanent(error))
+        {
+            await database.Sql.ExecuteAsync("ROLLBACK", cancellationToken);
+            status.Warn($"Failed to copy the rows that the log lacks: {error.Message}");
+            status.SetSnapshot(null, 0);
+            _tables.Abandon(copies);
+            _snapshot = null;
+        }
+    }
+
+    private async Task CopyAsync(List<TableCopy> copies, CancellationToken cancellationToken)
+    {
+        await _snapshot!.RunAsync(copies, Writer, bytes => IsBatchFull(bytes) ? FlushAsync(false, cancellationToken) : default, cancellationToken);
         _snapshot = null;
         await FlushAsync(commitsAtOnce: true, cancellationToken);
     }
@@ -132,6 +168,7 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         var cancellationToken = ending.Token;
         var position = await Log.StartAsync(this, cancellationToken);
         _isStreaming = true;
+        _monitor.StartSurveys(_tables);
         CdcLogMessages.StreamingStarted(status.Logger, position);
         while (true)
         {
@@ -176,6 +213,8 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
 
     private async ValueTask RunTimersAsync(CancellationToken cancellationToken)
     {
+        if (_monitor.TakeSurvey() is { } survey)
+            await ApplyAsync(survey, cancellationToken);
         if (_heartbeatInterval > TimeSpan.Zero && time.GetElapsedTime(_lastHeartbeat) >= _heartbeatInterval)
         {
             await RunHeartbeatQueryAsync(cancellationToken);
@@ -216,7 +255,7 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
 
     private async ValueTask FlushAsync(bool commitsAtOnce, CancellationToken cancellationToken)
     {
-        if ((_isStreaming || _snapshot?.IsResumable == true) && output.WaitForRoomAsync(cancellationToken) is { IsCompleted: false } room)
+        if ((_isStreaming || _isOffsetResumable) && output.WaitForRoomAsync(cancellationToken) is { IsCompleted: false } room)
         {
             await room.WaitAsync(MaxBlockedTime, time, cancellationToken).Ended();
             if (!room.IsCompleted && !cancellationToken.IsCancellationRequested)
@@ -228,11 +267,13 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         (_batchBytes, _isCommitRequested, _hasUncommittedBatch) = (0, false, !commitsAtOnce);
         _onProgress();
         await output.WriteAsync(records, CurrentOffset(), commitsAtOnce, cancellationToken);
+        _isOffsetResumable = _snapshot?.IsResumable != false;
     }
 
     private Dictionary<string, object?> CurrentOffset()
     {
-        var offset = new Dictionary<string, object?> { [StoredOffset.FormatKey] = StoredOffset.Format, [FiltersKey] = config.FiltersHash };
+        var offset = new Dictionary<string, object?> { [StoredOffset.FormatKey] = StoredOffset.Format };
+        _coverage.Save(offset);
         Log.Save(offset);
         Writer.Save(offset);
         _snapshot?.Save(offset);

@@ -1,5 +1,6 @@
 using System.Data.Common;
 using Barnabas.Connect.Config;
+using Barnabas.Connect.Sdk;
 
 namespace Barnabas.Connect.Cdc.Capture;
 
@@ -21,6 +22,9 @@ internal sealed record DatabaseKind(
     Action<StoredOffset> ValidateOffset
 )
 {
+    /// <summary>Returns the resource on the server that no other connector may use, or null.</summary>
+    public Func<CdcConfig, ExclusiveResource?> ResourceOf { get; init; } = _ => null;
+
     public static ConfigDef KeysWith(string table) =>
         new ConfigDef().DefineTable(typeof(DatabaseKind).Assembly, "cdc.txt").DefineTable(typeof(DatabaseKind).Assembly, table);
 }
@@ -35,6 +39,9 @@ internal interface IDatabase : IAsyncDisposable
 
     IChangeLog Log { get; }
 
+    /// <summary>The query for the schema or database, the table and the name of every column.</summary>
+    string ColumnsQuery { get; }
+
     /// <summary>Connects, and checks the server's settings and the user's privileges.</summary>
     /// <exception cref="ConnectException">A check has failed. The message contains the remedy.</exception>
     /// <param name="isNew">Whether the connector may have no offset, so that the privileges for a snapshot are checked too.</param>
@@ -43,6 +50,21 @@ internal interface IDatabase : IAsyncDisposable
 
     /// <summary>Lists the tables that have rows of their own, without applying the filters.</summary>
     Task<List<TableName>> ListTablesAsync(CancellationToken cancellationToken);
+
+    /// <summary>Opens another query connection. Thread-safe, like the members that take one.</summary>
+    Task<SqlSession> ConnectAsync(CancellationToken cancellationToken);
+
+    /// <summary>Lists the parts of the captured tables.</summary>
+    Task<List<TablePart>> ListPartsAsync(SqlSession sql, CancellationToken cancellationToken);
+
+    /// <summary>Checks whether the log has all rows of a listed part.</summary>
+    Task<PartCheck> CheckAsync(SqlSession sql, TablePart part, CancellationToken cancellationToken);
+
+    /// <summary>Makes the log report the changes of new captured tables, if the server does not do so automatically.</summary>
+    Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken);
+
+    /// <summary>Returns the size of the log that the server retains for the connector, or null.</summary>
+    Task<long?> ReadRetainedBytesAsync(SqlSession sql, CancellationToken cancellationToken);
 
     /// <summary>Starts a transaction that sees every change that the log has returned.</summary>
     Task BeginReadAsync(CancellationToken cancellationToken);
@@ -103,7 +125,7 @@ internal interface IChangeLog
     /// <summary>Called periodically during a read, so that the position can follow the server's.</summary>
     void OnIdle();
 
-    /// <summary>Releases the log that committed offsets cover, and updates the status, until it is cancelled. Runs concurrently with other members.</summary>
+    /// <summary>Releases the log that committed offsets cover, until it is cancelled. Runs concurrently with other members.</summary>
     Task MaintainAsync(Func<CancellationToken, Task<StoredOffset?>> readCommitted, TimeProvider time, CancellationToken cancellationToken);
 
     /// <summary>Called on an unopened database after the task has stopped.</summary>

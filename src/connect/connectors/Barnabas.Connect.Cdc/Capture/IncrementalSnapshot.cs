@@ -22,6 +22,9 @@ internal sealed partial class IncrementalSnapshot(CdcConfig config, IDatabase da
     private string? _watermark;
     private bool _isAtWatermark;
 
+    /// <summary>Called when the last row of a table has been written.</summary>
+    public required Action<TableName> OnFinished { get; init; }
+
     /// <summary>Whether <see cref="AdvanceAsync"/> must be called before the next message or offset.</summary>
     public bool HasWork => _signals.Count > 0 || (_tables.Count > 0 && !_isPaused && _watermark is null && config.SignalTable is not null);
 
@@ -178,6 +181,7 @@ internal sealed partial class IncrementalSnapshot(CdcConfig config, IDatabase da
             return;
         }
         _tables.RemoveAt(0);
+        OnFinished(chunk.Table.Name);
         _isAtWatermark &= _tables.Count > 0;
         status.SetSnapshot(_tables.FirstOrDefault()?.Name, _tables.Count);
         CdcLogMessages.SnapshotFinished(status.Logger, "incremental", chunk.Table.Name.ToString());

@@ -12,8 +12,8 @@ internal sealed record SnapshotCursor(string Namespace, string Table)
     /// <summary>The key of the last row that was written, or null if the table is read from its start.</summary>
     public string[]? After { get; init; }
 
-    /// <summary>Whether the initial snapshot has written the table's last row.</summary>
-    public bool IsFinished { get; init; }
+    /// <summary>A hash of the parts that a blocking snapshot copies. The position is valid only for the same parts.</summary>
+    public string? Parts { get; init; }
 
     /// <summary>The greatest key when an incremental snapshot reached the table.</summary>
     public string[]? Last { get; init; }

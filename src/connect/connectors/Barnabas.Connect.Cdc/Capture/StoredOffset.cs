@@ -4,7 +4,7 @@ namespace Barnabas.Connect.Cdc.Capture;
 internal sealed record StoredOffset(IReadOnlyDictionary<string, object?> Fields)
 {
     public const string FormatKey = "barnabas_format";
-    public const long Format = 1;
+    public const long Format = 2;
 
     /// <summary>Whether this connector wrote the offset, and not Debezium or a user.</summary>
     public bool IsOwn => Fields.ContainsKey(FormatKey);

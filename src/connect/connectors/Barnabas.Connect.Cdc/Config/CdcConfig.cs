@@ -35,6 +35,7 @@ internal sealed class CdcConfig
         (SnapshotTables, TypedColumns) = (Filter("snapshot.include.collection.list"), Filter("column.propagate.source.type"));
         TypedTypes = Filter("datatype.propagate.source.type");
         ColumnRules = new ColumnRules(Values.Originals);
+        HidingFilters = [.. ColumnRules.Masks.Append(Filter("column.exclude.list")).Where(filter => !filter.IsEmpty)];
         SkippedOperations = ParseSkippedOperations();
         Snapshot = ParseSnapshotPolicy();
         SignalTable = ParseSignalTable();
@@ -54,6 +55,9 @@ internal sealed class CdcConfig
 
     public string Prefix { get; }
 
+    /// <summary>The connector's name.</summary>
+    public string Name => Values.Originals.GetValueOrDefault("name") ?? Prefix;
+
     /// <summary>Changes with the settings that select the captured tables.</summary>
     public long FiltersHash { get; }
 
@@ -66,6 +70,9 @@ internal sealed class CdcConfig
     public NameFilter TypedTypes { get; }
 
     public ColumnRules ColumnRules { get; }
+
+    /// <summary>The patterns of the masked and the excluded columns.</summary>
+    public IReadOnlyList<NameFilter> HidingFilters { get; }
 
     /// <summary>The codes of the operations that produce no events.</summary>
     public string SkippedOperations { get; }

@@ -29,11 +29,25 @@ internal sealed partial class ColumnRules
             _rules.Add((new NameFilter(key, columns), Parse(key, columns)));
     }
 
+    public IEnumerable<NameFilter> Masks => _rules.Where(entry => entry.Rule.IsMask).Select(entry => entry.Columns);
+
     public static bool IsRule(string key) =>
         key.StartsWith("column.mask.", StringComparison.Ordinal) || key.StartsWith("column.truncate.", StringComparison.Ordinal);
 
-    /// <summary>Returns the rule for a fully qualified column, or null.</summary>
-    public ColumnRule? Find(string column) => _rules.Find(entry => entry.Columns.Matches(column)).Rule;
+    /// <summary>
+    /// Returns the tables whose masks and column filters apply to a table's rows: itself, its parents, and the original of an online schema change's copy.
+    /// </summary>
+    public static TableName[] TablesOf(TableDefinition table) =>
+        SchemaChangeCopy().Match(table.Name.Name) is { Success: true } copy
+            ? [table.Name, .. table.Parents, .. OriginalsOf(copy).Select(name => new TableName(table.Name.Namespace, name))]
+            : [table.Name, .. table.Parents];
+
+    /// <summary>Returns the rule for any of a column's fully qualified names, or null.</summary>
+    public ColumnRule? Find(string[] names) => _rules.Find(entry => Array.Exists(names, entry.Columns.Matches)).Rule;
+
+    // The original's name can start with underscores too.
+    private static IEnumerable<string> OriginalsOf(Match copy) =>
+        Enumerable.Range(0, Math.Max(1, copy.Groups["prefix"].Length)).Select(count => new string('_', count) + copy.Groups["table"].Value);
 
     private static ColumnRule Parse(string key, string columns)
     {
@@ -96,4 +110,8 @@ internal sealed partial class ColumnRules
             + @"|mask\.hash\.(?<v2>v2\.)?(?<algorithm>[^.]+)\.with\.salt\.(?<salt>.+))$"
     )]
     private static partial Regex RuleKey();
+
+    // The names that pt-online-schema-change, gh-ost, Spirit, LHM and pg-osc use.
+    [GeneratedRegex(@"^(?:(?<prefix>_+)(?<table>.+)_(?:new|gho)|lhmn_(?<table>.+)|pgosc_[as]t_(?<table>.+)_[0-9a-f]{6})$")]
+    private static partial Regex SchemaChangeCopy();
 }

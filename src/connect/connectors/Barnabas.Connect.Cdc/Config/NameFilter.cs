@@ -8,14 +8,15 @@ namespace Barnabas.Connect.Cdc.Config;
 /// <summary>A comma-separated list of regular expressions that match whole names in any case.</summary>
 internal sealed partial class NameFilter
 {
+    private readonly string[] _expressions;
     private readonly Regex[] _patterns;
     private readonly bool _excludes;
 
     /// <exception cref="ConfigException">An expression is invalid.</exception>
     public NameFilter(string key, string list, bool excludes = false)
     {
-        var expressions = Separator().Split(list).Select(text => text.Trim().Replace(@"\,", ",", StringComparison.Ordinal)).Where(text => text.Length > 0);
-        _patterns = [.. expressions.Select(expression => JavaPatternValidator.Whole(key, "(?i)" + expression))];
+        _expressions = [.. Separator().Split(list).Select(text => text.Trim().Replace(@"\,", ",", StringComparison.Ordinal)).Where(text => text.Length > 0)];
+        _patterns = Array.ConvertAll(_expressions, expression => JavaPatternValidator.Whole(key, "(?i)" + expression));
         _excludes = excludes;
     }
 
@@ -37,6 +38,12 @@ internal sealed partial class NameFilter
 
     /// <summary>Whether the name passes the filter. An empty filter accepts every name.</summary>
     public bool Accepts(string name) => IsEmpty || Matches(name) != _excludes;
+
+    /// <summary>Whether an object with several names passes the filter. A match of any name counts.</summary>
+    public bool Accepts(string[] names) => IsEmpty || Array.Exists(names, Matches) != _excludes;
+
+    /// <summary>Returns the expressions that match none of the names.</summary>
+    public IEnumerable<string> FindUnmatched(List<string> names) => _expressions.Where((_, index) => !names.Exists(_patterns[index].IsMatch));
 
     // A comma that is escaped or inside a quantifier belongs to its expression.
     [GeneratedRegex(@"(?<!\\),(?!\d*\})")]

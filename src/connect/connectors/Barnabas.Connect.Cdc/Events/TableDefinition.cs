@@ -14,6 +14,12 @@ internal sealed record TableName(string Namespace, string Name)
 /// <param name="Key">The positions of the columns of the primary key, or else of a unique key; empty if the table has neither.</param>
 internal sealed record TableDefinition(TableName Name, IReadOnlyList<TableColumn> Columns, int[] Key)
 {
+    /// <summary>The tables of which this one is a partition or from which it inherits.</summary>
+    public IReadOnlyList<TableName> Parents { get; init; } = [];
+
+    /// <summary>Whether rows can have the same key until their transaction ends.</summary>
+    public bool IsKeyDeferrable { get; init; }
+
     /// <summary>Creates a definition from the names of its key's columns. It has no key if one of them is missing.</summary>
     public static TableDefinition Of(TableName name, IReadOnlyList<TableColumn> columns, IEnumerable<string> key)
     {

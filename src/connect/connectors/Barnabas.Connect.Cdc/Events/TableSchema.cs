@@ -9,6 +9,7 @@ internal sealed class TableSchema
     private readonly CaptureStatus _status;
     private readonly TableColumn[] _columns;
     private readonly int[] _key;
+    private readonly bool _hasOwnKey;
     private readonly int[] _value;
     private readonly bool[] _isNeeded;
     private readonly ColumnRule?[] _rules;
@@ -19,14 +20,24 @@ internal sealed class TableSchema
         (IsCaptured, IsSignalTable) = (config.IsCaptured(Name), config.IsSignalTable(Name));
         Topic = config.Topic(config.Prefix, Name.Namespace, Name.Name);
         _key = config.KeyOf(definition);
-        var included = Enumerable.Range(0, _columns.Length).Where(index => config.Columns.Accepts($"{Name}.{_columns[index].Name}")).ToList();
+        _hasOwnKey = _key == definition.Key;
+        var tables = ColumnRules.TablesOf(definition);
+        var names = Array.ConvertAll(_columns, column => Array.ConvertAll(tables, table => $"{table}.{column.Name}"));
+        var included = Enumerable.Range(0, _columns.Length).Where(index => config.Columns.Accepts(names[index])).ToList();
         foreach (var column in included.Select(index => _columns[index]).Where(column => column.Type.IsOmitted))
             status.Warn($"Events omit the column {Name}.{column.Name} of the unsupported type {column.TypeName}. Set include.unknown.datatypes=true.");
         _value = [.. included.Where(index => !_columns[index].Type.IsOmitted)];
         _isNeeded = [.. _columns.Select((_, index) => IsSignalTable || _value.Contains(index) || _key.Contains(index) || definition.Key.Contains(index))];
-        _rules = [.. _columns.Select(FindRule)];
+        _rules = [.. _columns.Zip(names, FindRule)];
         foreach (var index in _key.Where(index => _rules[index] is { IsMask: true }))
             status.Warn($"The column {Name}.{_columns[index].Name} is not masked in record keys. Choose other key columns with message.key.columns.");
+        if (_hasOwnKey && definition.IsKeyDeferrable)
+        {
+            status.Warn(
+                $"The key of {Name} is deferrable. If a transaction moves a key from one row to another, the delete can follow the new row's event. "
+                    + "Choose other key columns with message.key.columns."
+            );
+        }
         Build();
     }
 
@@ -86,11 +97,11 @@ internal sealed class TableSchema
         }
     }
 
-    /// <summary>Returns null if the table has no key, or if the log lacks it. A substitute could be the key of another row.</summary>
+    /// <summary>Returns null if the table has no key, the log lacks it, or a unique key has a null. Any other result could be the key of another row.</summary>
     public Struct? Key(object?[] row)
     {
         foreach (var index in _key)
-            if (row[index] == MissingValue.NotLogged)
+            if (row[index] == MissingValue.NotLogged || (row[index] is null && _hasOwnKey))
                 return null;
         return KeySchema is null ? null : Select(KeySchema, _key, row, appliesRules: false);
     }
@@ -160,9 +171,9 @@ internal sealed class TableSchema
         Build();
     }
 
-    private ColumnRule? FindRule(TableColumn column)
+    private ColumnRule? FindRule(TableColumn column, string[] names)
     {
-        if (_config.ColumnRules.Find($"{Name}.{column.Name}") is not { } rule)
+        if (_config.ColumnRules.Find(names) is not { } rule)
             return null;
         var isText = column.Type.Schema is { Type: SchemaType.String, Name: null or "io.debezium.data.Enum" or "io.debezium.data.EnumSet" };
         if (!rule.IsMask)

@@ -61,6 +61,8 @@ internal sealed class MySqlDatabase : IDatabase
 
     public IChangeLog Log => _log;
 
+    public string ColumnsQuery => "SELECT table_schema, table_name, column_name FROM information_schema.columns";
+
     public BinlogLogin Login { get; }
 
     public MySqlTypes Types { get; }
@@ -128,6 +130,18 @@ internal sealed class MySqlDatabase : IDatabase
     }
 
     public Task<List<TableName>> ListTablesAsync(CancellationToken cancellationToken) => Catalog.ListTablesAsync(cancellationToken);
+
+    // A name identifies a part, because an online schema change replaces a table without changing its rows.
+    public async Task<List<TablePart>> ListPartsAsync(SqlSession sql, CancellationToken cancellationToken) =>
+        [.. (await new MySqlCatalog(sql, IsMariaDb).ListTablesAsync(cancellationToken)).Where(_config.IsCaptured).Select(table => new TablePart(table, ""))];
+
+    // The binlog has the changes of every table from its creation.
+    public Task<PartCheck> CheckAsync(SqlSession sql, TablePart part, CancellationToken cancellationToken) =>
+        Task.FromResult(new PartCheck(part, LoggedRows.All));
+
+    public Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<long?> ReadRetainedBytesAsync(SqlSession sql, CancellationToken cancellationToken) => Task.FromResult<long?>(null);
 
     // The server commits in the order of the binlog, so the watermark that precedes a read has made all earlier changes visible.
     public Task BeginReadAsync(CancellationToken cancellationToken) => Sql.ExecuteAsync("START TRANSACTION WITH CONSISTENT SNAPSHOT", cancellationToken);

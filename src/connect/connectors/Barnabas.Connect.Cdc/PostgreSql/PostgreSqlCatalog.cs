@@ -25,7 +25,8 @@ internal sealed class PostgreSqlCatalog(SqlSession sql, PostgreSqlTypes types)
             );
             columns.Add(types.Define(row[0]!, type, row[3] == "t", row[4]));
         }
-        return TableDefinition.Of(name, columns, await ReadKeyAsync(table, cancellationToken));
+        var (key, isDeferrable) = await ReadKeyAsync(table, cancellationToken);
+        return TableDefinition.Of(name, columns, key) with { Parents = await ReadParentsAsync(table, cancellationToken), IsKeyDeferrable = isDeferrable };
     }
 
     /// <summary>
@@ -44,26 +45,45 @@ internal sealed class PostgreSqlCatalog(SqlSession sql, PostgreSqlTypes types)
         }
 
         // Only the catalog has the order of the key's columns.
-        var key = await ReadKeyAsync(relation.Id, cancellationToken);
-        return TableDefinition.Of(relation.Name, columns, primaryKey.Count == 0 || primaryKey.ToHashSet().SetEquals(key) ? key : primaryKey);
+        var (key, isDeferrable) = await ReadKeyAsync(relation.Id, cancellationToken);
+        return TableDefinition.Of(relation.Name, columns, primaryKey.Count == 0 || primaryKey.ToHashSet().SetEquals(key) ? key : primaryKey) with
+        {
+            Parents = current.Count > 0 ? await ReadParentsAsync(relation.Id, cancellationToken) : PossibleParentsOf(relation.Name),
+            IsKeyDeferrable = isDeferrable,
+        };
+    }
+
+    // A dropped table may have been a partition, which is conventionally named after its parent.
+    private static List<TableName> PossibleParentsOf(TableName table) =>
+        [.. table.Name.Index().Where(letter => letter.Item == '_').Select(letter => new TableName(table.Namespace, table.Name[..letter.Index]))];
+
+    private async Task<List<TableName>> ReadParentsAsync(uint table, CancellationToken cancellationToken)
+    {
+        var query = $"""
+            with recursive parents(id) as (
+                select inhparent from pg_inherits where inhrelid = {table} union select inhparent from pg_inherits join parents on inhrelid = id)
+            select nspname, relname from parents join pg_class c on c.oid = id join pg_namespace n on n.oid = relnamespace
+            """;
+        return (await sql.QueryAsync(query, cancellationToken)).ConvertAll(row => new TableName(row[0]!, row[1]!));
     }
 
     private Task<List<string?[]>> ReadColumnsAsync(uint table, CancellationToken cancellationToken) =>
         sql.QueryAsync($"{ColumnsQuery} {table} order by a.attnum", cancellationToken);
 
-    private async Task<List<string>> ReadKeyAsync(uint table, CancellationToken cancellationToken)
+    private async Task<(List<string> Columns, bool IsDeferrable)> ReadKeyAsync(uint table, CancellationToken cancellationToken)
     {
         var query = $"""
-            select a.attname
+            select a.attname, i.indimmediate
             from (
-                select indkey, coalesce((to_jsonb(i) ->> 'indnkeyatts')::int, indnatts) as size from pg_index i
+                select indkey, indimmediate, coalesce((to_jsonb(i) ->> 'indnkeyatts')::int, indnatts) as size from pg_index i
                 where indrelid = {table} and indisunique and indisvalid and indpred is null and indexprs is null
                 order by indisprimary desc, indisreplident desc, indexrelid limit 1
             ) i, unnest(i.indkey::int2[]) with ordinality k(attnum, n), pg_attribute a
             where a.attrelid = {table} and a.attnum = k.attnum and k.n <= i.size
             order by k.n
             """;
-        return (await sql.QueryAsync(query, cancellationToken)).ConvertAll(row => row[0]!);
+        var rows = await sql.QueryAsync(query, cancellationToken);
+        return (rows.ConvertAll(row => row[0]!), rows is [[_, "f"], ..]);
     }
 
     private async Task<PostgreSqlType> TypeOfAsync(uint oid, int modifier, CancellationToken cancellationToken)

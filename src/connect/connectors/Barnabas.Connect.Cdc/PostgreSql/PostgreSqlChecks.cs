@@ -42,8 +42,7 @@ internal static class PostgreSqlChecks
             problems.Add($"wal_level is {server[0]}. Run this, and restart PostgreSQL: ALTER SYSTEM SET wal_level = logical;");
         if (server[4] != "t")
             problems.Add($"The user lacks the REPLICATION attribute. Run: ALTER ROLE {user} REPLICATION;");
-        var slot = new ReplicationSlot(database, config);
-        if (await slot.ReadAsync(database.Sql, cancellationToken) is { } state)
+        if (await database.Slot.ReadAsync(database.Sql, cancellationToken) is { } state)
             problems.AddRange(state.Conflict is { } conflict ? [conflict] : []);
         else if (server[5] != "t")
             problems.Add("All replication slots are in use. Drop an unused one with pg_drop_replication_slot, or raise max_replication_slots and restart.");

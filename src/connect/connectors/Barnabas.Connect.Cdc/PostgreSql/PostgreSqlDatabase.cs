@@ -18,6 +18,7 @@ internal sealed class PostgreSqlDatabase : IDatabase
     private readonly CaptureStatus _status;
     private readonly PostgreSqlAddress _address;
     private readonly PostgreSqlLog _log;
+    private readonly PublishedRows _rows;
     private readonly Queue<uint> _recentTransactions = [];
     private SqlSession? _sql;
 
@@ -41,7 +42,7 @@ internal sealed class PostgreSqlDatabase : IDatabase
                 error.Message.Replace("[hidden] for configuration connection.url", "in the database.* settings", StringComparison.Ordinal)
             );
         }
-        Publication = new Publication(config, status);
+        (Publication, Slot, _rows) = (new Publication(this, config, status), new ReplicationSlot(this, config), new PublishedRows(this, config, status));
         _log = new PostgreSqlLog(this, config, status);
     }
 
@@ -63,7 +64,10 @@ internal sealed class PostgreSqlDatabase : IDatabase
                 .Build(),
             (config, status) => new PostgreSqlDatabase(config, status),
             offset => PostgreSqlLog.PositionOf(offset)
-        );
+        )
+        {
+            ResourceOf = ReplicationSlot.ResourceOf,
+        };
 
     public string Address => _address.Place;
 
@@ -71,7 +75,15 @@ internal sealed class PostgreSqlDatabase : IDatabase
 
     public IChangeLog Log => _log;
 
+    public string ColumnsQuery =>
+        """
+            select nspname, relname, attname from pg_attribute join pg_class c on c.oid = attrelid join pg_namespace n on n.oid = relnamespace
+            where relkind in ('r', 'p') and attnum > 0 and not attisdropped
+            """;
+
     public Publication Publication { get; }
+
+    public ReplicationSlot Slot { get; }
 
     public PostgreSqlCatalog Catalog { get; private set; } = null!;
 
@@ -132,6 +144,15 @@ internal sealed class PostgreSqlDatabase : IDatabase
 
     public async Task<List<TableName>> ListTablesAsync(CancellationToken cancellationToken) =>
         (await Publication.ListTablesAsync(Sql, cancellationToken)).FindAll(table => table.HasEvents).ConvertAll(table => table.Name);
+
+    public Task<List<TablePart>> ListPartsAsync(SqlSession sql, CancellationToken cancellationToken) => _rows.ListPartsAsync(sql, cancellationToken);
+
+    public Task<PartCheck> CheckAsync(SqlSession sql, TablePart part, CancellationToken cancellationToken) => _rows.CheckAsync(sql, part, cancellationToken);
+
+    public Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken) => Publication.ExtendAsync(sql, cancellationToken);
+
+    public async Task<long?> ReadRetainedBytesAsync(SqlSession sql, CancellationToken cancellationToken) =>
+        (await Slot.ReadAsync(sql, cancellationToken))?.RetainedBytes;
 
     /// <summary>Records a transaction that the log has returned. It may not be visible to queries yet.</summary>
     public void OnStreamed(uint transaction)

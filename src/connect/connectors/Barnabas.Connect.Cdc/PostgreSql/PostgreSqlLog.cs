@@ -1,4 +1,3 @@
-using Barnabas.Connect.Jdbc;
 using Npgsql;
 using Npgsql.Replication;
 using Npgsql.Replication.Internal;
@@ -10,7 +9,6 @@ namespace Barnabas.Connect.Cdc.PostgreSql;
 internal sealed class PostgreSqlLog : IChangeLog, IAsyncDisposable
 {
     private const int RetainedBufferBytes = 1024 * 1024;
-    private const int PublicationCheckRounds = 6;
     private static readonly TimeSpan ConfirmInterval = TimeSpan.FromSeconds(1);
 
     private readonly PostgreSqlDatabase _database;
@@ -27,7 +25,7 @@ internal sealed class PostgreSqlLog : IChangeLog, IAsyncDisposable
     private long _savedPosition;
 
     public PostgreSqlLog(PostgreSqlDatabase database, CdcConfig config, CaptureStatus status) =>
-        (_database, _config, _status, _slot, _decoder) = (database, config, status, new(database, config), new(database, config, status));
+        (_database, _config, _status, _slot, _decoder) = (database, config, status, database.Slot, new(database, config, status));
 
     // Npgsql has its own timeout, which keepalive messages reset.
     public TimeSpan ReadTimeout => TimeSpan.MaxValue;
@@ -41,7 +39,7 @@ internal sealed class PostgreSqlLog : IChangeLog, IAsyncDisposable
         if (_config.Snapshot.Streams)
         {
             // Decoding fails for changes that are older than the publication.
-            await _database.Publication.PrepareAsync(_database.Sql, isResumed: false, cancellationToken);
+            await _database.Publication.PrepareAsync(_database.Sql, cancellationToken);
             _decoder.Position = await _slot.PrepareAsync(beginsSnapshot, cancellationToken);
             return;
         }
@@ -66,7 +64,7 @@ internal sealed class PostgreSqlLog : IChangeLog, IAsyncDisposable
         if (await FindGapAsync(state, position, offset.IsOwn, cancellationToken) is { } gap)
             return gap;
         _decoder.Position = Math.Max(position, state!.Confirmed);
-        await _database.Publication.PrepareAsync(_database.Sql, isResumed: true, cancellationToken);
+        await _database.Publication.PrepareAsync(_database.Sql, cancellationToken);
         return null;
     }
 
@@ -134,10 +132,24 @@ internal sealed class PostgreSqlLog : IChangeLog, IAsyncDisposable
         _status.OnCaughtUp();
     }
 
-    public Task MaintainAsync(Func<CancellationToken, Task<StoredOffset?>> readCommitted, TimeProvider time, CancellationToken cancellationToken) =>
-        _config.Snapshot.Streams
-            ? Task.WhenAll(ConfirmAsync(readCommitted, time, cancellationToken), MonitorAsync(time, cancellationToken))
-            : Task.CompletedTask;
+    public async Task MaintainAsync(Func<CancellationToken, Task<StoredOffset?>> readCommitted, TimeProvider time, CancellationToken cancellationToken)
+    {
+        for (var confirmed = 0L; _config.Choice("lsn.flush.mode") != "manual"; )
+        {
+            await Task.Delay(ConfirmInterval, time, cancellationToken);
+            if (_connection is not { } connection || confirmed == Volatile.Read(ref _savedPosition) && confirmed > 0)
+                continue;
+            try
+            {
+                if (await readCommitted(cancellationToken) is { IsOwn: true } offset)
+                    connection.SetReplicationStatus(ReplicationSlot.ToLsn(confirmed = PositionOf(offset)));
+            }
+            catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+            {
+                CdcLogMessages.MonitorFailed(_status.Logger, error.Message);
+            }
+        }
+    }
 
     public async Task OnStoppedAsync(CancellationToken cancellationToken)
     {
@@ -174,49 +186,5 @@ internal sealed class PostgreSqlLog : IChangeLog, IAsyncDisposable
             return problem;
         _status.Warn($"{problem} Continuing at the slot's position. Any changes in between are missing.");
         return null;
-    }
-
-    private async Task ConfirmAsync(Func<CancellationToken, Task<StoredOffset?>> readCommitted, TimeProvider time, CancellationToken cancellationToken)
-    {
-        for (var confirmed = 0L; _config.Choice("lsn.flush.mode") != "manual"; )
-        {
-            await Task.Delay(ConfirmInterval, time, cancellationToken);
-            if (_connection is not { } connection || confirmed == Volatile.Read(ref _savedPosition) && confirmed > 0)
-                continue;
-            try
-            {
-                if (await readCommitted(cancellationToken) is { IsOwn: true } offset)
-                    connection.SetReplicationStatus(ReplicationSlot.ToLsn(confirmed = PositionOf(offset)));
-            }
-            catch (Exception error) when (!cancellationToken.IsCancellationRequested)
-            {
-                CdcLogMessages.MonitorFailed(_status.Logger, error.Message);
-            }
-        }
-    }
-
-    private async Task MonitorAsync(TimeProvider time, CancellationToken cancellationToken)
-    {
-        var interval = _config.Values.GetMilliseconds("status.update.interval.ms");
-        for (var delay = TimeSpan.Zero; ; delay = interval)
-        {
-            await Task.Delay(delay, time, cancellationToken);
-            try
-            {
-                await using var sql = await _database.ConnectAsync(cancellationToken);
-                for (var round = 1; ; round++)
-                {
-                    var state = await _slot.ReadAsync(sql, cancellationToken);
-                    _status.SetRetainedBytes(state?.RetainedBytes);
-                    if (round % PublicationCheckRounds == 0 && _connection is not null)
-                        await _database.Publication.ExtendAsync(sql, isResumed: true, cancellationToken);
-                    await Task.Delay(state is null ? ConfirmInterval : interval, time, cancellationToken);
-                }
-            }
-            catch (Exception error) when ((Connections.IsDatabaseFailure(error) || error is ConnectException) && !cancellationToken.IsCancellationRequested)
-            {
-                CdcLogMessages.MonitorFailed(_status.Logger, error.Message);
-            }
-        }
     }
 }

@@ -10,21 +10,30 @@ namespace Barnabas.Connect.Cdc.PostgreSql;
 /// <param name="IsReadable">Whether the user may select its rows.</param>
 /// <param name="IsOwned">Whether the user may add it to a publication.</param>
 /// <param name="IsLogged">False for an unlogged table, which cannot be published.</param>
-internal sealed record PublishedTable(TableName Name, bool HasEvents, bool IsPublished, bool HasIdentity, bool IsReadable, bool IsOwned, bool IsLogged);
+internal sealed record PublishedTable(TableName Name, bool HasEvents, bool IsPublished, bool HasIdentity, bool IsReadable, bool IsOwned, bool IsLogged)
+{
+    public uint Oid { get; init; }
+
+    public bool IsPartitioned { get; init; }
+
+    /// <summary>The OID of a partition's parent, or 0.</summary>
+    public uint Parent { get; init; }
+}
 
 /// <summary>Creates the connector's publication, and finds the tables that it omits or harms.</summary>
 internal sealed class Publication
 {
+    private readonly PostgreSqlDatabase _database;
     private readonly CdcConfig _config;
     private readonly CaptureStatus _status;
     private readonly List<(NameFilter Tables, string Identity)> _identities = [];
     private volatile HashSet<TableName> _partitioned = [];
 
     /// <exception cref="ConfigException">A replica identity is invalid.</exception>
-    public Publication(CdcConfig config, CaptureStatus status)
+    public Publication(PostgreSqlDatabase database, CdcConfig config, CaptureStatus status)
     {
         const string Key = "replica.identity.autoset.values";
-        (_config, _status, Name) = (config, status, config.Values.GetString("publication.name"));
+        (_database, _config, _status, Name) = (database, config, status, config.Values.GetString("publication.name"));
         foreach (var entry in config.Values.GetList(Key))
         {
             var colon = Math.Max(0, entry.LastIndexOf(':'));
@@ -56,31 +65,32 @@ internal sealed class Publication
                 c.relreplident = 'f' or exists (
                     select from pg_index i
                     where i.indrelid = c.oid and i.indimmediate and (c.relreplident = 'd' and i.indisprimary or c.relreplident = 'i' and i.indisreplident)),
-                has_schema_privilege(n.oid, 'usage') and has_any_column_privilege(c.oid, 'select'), pg_has_role(c.relowner, 'usage'), c.relpersistence = 'p'
+                has_schema_privilege(n.oid, 'usage') and has_any_column_privilege(c.oid, 'select'), pg_has_role(c.relowner, 'usage'), c.relpersistence = 'p',
+                c.oid, coalesce((select inhparent from pg_inherits where inhrelid = c.oid and c.relispartition), 0)
             from pg_class c join pg_namespace n on n.oid = c.relnamespace
             left join pg_publication_tables p on p.pubname = {PostgreSqlText.Literal(Name)} and p.schemaname = n.nspname and p.tablename = c.relname
             where c.relkind in ('r', 'p') and c.relpersistence <> 't' and n.nspname not in ('pg_catalog', 'information_schema')
                 and c.relname <> 'spatial_ref_sys'
             order by 1, 2
             """;
-        var rows = (await sql.QueryAsync(query, cancellationToken)).ConvertAll(row =>
-            (Name: new TableName(row[0]!, row[1]!), Is: Array.ConvertAll(row, flag => flag == "t"))
-        );
-        _partitioned = [.. rows.Where(row => row.Is[2]).Select(row => row.Name)];
-        return rows.ConvertAll(row => new PublishedTable(
-            row.Name,
-            row.Is[4] || !row.Is[usesRoots ? 3 : 2],
-            row.Is[4],
-            row.Is[5],
-            row.Is[6],
-            row.Is[7],
-            row.Is[8]
-        ));
+        var tables = (await sql.QueryAsync(query, cancellationToken)).ConvertAll(row =>
+        {
+            return new PublishedTable(new TableName(row[0]!, row[1]!), Is(4) || !Is(usesRoots ? 3 : 2), Is(4), Is(5), Is(6), Is(7), Is(8))
+            {
+                IsPartitioned = Is(2),
+                Oid = uint.Parse(row[9]!, CultureInfo.InvariantCulture),
+                Parent = uint.Parse(row[10]!, CultureInfo.InvariantCulture),
+            };
+
+            bool Is(int column) => row[column] == "t";
+        });
+        _partitioned = [.. tables.Where(table => table.IsPartitioned).Select(table => table.Name)];
+        return tables;
     }
 
     /// <summary>Sets the configured replica identities, and creates or extends the publication.</summary>
     /// <remarks>It never removes a table, which another connector may need.</remarks>
-    public async Task PrepareAsync(SqlSession sql, bool isResumed, CancellationToken cancellationToken)
+    public async Task PrepareAsync(SqlSession sql, CancellationToken cancellationToken)
     {
         foreach (var table in _identities.Count > 0 ? await ListTablesAsync(sql, cancellationToken) : [])
             if (_config.IsCaptured(table.Name) && _identities.Find(entry => entry.Tables.Matches(table.Name.ToString())).Identity is { } identity)
@@ -96,31 +106,21 @@ internal sealed class Publication
             var options = AsksForRoots ? " WITH (publish_via_partition_root = true)" : "";
             await RunAsync(sql, $"CREATE PUBLICATION {PostgreSqlText.Identifier(Name)}{scope}{options}", cancellationToken);
         }
-        await ExtendAsync(sql, isResumed, cancellationToken);
+        await ExtendAsync(sql, cancellationToken);
     }
 
     /// <summary>Adds new captured tables to a filtered publication, and updates the warnings. Thread-safe.</summary>
-    public async Task ExtendAsync(SqlSession sql, bool isResumed, CancellationToken cancellationToken)
+    public async Task ExtendAsync(SqlSession sql, CancellationToken cancellationToken)
     {
         if (await ReadAsync(sql, cancellationToken) is not { } publication)
             return;
-        var name = PostgreSqlText.Identifier(Name);
         if (publication[2] == "t" && await FindMissingAsync(sql, cancellationToken) is { Count: > 0 } wanted)
-        {
-            await RunAsync(sql, $"ALTER PUBLICATION {name} ADD TABLE {ListOf(wanted)}", cancellationToken);
-            if (isResumed && wanted.FindAll(table => table.HasEvents && _config.IsCaptured(table.Name)) is { Count: > 0 } added)
-            {
-                _status.Warn(
-                    $"Added {PostgreSqlChecks.List(added.Select(table => table.Name))} to the publication {name}. "
-                        + "To capture the rows that were written before, request an incremental snapshot."
-                );
-            }
-        }
+            await RunAsync(sql, $"ALTER PUBLICATION {PostgreSqlText.Identifier(Name)} ADD TABLE {ListOf(wanted)}", cancellationToken);
         UpdateWarnings(publication, await ListTablesAsync(sql, cancellationToken));
     }
 
-    private string ListOf(List<PublishedTable> tables) =>
-        string.Join(", ", tables.Select(table => (IsPartitioned(table.Name) ? "" : "ONLY ") + PostgreSqlText.Identifier(table.Name)));
+    private static string ListOf(List<PublishedTable> tables) =>
+        string.Join(", ", tables.Select(table => (table.IsPartitioned ? "" : "ONLY ") + PostgreSqlText.Identifier(table.Name)));
 
     private void UpdateWarnings(string?[] publication, List<PublishedTable> tables)
     {
@@ -142,8 +142,7 @@ internal sealed class Publication
             table => !table.HasEvents && _config.IsCaptured(table.Name) && !tables.Exists(other => IsRelated(table, other)),
             list =>
                 $"These tables get no events, because the publication {name} uses the names of their partitions or parents: {list}. "
-                + $"Capture those names, or run: ALTER PUBLICATION {name} SET (publish_via_partition_root = {(publication[1] == "true" ? "false" : "true")}); "
-                + "Then restart the task, and request an incremental snapshot or reset the offsets."
+                + $"Capture those names, or run: ALTER PUBLICATION {name} SET (publish_via_partition_root = {(publication[1] == "true" ? "false" : "true")});"
         );
         var capturesAny = tables.Exists(table => _config.IsCaptured(table.Name));
         _status.SetWarning("filters", capturesAny ? null : "No table matches the filters yet. table.include.list needs the form schema.table.");
@@ -176,8 +175,7 @@ internal sealed class Publication
                     and (p.puballtables or exists (select from pg_publication_rel where prpubid = p.oid and prrelid = r.oid)))
             """;
         var tables = await ListTablesAsync(sql, cancellationToken);
-        var publishesRoots = await sql.ValueAsync("select current_setting('server_version_num')::int >= 130000", cancellationToken) == "t";
-        var roots = (publishesRoots ? await sql.QueryAsync(query, cancellationToken) : [])
+        var roots = (_database.Version >= 13 ? await sql.QueryAsync(query, cancellationToken) : [])
             .Where(row => _config.IsRead(new TableName(row[2]!, row[3]!)))
             .Select(row => new TableName(row[0]!, row[1]!))
             .ToHashSet();

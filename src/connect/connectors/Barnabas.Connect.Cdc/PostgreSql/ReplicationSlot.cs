@@ -1,4 +1,5 @@
 using Barnabas.Configuration;
+using Barnabas.Connect.Sdk;
 using Npgsql;
 using Npgsql.Replication;
 using NpgsqlTypes;
@@ -34,8 +35,17 @@ internal sealed class ReplicationSlot
 
     public string DropStatement => $"SELECT pg_drop_replication_slot('{Name}');";
 
-    /// <summary>The application name of the replication connection, by which other connectors see that the slot is taken.</summary>
-    public static string ReaderName(CdcConfig config) => string.Concat((ReaderPrefix + config.Prefix).Take(MaxNameLength));
+    /// <summary>The application name of the replication connection, by which the connectors of other clusters see that the slot is taken.</summary>
+    public static string ReaderName(CdcConfig config) =>
+        string.Concat((ReaderPrefix + config.Name).Take(MaxNameLength).Select(c => c is >= ' ' and <= '~' ? c : '?'));
+
+    /// <summary>Claims the slot, which another connector could otherwise advance while this one is paused or stopped.</summary>
+    public static ExclusiveResource? ResourceOf(CdcConfig config)
+    {
+        var host = config.Values.GetString("database.hostname").Trim('[', ']').ToLowerInvariant();
+        var server = $"{(host is "127.0.0.1" or "::1" ? "localhost" : host)}:{config.Values.GetInt("database.port")}";
+        return config.Snapshot.Streams ? new("slot.name", $"replication slot {config.Values.GetString("slot.name")} of {server}") : null;
+    }
 
     public static NpgsqlLogSequenceNumber ToLsn(long position) => new((ulong)position);
 
@@ -56,8 +66,7 @@ internal sealed class ReplicationSlot
         var conflict =
             row[4] != "t" ? $"The replication slot {Name} belongs to another database. Give this connector its own slot.name."
             : row[6] is { } reader && reader.StartsWith(ReaderPrefix, StringComparison.Ordinal) && reader != ReaderName(_config)
-                ? $"The replication slot {Name} is used by the connector with the topic.prefix {reader[ReaderPrefix.Length..]}. "
-                    + "Give this connector its own slot.name."
+                ? $"The replication slot {Name} is used by the connector {reader[ReaderPrefix.Length..]}. Give this connector its own slot.name."
             : row[3] != "pgoutput"
                 ? $"The replication slot {Name} uses the plugin {row[3]}, but the connector needs pgoutput. Set another slot.name, reset the connector's "
                     + $"offsets, and run: {DropStatement}"

@@ -1,0 +1,135 @@
+namespace Barnabas.Connect.Cdc.Capture;
+
+/// <summary>
+/// Copies tables within the database's open transaction, while no changes are streamed. An interrupted snapshot continues after its last row in a newer
+/// transaction, but keeps its log position. The changes in between are then streamed, so that no update or delete is missed. Not thread-safe.
+/// </summary>
+internal sealed class BlockingSnapshot(CdcConfig config, IDatabase database, CaptureStatus status, TableCoverage coverage, StoredOffset? resumed)
+{
+    private const string CursorKey = "snapshot_cursor";
+    private const string LastInTable = "last_in_data_collection";
+
+    private readonly long _micros = EventSchemas.ToMicros(status.Time.GetUtcNow());
+    private readonly SnapshotCursor? _start = SnapshotCursor.Parse(resumed?.Text(CursorKey)).FirstOrDefault();
+
+    // A row is written when the next one has been read, because its event says whether it is the last. Only then is its table covered.
+    private readonly List<TablePart> _finished = [];
+    private PendingRow? _pending;
+    private PendingRow? _written;
+
+    /// <summary>Whether this is the snapshot that precedes streaming.</summary>
+    public required bool IsInitial { get; init; }
+
+    /// <summary>Whether another session could continue after the last row, instead of reading its table again.</summary>
+    public bool IsResumable => _written is not { } row || row.Source.Scan.IsPageable || row.Phase == LastInTable;
+
+    public void Save(Dictionary<string, object?> offset)
+    {
+        if (IsInitial)
+            (offset["snapshot"], offset["snapshot_completed"]) = ("INITIAL", false);
+        var cursor = _written switch
+        {
+            null => _start,
+            { Phase: not LastInTable, Key.Length: > 0 } row => row.Source.Cursor with { After = row.Key },
+            _ => null,
+        };
+        if (cursor is not null)
+            offset[CursorKey] = SnapshotCursor.Format([cursor]);
+    }
+
+    /// <param name="copies">The tables.</param>
+    /// <param name="writer">Receives the events.</param>
+    /// <param name="onRow">Called with the size of each row, and writes a batch if one is full.</param>
+    /// <param name="cancellationToken">Stops the snapshot.</param>
+    public async Task RunAsync(List<TableCopy> copies, EventWriter writer, Func<int, ValueTask> onRow, CancellationToken cancellationToken)
+    {
+        copies = [.. copies.OrderBy(copy => copy.Name != _start?.Name).ThenBy(copy => copy.Name.ToString(), StringComparer.Ordinal)];
+        var kind = IsInitial ? "initial" : "blocking";
+        var isFirst = _start is null && (!coverage.IsStored || coverage.IsEmpty);
+        CdcLogMessages.SnapshotStarted(status.Logger, kind, copies.Count);
+        if (isFirst)
+            await database.Log.DescribeTablesAsync(copies.ConvertAll(copy => copy.Name), writer, cancellationToken);
+        foreach (var (index, copy) in copies.Index())
+        {
+            status.SetSnapshot(copy.Name, copies.Count - index);
+            if (await database.OpenTableAsync(copy.Name, cancellationToken) is not { } definition)
+                continue;
+            var source = await PlanAsync(copy, definition, cancellationToken);
+            var firstPhase =
+                source.Cursor.After is not null ? "true"
+                : index == 0 && isFirst ? "first"
+                : "first_in_data_collection";
+            await CopyAsync(source, firstPhase, writer, onRow, cancellationToken);
+            _finished.AddRange(copy.Parts);
+            CdcLogMessages.SnapshotFinished(status.Logger, kind, copy.Name.ToString());
+        }
+        await database.EndReadAsync(cancellationToken);
+        WritePending(writer, "last");
+        status.SetSnapshot(null, 0);
+    }
+
+    private async Task<Source> PlanAsync(TableCopy copy, TableDefinition definition, CancellationToken cancellationToken)
+    {
+        if (config.SnapshotQueries.GetValueOrDefault(definition.Name.ToString()) is { } query)
+        {
+            var selected = await database.Sql.ColumnNamesAsync($"SELECT * FROM ({query}) AS custom_query LIMIT 0", cancellationToken);
+            var key = definition.Key.Select(index => definition.Columns[index].Name);
+            definition = TableDefinition.Of(definition.Name, [.. definition.Columns.Where(column => selected.Contains(column.Name))], key) with
+            {
+                Parents = definition.Parents,
+            };
+        }
+        var table = new TableSchema(definition, config, status);
+        var scan = new TableScan(database, table, definition.Key, config.SnapshotQueries.GetValueOrDefault(definition.Name.ToString()));
+        var parts = copy.Parts.Aggregate(0UL, (hash, part) => hash ^ TableCoverage.HashOf(part)).ToString("x", CultureInfo.InvariantCulture);
+        var cursor = _start?.Parts == parts ? _start : new SnapshotCursor(copy.Name.Namespace, copy.Name.Name) { Parts = parts };
+        return new(table, scan, cursor.For(scan), copy.Condition);
+    }
+
+    private async Task CopyAsync(Source source, string firstPhase, EventWriter writer, Func<int, ValueTask> onRow, CancellationToken cancellationToken)
+    {
+        var (table, scan, after) = (source.Table, source.Scan, source.Cursor.After);
+        var pageRows = config.Values.GetInt("snapshot.fetch.size") is > 0 and var size ? size : int.MaxValue;
+        for (var rows = pageRows; rows == pageRows; after = _pending?.Key)
+        {
+            rows = 0;
+            await foreach (var row in database.Sql.ReadAsync(scan.Page(after, null, source.Condition, pageRows), cancellationToken))
+            {
+                var isFirst = _pending?.Source.Table != table;
+                WritePending(writer, isFirst ? LastInTable : null);
+                var bytes = SizeOf(row);
+                _pending = new(source, scan.KeyOf(row), table.Convert(row), isFirst ? firstPhase : "true");
+                rows++;
+                await onRow(bytes);
+            }
+            if (!scan.IsPageable)
+                return;
+        }
+    }
+
+    private static int SizeOf(object?[] row)
+    {
+        var bytes = 0;
+        foreach (var value in row)
+            bytes += (value as string)?.Length ?? (value as byte[])?.Length ?? 0;
+        return bytes;
+    }
+
+    private void WritePending(EventWriter writer, string? phase)
+    {
+        if (_finished.Count > 0)
+        {
+            coverage.Add(_finished);
+            _finished.Clear();
+        }
+        if (_pending is not { Source.Table: var table } row)
+            return;
+        writer.WriteRead(table, row.Values, database.Log.SnapshotSource(table.Name, phase ?? row.Phase, _micros));
+        status.CountSnapshotRows(1);
+        _written = row with { Phase = phase ?? row.Phase };
+    }
+
+    private sealed record Source(TableSchema Table, TableScan Scan, SnapshotCursor Cursor, string? Condition);
+
+    private readonly record struct PendingRow(Source Source, string[] Key, object?[] Values, string Phase);
+}

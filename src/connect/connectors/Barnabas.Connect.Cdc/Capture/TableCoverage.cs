@@ -1,0 +1,114 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.IO.Hashing;
+using System.Text;
+
+namespace Barnabas.Connect.Cdc.Capture;
+
+/// <summary>A captured table, or one partition if the events of all partitions have the name of their table.</summary>
+/// <param name="Table">The name in events.</param>
+/// <param name="Id">A text that changes if the table is replaced, or if the log starts to report its changes.</param>
+internal record TablePart(TableName Table, string Id);
+
+/// <summary>
+/// The parts that need no snapshot, because their rows have been copied, are all in the log, or were left out by the configuration. It is stored in the
+/// offset, so any other part is known to need a decision. Does no I/O. Only <see cref="Covers"/> is thread-safe.
+/// </summary>
+internal sealed class TableCoverage
+{
+    private const string FiltersKey = "table_filters";
+    private const string CoveredKey = "covered_tables";
+    private const string UncopiedKey = "uncopied_tables";
+
+    // An offset must fit into a record.
+    private const int MaxStoredParts = 20_000;
+
+    private readonly long _filters;
+    private volatile Hashes _covered;
+    private Hashes _uncopied;
+
+    /// <param name="filters">The <see cref="CdcConfig.FiltersHash"/>.</param>
+    /// <param name="offset">The stored offset, or null.</param>
+    /// <exception cref="ConnectException">The offset is invalid.</exception>
+    public TableCoverage(long filters, StoredOffset? offset)
+    {
+        (_filters, _covered, _uncopied) = (filters, Hashes.Parse(offset, CoveredKey), Hashes.Parse(offset, UncopiedKey));
+        IsStored = offset?.Text(CoveredKey) is not null;
+        HasOtherFilters = IsStored && offset!.Number(FiltersKey) != filters;
+    }
+
+    /// <summary>False for a new connector, for an offset of Debezium or of format 1, and if there were too many parts.</summary>
+    public bool IsStored { get; }
+
+    /// <summary>Whether the offset was written with other table filters.</summary>
+    public bool HasOtherFilters { get; }
+
+    public bool IsEmpty => _covered.Set.IsEmpty;
+
+    public static ulong HashOf(TablePart part) => (HashOf(part.Table) & 0xFFFF_FFFF_0000_0000) | (HashOf($"{part.Table} {part.Id}") & uint.MaxValue);
+
+    public bool Covers(TablePart part) => _covered.Set.Contains(HashOf(part));
+
+    /// <summary>Whether any part with this name is covered, which may be of a table that has since been replaced.</summary>
+    public bool CoversName(TableName table)
+    {
+        var name = HashOf(table) >> 32;
+        return _covered.Set.Any(hash => hash >> 32 == name);
+    }
+
+    public void Add(IEnumerable<TablePart> parts) => _covered = _covered.With(_covered.Set.Union(parts.Select(HashOf)));
+
+    /// <summary>Removes the parts and tables that no longer exist or are no longer captured.</summary>
+    public void Retain(IReadOnlyList<TablePart> parts)
+    {
+        _covered = _covered.With(_covered.Set.Intersect(parts.Select(HashOf)));
+        _uncopied = _uncopied.With(_uncopied.Set.Intersect(parts.Select(part => HashOf(part.Table))));
+    }
+
+    /// <summary>Whether a table has rows without events, which only an incremental snapshot will copy.</summary>
+    public bool IsUncopied(TableName table) => _uncopied.Set.Contains(HashOf(table));
+
+    public void SetUncopied(TableName table, bool isUncopied) =>
+        _uncopied = _uncopied.With(isUncopied ? _uncopied.Set.Add(HashOf(table)) : _uncopied.Set.Remove(HashOf(table)));
+
+    public void Save(Dictionary<string, object?> offset)
+    {
+        offset[FiltersKey] = _filters;
+        if (_covered.Set.Count > MaxStoredParts)
+            return;
+        offset[CoveredKey] = _covered.Text;
+        if (!_uncopied.Set.IsEmpty)
+            offset[UncopiedKey] = _uncopied.Text;
+    }
+
+    private static ulong HashOf(TableName table) => HashOf(table.ToString());
+
+    private static ulong HashOf(string text) => XxHash64.HashToUInt64(Encoding.UTF8.GetBytes(text));
+
+    private sealed class Hashes(ImmutableHashSet<ulong> set)
+    {
+        public ImmutableHashSet<ulong> Set => set;
+
+        /// <summary>The Base64 of the sorted hashes, in big-endian byte order.</summary>
+        public string Text => field ??= Format();
+
+        public static Hashes Parse(StoredOffset? offset, string key)
+        {
+            var text = offset?.Text(key) ?? "";
+            var bytes = new byte[text.Length];
+            return Convert.TryFromBase64String(text, bytes, out var length) && length % sizeof(ulong) == 0
+                ? new([.. bytes[..length].Chunk(sizeof(ulong)).Select(hash => BinaryPrimitives.ReadUInt64BigEndian(hash))])
+                : throw new ConnectException($"The field {key} of the offset is invalid.");
+        }
+
+        public Hashes With(ImmutableHashSet<ulong> other) => other == set ? this : new(other);
+
+        private string Format()
+        {
+            var bytes = new byte[set.Count * sizeof(ulong)];
+            foreach (var (index, hash) in set.Order().Index())
+                BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(index * sizeof(ulong)), hash);
+            return Convert.ToBase64String(bytes);
+        }
+    }
+}

@@ -1,0 +1,153 @@
+using Barnabas.Connect.Cdc.Capture;
+
+namespace Barnabas.Connect.Cdc.Tests;
+
+/// <summary>Each captured row is copied, is streamed, or is reported as missing.</summary>
+public sealed class TableCoverageTests(Servers servers)
+{
+    private const string Filtered = "publication.autocreate.mode=filtered";
+    private const string ViaRoot = "publish.via.partition.root=true";
+    private const string Quick = "status.update.interval.ms=50";
+    private const string Partitioned = "create table t (id int primary key) partition by list (id); create table t_0 partition of t for values in (0);";
+    private const string Attach = "create table t_1 (id int primary key); insert into t_1 values (1); alter table t attach partition t_1 for values in (1, 2);";
+
+    [Theory]
+    [InlineData(Attach, Filtered)]
+    [InlineData(Attach, Filtered, ViaRoot)]
+    [InlineData("begin;" + Attach + "commit;", Filtered, ViaRoot)]
+    [InlineData("create table u (id int primary key); insert into u values (1);", Filtered)]
+    public async Task Rows_that_the_publication_has_missed_are_copied(string statements, params string[] settings)
+    {
+        var database = await servers.CreateAsync("postgres", Partitioned + "insert into t values (0);");
+        await using var capture = await TestCapture.StartAsync(database, [.. settings, Quick]);
+        await capture.TakeAsync(1);
+        await capture.DisposeAsync();
+        await database.QueryAsync(statements);
+
+        await capture.RestartAsync();
+        Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
+        await capture.RestartAsync();
+        await database.QueryAsync("delete from t_0");
+
+        Assert.Equal(["d {'id':0}"], await capture.TakeAsync(1));
+        Assert.Null(capture.Warnings);
+    }
+
+    [Theory]
+    [InlineData(Filtered)]
+    [InlineData(ViaRoot)]
+    [InlineData("publication.autocreate.mode=all_tables")]
+    public async Task A_partition_whose_rows_are_all_in_the_log_is_not_copied(string setting)
+    {
+        var database = await servers.CreateAsync("postgres", Partitioned);
+        await using var capture = await TestCapture.StartAsync(database, setting, Quick);
+        var before = capture.Offset!["covered_tables"];
+
+        await database.QueryAsync("begin; create table t_1 partition of t for values in (1, 2); insert into t values (1); commit; insert into t values (2);");
+        await capture.PollUntilAsync(() => capture.Events.Count >= 2 && !Equals(capture.Offset!["covered_tables"], before));
+
+        Assert.Equal(["c {'id':1}", "c {'id':2}"], capture.Changes);
+        Assert.Null(capture.Warnings);
+    }
+
+    [Fact]
+    public async Task A_table_that_is_replaced_while_streaming_is_copied_and_its_missed_deletes_are_reported()
+    {
+        var database = await servers.CreateAsync("postgres", "create table t (id int primary key);");
+        await using var capture = await TestCapture.StartAsync(database, Filtered, Quick, "table.include.list=public.t");
+
+        await database.QueryAsync("begin; create table n (id int primary key); insert into n values (1); drop table t; alter table n rename to t; commit;");
+        Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
+        await database.QueryAsync("insert into t values (2)");
+
+        Assert.Equal(["c {'id':2}"], await capture.TakeAsync(1));
+        Assert.Contains("Rows that were deleted meanwhile", capture.Warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_renamed_table_is_reported_but_not_copied()
+    {
+        var database = await servers.CreateAsync("postgres", "create table t (id int primary key); insert into t values (1);");
+        await using var capture = await TestCapture.StartAsync(database, Quick);
+
+        await database.QueryAsync("alter table t rename to u");
+        await capture.PollUntilAsync(() => capture.Warnings?.Contains("before it got this name", StringComparison.Ordinal) == true);
+        await database.QueryAsync("insert into u values (2)");
+
+        Assert.Equal(["r {'id':1}", "c {'id':2}"], await capture.TakeAsync(2));
+    }
+
+    [Theory]
+    [InlineData("postgres")]
+    [InlineData("mariadb")]
+    public async Task A_table_that_is_added_to_the_filters_is_reported_until_an_incremental_snapshot_has_copied_it(string server)
+    {
+        var database = await servers.CreateAsync(
+            server,
+            "create table s (id varchar(42) primary key, type varchar(32), data text); create table a (id int primary key);"
+                + "create table b (id int primary key); insert into b values (1); create table c (id int primary key);"
+        );
+        var (schema, all) = (database.Namespace, $"table.include.list={database.Namespace}.[abc]");
+        await using var capture = await TestCapture.StartAsync(database, $"signal.data.collection={schema}.s", $"table.include.list={schema}.a", Quick);
+
+        await capture.RestartAsync(all);
+        await capture.PollUntilAsync(() => capture.Offset!.ContainsKey("uncopied_tables"));
+        await capture.RestartAsync(all);
+        await capture.PollUntilAsync(() => capture.Warnings?.Contains($"no events: {schema}.b. Request", StringComparison.Ordinal) == true);
+        Assert.Empty(capture.Events);
+        await database.QueryAsync($$"""insert into s values ('1', 'execute-snapshot', '{"data-collections": ["{{schema}}.b"]}')""");
+
+        Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
+        Assert.Null(capture.Warnings);
+    }
+
+    [Fact]
+    public async Task Correcting_filters_that_matched_no_table_takes_the_snapshot()
+    {
+        var database = await servers.CreateAsync("postgres", "create table t (id int primary key); insert into t values (1);");
+        await using var capture = await TestCapture.StartAsync(database, "table.include.list=t");
+
+        await capture.RestartAsync("table.include.list=public.t");
+
+        Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
+    }
+
+    [Fact]
+    public async Task A_snapshot_copies_each_row_once_across_random_restarts_and_added_tables()
+    {
+        var random = new Random(TestSeeds.First);
+        var sizes = Enumerable.Range(0, 8).Select(table => table == 7 ? 40 : random.Next(4)).ToList();
+        var ids = sizes.SelectMany((size, table) => Enumerable.Range(table * 100, size)).ToList();
+        var database = await servers.CreateAsync(
+            "postgres",
+            string.Concat(sizes.Select((_, table) => $"create table t{table} (id int primary key);"))
+                + string.Concat(ids.Select(id => $"insert into t{id / 100} values ({id});"))
+        );
+        await using var capture = new TestCapture(database, "max.batch.size=2", "snapshot.fetch.size=3");
+
+        // The tables are added in descending order, and the large one keeps the snapshot unfinished until all are included.
+        for (var first = 7; capture.Events.Count < ids.Count; first = Math.Max(0, first - random.Next(1, 4)))
+        {
+            var count = Math.Min(ids.Count, capture.Events.Count + random.Next(1, 5));
+            await capture.RestartAsync($"table.include.list=public.t[{first}-7]");
+            await capture.PollUntilAsync(() => capture.Events.Count >= count);
+        }
+
+        Assert.Equal(ids, capture.Events.Select(change => (int)((Struct)change.Get("after")!).Get("id")!).Order());
+    }
+
+    [Fact]
+    public async Task An_offset_of_format_1_continues_without_a_copy()
+    {
+        var database = await servers.CreateAsync("postgres", "create table t (id int primary key); insert into t values (1);");
+        await using var capture = await TestCapture.StartAsync(database);
+        await capture.DisposeAsync();
+        capture.Offset = new Dictionary<string, object?>(capture.Offset!.Where(field => field.Key != "covered_tables")) { [StoredOffset.FormatKey] = 1L };
+        await database.QueryAsync("insert into t values (2)");
+
+        await capture.RestartAsync();
+
+        Assert.Equal(["r {'id':1}", "c {'id':2}"], await capture.TakeAsync(2));
+        Assert.Null(capture.Warnings);
+    }
+}
