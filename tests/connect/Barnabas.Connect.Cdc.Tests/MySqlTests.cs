@@ -79,58 +79,6 @@ public sealed class MySqlTests(Servers servers)
     }
 
     [Theory]
-    [InlineData("mysql", "alter table t add b int first, add index (a); alter table t rename column a to c", "c {'id':1,'a':-2}")]
-    [InlineData("mariadb", "alter table t add b int first, add index (a); alter table t rename column a to c", "c {'id':1,'a':-2}")]
-    [InlineData("mysql", "delete from t; alter table t modify a int unsigned not null", "c {'id':1,'a':-2}")]
-    [InlineData("mariadb", "delete from t; alter table t modify a int unsigned not null", null)]
-    [InlineData("mysql", "alter table t drop a, add b int", null)]
-    [InlineData("mysql", "alter table t modify a int first", null)]
-    [InlineData("mariadb", "rename table t to old; create table t (x int primary key, y int); alter table old add b int, rename older", "c {'id':1,'a':-2}")]
-    [InlineData("mariadb", "rename table t to old; create table t (x int primary key, y int); drop table old", null)]
-    [InlineData("mysql", "create table n like t; alter table n add b int first; rename table t to o, n to t; drop table o", "c {'id':1,'a':-2}")]
-    [InlineData("mariadb", "alter table t add column if not exists a int", "c {'id':1,'a':-2}")]
-    [InlineData("mariadb", "alter table t add column if not exists b int", "c {'id':1,'a':-2}")]
-    [InlineData("mysql", "alter table t drop primary key, add primary key (id), convert to character set latin1", "c {'id':1,'a':-2}")]
-    [InlineData("mysql", "alter table t drop primary key, add k int auto_increment primary key", null)]
-    public async Task Rows_before_a_later_schema_change_get_their_own_columns_or_stop_the_task(string server, string later, string? expected)
-    {
-        var database = await servers.CreateAsync(server, Table);
-        await using var capture = await TestCapture.StartAsync(database);
-        await capture.DisposeAsync();
-        await database.QueryAsync($"insert into t values (1, -2); {later};");
-
-        await capture.RestartAsync();
-
-        if (expected is not null)
-            Assert.Equal(expected, (await capture.TakeAsync(1))[0]);
-        else
-            Assert.Matches("Failed to establish the columns.*binlog_row_metadata = 'FULL'", await capture.FailureAsync());
-    }
-
-    [Theory]
-    [MemberData(nameof(Both))]
-    public async Task Scratch_tables_and_an_online_schema_change_do_not_stop_the_task(string server)
-    {
-        var database = await servers.CreateAsync(server, Table + "insert into t values (1, 1);");
-        await using var capture = await TestCapture.StartAsync(database);
-        await capture.TakeAsync(1);
-        await capture.DisposeAsync();
-        await database.QueryAsync(
-            """
-            create table scratch as select * from t; drop table scratch;
-            create table t_new like t; alter table t_new add b int; insert into t_new select id, a, 5 from t;
-            rename table t to t_old, t_new to t; drop table t_old; insert into t values (2, 2, 2);
-            """
-        );
-
-        await capture.RestartAsync();
-        await capture.PollUntilAsync(() => capture.Changes.Contains("c {'id':2,'a':2,'b':2}"));
-
-        Assert.Contains("c {'id':1,'a':1,'b':5}", capture.Changes);
-        Assert.Contains($"Skipped the rows of {database.Name}.scratch", capture.Warnings, StringComparison.Ordinal);
-    }
-
-    [Theory]
     [MemberData(nameof(Both))]
     public async Task A_captured_database_that_the_server_does_not_log_is_reported(string server)
     {
@@ -151,21 +99,6 @@ public sealed class MySqlTests(Servers servers)
         await database.QueryAsync("insert into t values (1, 'a'), (2, null), (3, 'c');");
 
         Assert.Equal(["c {'id':1,'u':'a'}", "c {'id':2,'u':null}", "c {'id':3,'u':'c'}"], await capture.TakeAsync(3));
-    }
-
-    [Theory]
-    [InlineData("create table if not exists t (id int); insert into t values (1, 1); drop table t")]
-    [InlineData("create table u (id int); insert into u values (1); create table n (id int); rename table u to o, n to u; drop table o")]
-    public async Task Rows_of_a_table_that_is_not_a_scratch_table_are_never_skipped(string statements)
-    {
-        var database = await servers.CreateAsync("mysql", Table);
-        await using var capture = await TestCapture.StartAsync(database);
-        await capture.DisposeAsync();
-        await database.QueryAsync(statements);
-
-        await capture.RestartAsync();
-
-        Assert.Contains("Failed to establish the columns", await capture.FailureAsync(), StringComparison.Ordinal);
     }
 
     [Theory]

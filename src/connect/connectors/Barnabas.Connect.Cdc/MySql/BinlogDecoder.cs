@@ -131,6 +131,7 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
             Position = _event.End;
         (_isInGroup, _gtid, _commitMicros) = (false, null, null);
         _tablesById.Clear();
+        tables.Complete(_event.End);
     }
 
     private async ValueTask HandleQueryAsync(CancellationToken cancellationToken)
@@ -168,16 +169,24 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
                 Handler.OnChange(new Change(truncated, "t", null, null, Source(truncated.Name.Namespace, truncated.Name.Name, row: 0)));
             return;
         }
-        if (statement.RemovesRows && captured.Count > 0)
+        if (statement.Change.RemovesRows && captured.Count > 0)
             status.Warn($"A partition of {captured[0]} was dropped, truncated or exchanged. The binlog has no events for its rows.");
 
-        tables.Invalidate(statement);
+        foreach (var (from, to) in statement.Renames)
+        {
+            if (config.IsCaptured(to) && !config.IsCaptured(from) && !statement.Renames.Any(other => other.From == to))
+                status.Warn($"{from} was renamed to the captured table {to}. Its existing rows have no events. To copy them, request an incremental snapshot.");
+        }
+
+        // A restart before this position would read a later catalog, which may no longer establish the columns.
+        if (await tables.ApplyAsync(statement with { Seconds = _event.Seconds }, _event.Start, _event.End, cancellationToken))
+            Handler.RequestCommit();
         var onlyCaptured = config.Values.GetBoolean("schema.history.internal.store.only.captured.tables.ddl");
         var isPublished = SchemaChanges.IsEnabled && (captured.Count > 0 || (!onlyCaptured && config.IsCaptured(statement.Database)));
         List<object?> changes = [];
-        foreach (var name in statement.Tables.Where(name => config.IsRead(name) || (isPublished && config.IsCaptured(name.Namespace))))
+        foreach (var name in statement.Tables.Where(name => isPublished && config.IsCaptured(name.Namespace)))
         {
-            var table = statement.Kind == StatementKind.Drop ? null : await tables.ReloadAsync(name, cancellationToken);
+            var table = statement.Kind == StatementKind.Drop ? null : await tables.ReadCurrentAsync(name, cancellationToken);
             changes.Add(SchemaChanges.Describe(statement.Kind.ToString().ToUpperInvariant(), name, table));
         }
         if (isPublished && Writer.CountChange(""))
@@ -185,10 +194,6 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
             var source = Source(statement.Database, statement.Tables.Count > 0 ? string.Join(',', statement.Tables.Select(name => name.Name)) : null, row: 0);
             SchemaChanges.Write(Writer, source, status.Time.GetUtcNow().ToUnixTimeMilliseconds(), statement.Database, sql, changes);
         }
-
-        // A restart before this position might not be able to establish the earlier columns.
-        if (captured.Count > 0)
-            Handler.RequestCommit();
     }
 
     private ValueTask MapTable(ref BinlogReader reader, CancellationToken cancellationToken)
@@ -200,13 +205,16 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
             _isRead.Clear();
         if (!_isRead.TryGetValue(name, out var isRead))
             _isRead[name] = isRead = config.IsRead(name);
-        _tablesById[id] = isRead ? tables.Find(name, reader.Rest) : null;
-        return isRead && _tablesById[id] is null ? ResolveAsync(id, name, reader.Rest.ToArray(), cancellationToken) : default;
+        MappedTable? table = null;
+        if (isRead && !tables.TryFind(name, reader.Rest, out table))
+            return ResolveAsync(id, name, reader.Rest.ToArray(), cancellationToken);
+        _tablesById[id] = table;
+        return default;
     }
 
     private async ValueTask ResolveAsync(long id, TableName name, byte[] description, CancellationToken cancellationToken)
     {
-        (_tablesById[id], var problem) = await tables.ResolveAsync(name, description, _event.Start, cancellationToken);
+        (_tablesById[id], var problem) = await tables.ResolveAsync(name, description, _event.End, cancellationToken);
         if (problem is not null)
             Skip("inconsistent.schema.handling.mode", problem);
     }

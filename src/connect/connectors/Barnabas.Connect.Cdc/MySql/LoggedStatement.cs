@@ -18,13 +18,6 @@ internal enum StatementKind
     Database,
 }
 
-/// <summary>A column that an ALTER TABLE adds, or redefines in place.</summary>
-/// <param name="OldName">Its name before the statement, or null if it is added.</param>
-/// <param name="Name">Its name afterwards.</param>
-/// <param name="KeepsType">Whether only the name changes.</param>
-/// <param name="IsConditional">Whether it is added only if it does not exist.</param>
-internal sealed record ColumnChange(string? OldName, string Name, bool KeepsType = false, bool IsConditional = false);
-
 /// <summary>
 /// Classifies a statement of the binlog, and finds the names that it affects. It reads no column definitions: those always come from the catalog or from a
 /// table map.
@@ -34,19 +27,8 @@ internal sealed record ColumnChange(string? OldName, string Name, bool KeepsType
 /// <param name="Tables">The tables that it affects.</param>
 internal sealed record LoggedStatement(StatementKind Kind, string Database, IReadOnlyList<TableName> Tables)
 {
-    private static readonly string[] Constraints = ["INDEX", "KEY", "UNIQUE", "CONSTRAINT", "FOREIGN", "FULLTEXT", "SPATIAL", "CHECK", "PARTITION"];
-
-    private static readonly string[] Options =
-    [
-        .. "ALGORITHM LOCK ENGINE COMMENT AUTO_INCREMENT ROW_FORMAT FORCE DISABLE ENABLE ALTER DEFAULT CHARACTER CHARSET COLLATE PARTITION".Split(' '),
-        .. "REORGANIZE COALESCE ANALYZE OPTIMIZE REBUILD REMOVE STATS_PERSISTENT STATS_AUTO_RECALC STATS_SAMPLE_PAGES KEY_BLOCK_SIZE".Split(' '),
-    ];
-
-    /// <summary>The changes of columns, or null if the earlier columns cannot be derived from the later ones.</summary>
-    public IReadOnlyList<ColumnChange>? ColumnChanges { get; init; }
-
-    /// <summary>Whether it removes rows for which the log has no events, like DROP PARTITION.</summary>
-    public bool RemovesRows { get; init; }
+    /// <summary>The clauses of ALTER TABLE, or the column list of CREATE TABLE.</summary>
+    public TableChange Change { get; init; } = TableChange.None;
 
     /// <summary>The renamed tables, in order.</summary>
     public IReadOnlyList<(TableName From, TableName To)> Renames { get; init; } = [];
@@ -54,10 +36,16 @@ internal sealed record LoggedStatement(StatementKind Kind, string Database, IRea
     /// <summary>The table whose definition CREATE TABLE LIKE copies, or null.</summary>
     public TableName? Like { get; init; }
 
-    /// <summary>Whether it changes the character set of all text columns.</summary>
-    public bool ConvertsText { get; init; }
+    /// <summary>Whether it has IF EXISTS or IF NOT EXISTS. Such a statement is logged even if it has no effect.</summary>
+    public bool IsConditional { get; init; }
 
-    public bool DropsPrimaryKey { get; init; }
+    public bool DropsDatabase { get; init; }
+
+    /// <summary>The time of the statement in Unix epoch seconds.</summary>
+    public long Seconds { get; init; }
+
+    /// <summary>Whether it can change the definition that a table name refers to.</summary>
+    public bool ChangesDefinitions => Kind is StatementKind.Create or StatementKind.Drop || DropsDatabase || Renames.Count > 0 || !Change.IsEmpty;
 
     public bool IsDdl => Kind >= StatementKind.Truncate;
 
@@ -78,7 +66,7 @@ internal sealed record LoggedStatement(StatementKind Kind, string Database, IRea
                 : StatementKind.Other
             ),
             "INSERT" or "REPLACE" or "UPDATE" or "DELETE" or "LOAD" or "WITH" => ParseDml(tokens, verb, database),
-            "TRUNCATE" => Of(StatementKind.Truncate, Table("TABLE")) with { ColumnChanges = [] },
+            "TRUNCATE" => Of(StatementKind.Truncate, Table("TABLE")),
             "CREATE" or "ALTER" or "DROP" or "RENAME" => ParseDdl(tokens, verb, database),
             _ => Of(StatementKind.Other),
         };
@@ -91,14 +79,6 @@ internal sealed record LoggedStatement(StatementKind Kind, string Database, IRea
             return tokens.TakeTable(database);
         }
     }
-
-    /// <summary>Whether the statement may affect a table. Names may differ in case, depending on the server's settings.</summary>
-    public bool Affects(TableName table) =>
-        Kind == StatementKind.Database
-            ? ColumnChanges is null && Database.Equals(table.Namespace, StringComparison.OrdinalIgnoreCase)
-            : Tables.Any(named => IsSameName(named, table));
-
-    public static bool IsSameName(TableName a, TableName b) => a.ToString().Equals(b.ToString(), StringComparison.OrdinalIgnoreCase);
 
     // The targets of UPDATE and DELETE can be any of their tables.
     private static LoggedStatement ParseDml(SqlTokens tokens, string verb, string database)
@@ -121,16 +101,18 @@ internal sealed record LoggedStatement(StatementKind Kind, string Database, IRea
             _ => StatementKind.Alter,
         };
         var replaces = tokens.Skip("OR", "REPLACE");
-        tokens.Skip("ONLINE", "OFFLINE", "IGNORE", "UNIQUE", "FULLTEXT", "SPATIAL");
+        tokens.Skip("ONLINE", "OFFLINE", "IGNORE", "FULLTEXT", "SPATIAL");
+        var isUnique = tokens.Accept("UNIQUE");
         var target = tokens.Take().ToUpperInvariant();
         var isConditional = tokens.Skip("IF", "NOT", "EXISTS");
         switch (target)
         {
             case "DATABASE" or "SCHEMA":
                 var name = tokens.Is("DEFAULT", "CHARACTER", "CHARSET", "COLLATE") ? database : tokens.Take();
-                return new(StatementKind.Database, name, []) { ColumnChanges = verb == "DROP" || replaces ? null : [] };
-            case "INDEX" when tokens.SkipPast("ON") && tokens.TakeTable(database) is var indexed:
-                return new(StatementKind.Alter, indexed.Namespace, [indexed]) { ColumnChanges = [] };
+                return new(StatementKind.Database, name, []) { DropsDatabase = verb == "DROP" || replaces };
+            case "INDEX" when tokens.Take() is var index && tokens.SkipPast("ON") && tokens.TakeTable(database) is var indexed:
+                var change = new TableChange { ChangesUniqueKeys = isUnique || replaces || verb == "DROP", DropsPrimaryKey = TableChange.IsPrimary(index) };
+                return new(StatementKind.Alter, indexed.Namespace, [indexed]) { Change = change };
             case not ("TABLE" or "TABLES"):
                 return new(StatementKind.Other, database, []);
         }
@@ -138,66 +120,28 @@ internal sealed record LoggedStatement(StatementKind Kind, string Database, IRea
         List<TableName> tables = [tokens.TakeTable(database)];
         while (verb is "DROP" or "RENAME" && tokens.SkipPast(",", "TO"))
             tables.Add(tokens.TakeTable(database));
-        var statement = new LoggedStatement(kind, tables[0].Namespace, tables);
-
-        // If rows precede it, CREATE TABLE IF NOT EXISTS has had no effect.
-        return verb == "ALTER"
-            ? ParseAlter(tokens, statement, tables, database)
-            : statement with
-            {
-                ColumnChanges = verb == "RENAME" || (verb == "CREATE" && isConditional) ? [] : null,
-                Like = verb == "CREATE" && !isConditional && tokens.Accept("LIKE") ? tokens.TakeTable(database) : null,
-                Renames = verb == "RENAME" ? [.. tables.Chunk(2).Select(pair => (pair[0], pair[^1]))] : [],
-            };
-    }
-
-    private static LoggedStatement ParseAlter(SqlTokens tokens, LoggedStatement statement, List<TableName> tables, string database)
-    {
-        List<ColumnChange> changes = [];
-        var (isKnown, removesRows) = (true, false);
-        do
+        var statement = new LoggedStatement(kind, tables[0].Namespace, tables) { IsConditional = isConditional };
+        switch (verb)
         {
-            var isOption = tokens.Current is null || tokens.Is(Options);
-            var action = tokens.Take().ToUpperInvariant();
-            if (action is "DROP" or "TRUNCATE" or "EXCHANGE" && tokens.Is("PARTITION"))
-                removesRows = true;
-            else if (action == "RENAME" && !tokens.Is("COLUMN", "INDEX", "KEY"))
-                (_, tables) = (tokens.Skip("TO", "AS"), [tables[0], tokens.TakeTable(database)]);
-            else if (action == "CONVERT" && tokens.Is("TO"))
-                statement = statement with { ConvertsText = true };
-            else if (action == "DROP" && tokens.Is("PRIMARY"))
-                statement = statement with { DropsPrimaryKey = true };
-            else if (!isOption && !tokens.Is(Constraints) && !(action == "ADD" && tokens.Is("PRIMARY")))
-                isKnown &= ReadColumnChange(tokens, action, changes);
-        } while (tokens.SkipPast(","));
-        return statement with
-        {
-            Tables = tables,
-            Renames = tables is [var from, var to] ? [(from, to)] : [],
-            ColumnChanges = isKnown ? changes : null,
-            RemovesRows = removesRows,
-        };
-    }
-
-    /// <returns>False if the clause drops or moves a column, or is unknown.</returns>
-    private static bool ReadColumnChange(SqlTokens tokens, string action, List<ColumnChange> changes)
-    {
-        tokens.Accept("COLUMN");
-        var isConditional = tokens.Skip("IF", "NOT", "EXISTS") && action == "ADD";
-        if (action == "ADD" && tokens.Accept("("))
-        {
-            do
-            {
-                if (!tokens.Is(Constraints) && !tokens.Is("PRIMARY"))
-                    changes.Add(new(null, tokens.Take(), IsConditional: isConditional));
-            } while (tokens.SkipTo(",", ")") && tokens.Take() == ",");
-            return true;
+            case "RENAME":
+                return statement with { Renames = [.. tables.Chunk(2).Select(pair => (pair[0], pair[^1]))] };
+            case "ALTER":
+                var altered = TableChange.ParseAlter(tokens, database);
+                tables.AddRange(altered.NewName is { } newName ? [newName] : altered.OtherTables);
+                return statement with { Change = altered, Renames = altered.NewName is null ? [] : [(tables[0], tables[1])] };
+            case "CREATE":
+                var hasList = tokens.Accept("(");
+                return tokens.Accept("LIKE")
+                    ? statement with
+                    {
+                        Like = tokens.TakeTable(database),
+                    }
+                    : statement with
+                    {
+                        Change = hasList ? TableChange.ParseCreate(tokens) : new() { IsUnknown = true },
+                    };
+            default:
+                return statement;
         }
-        if (action is not ("ADD" or "MODIFY" or "CHANGE" or "RENAME"))
-            return false;
-        var name = tokens.Take();
-        tokens.Accept("TO");
-        changes.Add(new(action == "ADD" ? null : name, action is "ADD" or "MODIFY" ? name : tokens.Take(), KeepsType: action == "RENAME", isConditional));
-        return action == "ADD" || !tokens.SkipTo(",", "FIRST", "AFTER") || tokens.Is(",");
     }
 }

@@ -31,7 +31,7 @@ internal sealed partial class MySqlCatalog(SqlSession sql, bool isMariaDb)
                 "statistics",
                 "AND non_unique = 0 ORDER BY index_name <> 'PRIMARY', index_name, seq_in_index"
             );
-            var columns = "column_name, data_type, column_type, is_nullable, character_set_name, column_default, extra";
+            var columns = "column_name, data_type, column_type, is_nullable, character_set_name, column_default, extra, character_octet_length";
             foreach (var table in await QueryAsync(columns, "columns", "ORDER BY ordinal_position"))
             {
                 // A functional index has no column name.
@@ -101,6 +101,7 @@ internal sealed partial class MySqlCatalog(SqlSession sql, bool isMariaDb)
         {
             Length = sizes[1].Success ? int.Parse(sizes[1].Value, CultureInfo.InvariantCulture) : null,
             Scale = sizes[2].Success ? int.Parse(sizes[2].Value, CultureInfo.InvariantCulture) : null,
+            Bytes = dataType is "char" or "varchar" or "binary" or "varbinary" ? int.Parse(row[7]!, CultureInfo.InvariantCulture) : null,
             IsUnsigned = sizes[3].Success,
             Charset = row[4] == MySqlCharsets.Binary ? null : row[4],
             Labels = dataType is "enum" or "set" ? [.. Quoted().Matches(row[2]!).Select(label => Unquote(label.Value))] : [],

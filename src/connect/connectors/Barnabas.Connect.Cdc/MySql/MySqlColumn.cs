@@ -29,6 +29,9 @@ internal sealed record MySqlColumn(string Name, string DataType, bool IsNullable
 
     public int? Scale { get; init; }
 
+    /// <summary>The maximum length of a string in bytes, or null.</summary>
+    public int? Bytes { get; init; }
+
     public bool IsUnsigned { get; init; }
 
     /// <summary>The character set, or null if the values are not text.</summary>
@@ -79,6 +82,7 @@ internal sealed record MySqlColumn(string Name, string DataType, bool IsNullable
     /// <summary>Whether this column is stored as the binlog describes.</summary>
     public bool Matches(BinlogColumn stored, string? charset) =>
         (!stored.IsString || charset is null || (charset == MySqlCharsets.Binary) == (Charset is null))
+        && (stored.Type is not (BinlogType.Char or BinlogType.VarChar) || (Bytes ?? stored.Size) == stored.Size)
         && stored.Type switch
         {
             BinlogType.Tiny => DataType == "tinyint",
@@ -96,6 +100,12 @@ internal sealed record MySqlColumn(string Name, string DataType, bool IsNullable
                 DataType.Equals(stored.Type.ToString().TrimEnd('2'), StringComparison.OrdinalIgnoreCase) && (Length ?? 0) == stored.Size,
             _ => DataType.Equals(stored.Type.ToString(), StringComparison.OrdinalIgnoreCase),
         };
+
+    /// <summary>Whether this column has the same value as an earlier one for all bytes that the earlier one can store.</summary>
+    public bool DecodesLike(MySqlColumn earlier) =>
+        (DataType, IsUnsigned) == (earlier.DataType, earlier.IsUnsigned)
+        && (Charset == earlier.Charset || Labels.Count > 0)
+        && Labels.Take(earlier.Labels.Count).SequenceEqual(earlier.Labels);
 
     /// <summary>Applies the properties that the binlog has, which take precedence over the catalog's.</summary>
     public MySqlColumn With(BinlogColumn stored, string? charset) =>

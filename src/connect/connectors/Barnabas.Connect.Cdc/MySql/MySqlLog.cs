@@ -40,15 +40,17 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
 
     public async Task InitializeAsync(bool beginsSnapshot, CancellationToken cancellationToken)
     {
+        // The catalog is read first, so that a statement right after the position cannot hide the earlier columns.
+        var startsAtEnd = beginsSnapshot || _config.Choice("snapshot.mode") != "never";
+        var catalog = startsAtEnd ? await _tables.Definitions.ReadAllAsync(cancellationToken) : null;
         var (position, gtids) =
             beginsSnapshot ? await BeginSnapshotAsync(cancellationToken)
-            : _config.Choice("snapshot.mode") == "never"
-                ? (new((await _database.Sql.ValueAsync("SHOW BINARY LOGS", cancellationToken))!, BinlogPosition.Start), null)
+            : !startsAtEnd ? (new((await _database.Sql.ValueAsync("SHOW BINARY LOGS", cancellationToken))!, BinlogPosition.Start), null)
             : await _database.ReadEndAsync(cancellationToken);
         if (_database.IsMariaDb)
             gtids = await _database.Sql.ValueAsync($"SELECT BINLOG_GTID_POS({MySqlText.Literal(position.File)}, {position.Offset})", cancellationToken);
         (_decoder.Position, _decoder.Gtids) = (position, gtids is null ? null : new GtidSet(gtids));
-        await _tables.LoadAsync(cancellationToken);
+        await _tables.Definitions.InitializeAsync(catalog, position, cancellationToken);
     }
 
     public async Task<string?> ResumeAsync(StoredOffset offset, CancellationToken cancellationToken)
@@ -84,7 +86,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
         {
             return $"The server no longer has the binlog at {position}. It may have been purged: {error.Message.TrimEnd('.')}.";
         }
-        await _tables.LoadAsync(cancellationToken);
+        _tables.Restore(offset);
         return null;
     }
 
@@ -96,6 +98,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
             offset[FileTimeKey] = created;
         if (_decoder.Gtids is { } gtids)
             offset["gtids"] = gtids.ToString();
+        _tables.Save(offset);
     }
 
     public Struct SnapshotSource(TableName table, string phase, long micros) =>
@@ -148,6 +151,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
             ? configured
             : System.IO.Hashing.Crc32.HashToUInt32(System.Text.Encoding.UTF8.GetBytes(_config.Prefix)) | 0x10000;
         var annotates = _database.IsMariaDb && _config.Values.GetBoolean("include.query");
+        await _tables.StartAsync(_decoder.Position, _decoder.Gtids, cancellationToken);
         _dump = await BinlogDump.StartAsync(_database.Login, _decoder.Position, _decoder.Gtids, serverId, annotates, cancellationToken);
         return _decoder.Gtids is { IsEmpty: false } gtids ? $"the GTIDs after {gtids}" : _decoder.Position.ToString();
     }
