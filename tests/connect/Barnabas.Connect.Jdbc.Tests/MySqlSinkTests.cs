@@ -47,7 +47,7 @@ public sealed class MySqlSinkTests(MySqlServer server)
             await database.QueryAsync("select * from t")
         );
         Assert.Equal(
-            "varchar(752) int bigint tinyint float double text varbinary(1024) decimal(65,2) date time(3) datetime(3) datetime(6)",
+            "varchar(752) int bigint tinyint float double longtext longblob decimal(65,2) date time(3) datetime(3) datetime(6)",
             string.Join(
                 ' ',
                 (await database.QueryAsync(ColumnsQuery))[..^1].Select(type => type.Contains("int(", StringComparison.Ordinal) ? type.Split('(')[0] : type)

@@ -111,6 +111,11 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
         ("date", Schema.Int32, 19908, "2024-07-04"),
         ("time", Schema.Int32, 123456, "00:02:03.456"),
         ("time", Debezium("MicroTime"), 45_296_000_001L, "12:34:56.000001"),
+        ("time", Debezium("MicroTime"), -1_800_000_000L, Refused),
+        ("time", Debezium("MicroTime"), 360_062_000_000L, Refused),
+        ("interval", Debezium("MicroTime"), -360_062_000_000L, "-100:01:02"),
+        ("interval", Debezium("NanoTime"), 1_000_001_000L, "00:00:01.000001"),
+        ("interval", SchemaBuilder.OfType(SchemaType.Int32).Named("io.debezium.time.Time").Build(), 1500, "00:00:01.5"),
         ("time", Debezium("NanoTime"), 45_296_000_001_000L, "12:34:56.000001"),
         ("timestamptz", Debezium("MicroTimestamp"), 1_720_094_400_000_001L, "2024-07-04 12:00:00.000001+00"),
         ("timestamp", Debezium("NanoTimestamp"), 1_720_094_400_000_001_000L, "2024-07-04 08:00:00.000001"),
@@ -168,6 +173,15 @@ public sealed class JdbcSinkTypeTests(PostgreSql server)
         }
 
         Assert.Empty(wrong);
+    }
+
+    [Theory]
+    [InlineData(-1L)]
+    [InlineData(86_400_000_001L)]
+    public void Sqlite_rejects_a_time_outside_a_day_unless_the_column_is_an_integer(long micros)
+    {
+        Assert.Throws<DataException>(() => SqliteColumnTypes.Stored(micros, Debezium("MicroTime"), "TIME", TimeZoneInfo.Utc));
+        Assert.Equal(micros, SqliteColumnTypes.Stored(micros, Debezium("MicroTime"), "INTEGER", TimeZoneInfo.Utc));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Numerics;
 using Barnabas.Connect.Data;
@@ -22,11 +23,42 @@ internal static class DebeziumValues
     public static string? PostgreSqlText(object value, Schema schema, string type) =>
         (schema.Name, value, type) switch
         {
-            ("io.debezium.time.MicroDuration", long micros, "interval") => string.Create(CultureInfo.InvariantCulture, $"{micros} microseconds"),
+            ("io.debezium.time.MicroDuration" or "io.debezium.time.MicroTime", long micros, "interval") => string.Create(
+                CultureInfo.InvariantCulture,
+                $"{micros} microseconds"
+            ),
+            ("io.debezium.time.Time", int millis, "interval") => string.Create(CultureInfo.InvariantCulture, $"{millis} milliseconds"),
+            ("io.debezium.time.NanoTime", long nanos, "interval") => string.Create(CultureInfo.InvariantCulture, $"{nanos / 1000m} microseconds"),
             (Bits, byte[] bytes, "bit" or "varbit") => BitText(BitsOf(bytes, schema), schema),
             (_, PositiveInfinity or int.MaxValue, "date" or "timestamp" or "timestamptz") when IsTime(schema) => "infinity",
             (_, NegativeInfinity or int.MinValue, "date" or "timestamp" or "timestamptz") when IsTime(schema) => "-infinity",
             _ => null,
+        };
+
+    /// <summary>Returns a geometry in MySQL's storage format, which is the SRID followed by the well-known binary. Null for any other struct.</summary>
+    public static byte[]? MySqlGeometry(Struct value)
+    {
+        if (value.Schema.Name?.StartsWith("io.debezium.data.geometry.", StringComparison.Ordinal) != true || Find("wkb") is not byte[] wkb)
+            return null;
+        byte[] stored = [0, 0, 0, 0, .. wkb];
+        BinaryPrimitives.WriteInt32LittleEndian(stored, Find("srid") as int? ?? 0);
+        return stored;
+
+        object? Find(string name) => value.Schema.Field(name) is { } field ? value.Get(field) : null;
+    }
+
+    /// <summary>
+    /// Whether the default is the zero of a temporal or UUID type. Debezium declares it for a column whose default is a function, such as <c>now()</c>, so it
+    /// is not a value of any row.
+    /// </summary>
+    public static bool HasPlaceholderDefault(Schema schema) =>
+        schema.DefaultValue switch
+        {
+            0 or 0L => IsTime(schema),
+            "00000000-0000-0000-0000-000000000000" => schema.Name == "io.debezium.data.Uuid",
+            string text when IsTime(schema) => text.Contains('0', StringComparison.Ordinal)
+                && !text.Replace("1970-01-01", "", StringComparison.Ordinal).AsSpan().ContainsAnyInRange('1', '9'),
+            _ => false,
         };
 
     private static bool IsTime(Schema schema) => schema.Name?.StartsWith("io.debezium.time.", StringComparison.Ordinal) == true;

@@ -72,8 +72,8 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
                 SchemaType.Int64 => "BIGINT",
                 SchemaType.Float32 => "FLOAT",
                 SchemaType.Float64 => "DOUBLE",
-                SchemaType.String => "TEXT CHARACTER SET utf8mb4",
-                SchemaType.Bytes => "VARBINARY(1024)",
+                SchemaType.String => "LONGTEXT CHARACTER SET utf8mb4",
+                SchemaType.Bytes => "LONGBLOB",
                 _ => "JSON",
             },
         };
@@ -98,11 +98,11 @@ internal sealed class MySqlSink(TimeZoneInfo zone) : ISinkDialect, IColumnTypeCh
         new MySqlValues(zone, TimeSpan.Zero).Append(sql, value, new WriteColumn(new TargetColumn("default", type), schema));
 
         // The server stores the text of a default expression in utf8mb3, which has no emoji.
-        if (type == "text" && value is string text && !text.All(c => char.IsAscii(c) && c is not ('\\' or '\'')))
+        if (type == "longtext" && value is string text && !text.All(c => char.IsAscii(c) && c is not ('\\' or '\'')))
             return $"(CONVERT(X'{Convert.ToHexString(Encoding.UTF8.GetBytes(text))}' USING utf8mb4))";
 
         // MySQL accepts only an expression as the default of these types.
-        return type is "text" or "json" or "varbinary" ? $"({sql})" : sql.ToString();
+        return type is "longtext" or "json" or "longblob" ? $"({sql})" : sql.ToString();
     }
 
     public IEnumerable<string> AddColumns(string table, IReadOnlyList<string> definitions) =>

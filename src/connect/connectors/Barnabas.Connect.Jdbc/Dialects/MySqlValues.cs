@@ -40,6 +40,15 @@ internal sealed class MySqlValues(TimeZoneInfo zone, TimeSpan sessionOffset)
             "datetime" or "timestamp" or "date" or "time" => AppendTime(sql, value, column),
             "year" => AppendInteger(sql, value is DateTime time ? LocalTime(time, column.Schema.Name).Year : value, column),
             "bit" => AppendInteger(sql, value is byte[] bits ? new BigDecimal(DebeziumValues.BitsOf(bits, column.Schema), 0) : value, column),
+            "geometry"
+            or "point"
+            or "linestring"
+            or "polygon"
+            or "multipoint"
+            or "multilinestring"
+            or "multipolygon"
+            or "geometrycollection"
+            or "geomcollection" when value is Struct shape => AppendBytes(sql, DebeziumValues.MySqlGeometry(shape) ?? throw Mismatch(column), column),
             // MariaDB would truncate the key of an UPDATE even in strict mode.
             "binary" when ByteCount(value, column) > column.Target.MaxBytes => throw Mismatch(column),
             _ => value is byte[] bytes ? AppendBytes(sql, bytes, column) : AppendText(sql, Text(value, column), column),

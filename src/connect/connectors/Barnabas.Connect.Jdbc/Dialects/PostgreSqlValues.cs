@@ -67,6 +67,8 @@ internal static class PostgreSqlValues
     {
         if (logicalType == LogicalTypes.Date)
             return type == "timestamptz" ? $"{Date(time)} 00:00:00{Offset(time - (WallClock.InstantOf(time, zone) ?? time))}" : Date(time);
+        if (logicalType == LogicalTypes.Time && time < DateTime.UnixEpoch)
+            throw new DataException($"A {type} column cannot hold a negative time. Change the column to interval.");
         if (logicalType == LogicalTypes.Time)
             return Clock(time - DateTime.UnixEpoch) + (type == "timetz" ? "+00" : "");
         if (type == "timestamptz")

@@ -68,6 +68,8 @@ internal static class SqliteColumnTypes
             return type.StartsWith("TIMESTAMP", StringComparison.Ordinal) || type.StartsWith("DATETIME", StringComparison.Ordinal)
                 ? day + " 00:00:00.000"
                 : day;
+        if (logicalType == LogicalTypes.Time && (time < DateTime.UnixEpoch || time > DateTime.UnixEpoch.AddDays(1)))
+            throw new DataException($"A {type} column cannot hold a negative time or one of more than 24 hours. Change the column to INTEGER.");
         if (logicalType == LogicalTypes.Time)
             return time.Date > DateTime.UnixEpoch ? "24:00:00.000" : time.ToString("HH:mm:ss.fff", CultureInfo.InvariantCulture);
         var text = SqliteTypes.TextOf(time, zone);

@@ -14,6 +14,11 @@ namespace Barnabas.Connect.Jdbc.Sink;
 /// </summary>
 public sealed class JdbcSinkTask : SinkTask
 {
+    // The sink cannot resolve the conflict. It does not know whether a later record replaces this one, and must not change the other row.
+    private const string UniqueIndexAdvice =
+        "A row with another key has this value in a unique index. If the value has moved between rows in the source, the cause is a record that was "
+        + "redelivered after a restart, or that overtook a record of another partition. Replace that index with a non-unique one, and restart the task.";
+
     private JdbcSinkConfig? _config;
     private ISinkDialect? _dialect;
     private Connections? _connections;
@@ -99,9 +104,12 @@ public sealed class JdbcSinkTask : SinkTask
         refused.Add(row);
         if (_context!.Errants is not null && (_retriesLeft <= 0 || !WriteFailures.ViolatesForeignKey(row.Error)))
             return;
+        var reason = WriteFailures.Describe(row.Error);
+        if (_config!.Mode != WriteMode.Insert && WriteFailures.ViolatesUniqueIndex(row.Error))
+            reason = $"{reason.TrimEnd('.')}. {UniqueIndexAdvice}";
         throw row.Error is ConnectException and not Data.DataException
             ? row.Error
-            : new ConnectException($"The {RecordCheck.Place(row.Record)} cannot be written: {WriteFailures.Describe(row.Error)}", row.Error);
+            : new ConnectException($"The {RecordCheck.Place(row.Record)} cannot be written: {reason}", row.Error);
     }
 
     private async Task ReportAsync(List<RejectedRecord> refused)

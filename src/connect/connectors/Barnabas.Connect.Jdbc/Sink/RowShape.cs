@@ -64,7 +64,7 @@ internal sealed class RowShape
             [
                 .. schema
                     .Fields.Where(field => !names.Contains(field.Name) && (config.Fields.Count == 0 || config.Fields.Contains(field.Name)))
-                    .Select(field => FieldOf(field, config, replaces ? r => ((Struct)r.Value!).Get(field) : r => ((Struct)r.Value!).GetWithoutDefault(field))),
+                    .Select(field => FieldOf(field, config, ReaderOf(field, replaces))),
             ],
         };
         return keys.Count + values.Count > 0
@@ -86,6 +86,11 @@ internal sealed class RowShape
             row[i] = _fields[i].Read(record);
         return row;
     }
+
+    private static Func<SinkRecord, object?> ReaderOf(Field field, bool replacesNull) =>
+        replacesNull && !(field.Schema.IsOptional && DebeziumValues.HasPlaceholderDefault(field.Schema))
+            ? record => ((Struct)record.Value!).Get(field)
+            : record => ((Struct)record.Value!).GetWithoutDefault(field);
 
     private static List<RowField> KeyFields(SinkRecord record, JdbcSinkConfig config)
     {

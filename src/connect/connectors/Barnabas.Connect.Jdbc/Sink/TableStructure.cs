@@ -101,7 +101,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
         var names = string.Join(", ", missing.Select(field => field.Name));
         if (table.IsView)
             throw Unwritable($"View {id} is missing fields ({names}) and ALTER VIEW is unsupported: extend the view, or exclude them with fields.whitelist");
-        if (missing.Find(field => shape.Keys.Contains(field) && !field.Schema.IsOptional && field.Schema.DefaultValue is null) is { } key)
+        if (missing.Find(field => shape.Keys.Contains(field) && !field.Schema.IsOptional && DefaultOf(field) is null) is { } key)
             throw Unwritable($"Cannot ALTER TABLE {id} to add missing field {key.Name}, as the field is part of the primary key");
         if (!config.Values.GetBoolean("auto.evolve"))
             throw Unwritable(
@@ -129,6 +129,8 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
             ? ""
             : $"; {id.Schema} is interpreted as the schema, so if the dot is part of the table's name, set table.name.format to \"${{topic}}\" with the quotes";
 
+    private static object? DefaultOf(RowField field) => DebeziumValues.HasPlaceholderDefault(field.Schema) ? null : field.Schema.DefaultValue;
+
     private string? TypeFor(RowField field, IReadOnlyList<RowField> keys) =>
         dialect switch
         {
@@ -144,7 +146,7 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
             _ => dialect.TypeFor(field.Schema),
         };
 
-    // A column that is added is nullable, because the existing rows have no value for it.
+    // A column that is added is nullable, because the existing rows have no value for it. So is one with a default, which later records can lack.
     private string Column(RowField field, IReadOnlyList<RowField> keys, bool isNullable)
     {
         var type = TypeFor(field, keys)
@@ -154,8 +156,8 @@ internal sealed class TableStructure(ISinkDialect dialect, JdbcSinkConfig config
             );
         var definition = $"{dialect.Name(field.Name)} {type}";
         definition +=
-            field.Schema.DefaultValue is { } standard ? $" DEFAULT {dialect.Literal(standard, field.Schema)}"
-            : keys.Contains(field) || !isNullable ? " NOT NULL"
+            DefaultOf(field) is { } standard ? $" DEFAULT {dialect.Literal(standard, field.Schema)}"
+            : keys.Contains(field) || (!isNullable && field.Schema.DefaultValue is null) ? " NOT NULL"
             : " NULL";
 
         // PostgreSQL would report a protocol violation, which is retried like an outage.

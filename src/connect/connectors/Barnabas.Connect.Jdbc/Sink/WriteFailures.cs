@@ -72,6 +72,13 @@ internal static class WriteFailures
             _ => false,
         };
 
+    /// <summary>Whether another row has the same value in a unique index.</summary>
+    public static bool ViolatesUniqueIndex(Exception error) =>
+        error
+            is SqliteException { SqliteExtendedErrorCode: raw.SQLITE_CONSTRAINT_UNIQUE }
+                or MySqlException { ErrorCode: MySqlErrorCode.DuplicateKeyEntry }
+                or DbException { SqlState: PostgresErrorCodes.UniqueViolation };
+
     /// <summary>Returns the database's error message without Npgsql's additions.</summary>
     public static string Describe(Exception error) =>
         error switch
