@@ -61,5 +61,23 @@ public sealed class ParquetTests : IDisposable
         static Struct Row(Schema time) => new Struct(SchemaBuilder.Struct().Field("at", time).Build()).Put("at", 1_000_002L);
     }
 
+    [Theory]
+    [InlineData("Time", 86_400_000L, true)]
+    [InlineData("MicroTime", 86_400_000_000L, true)]
+    [InlineData("NanoTime", 86_400_000_000_000L, true)]
+    [InlineData("MicroTime", 86_400_000_000L, false)]
+    public async Task A_time_outside_a_day_is_rejected_unless_times_are_integers(string type, long day, bool hasTimeTypes)
+    {
+        var time = SchemaBuilder.OfType(type == "Time" ? SchemaType.Int32 : SchemaType.Int64).Named("io.debezium.time." + type).Build();
+        var schema = SchemaBuilder.Struct().Field("at", time).Build();
+        string[] settings = [$"store.url={_datasets.Url}", "format.class=ParquetFormat", $"parquet.all.time.types={hasTimeTypes}"];
+        var task = await TaskDriver.StartAsync(null, settings, isTolerant: true);
+        long[] counts = [0, day - 1, day, -1, 4 * day];
+        await task.PutValuesAsync([.. counts.Select(count => new Struct(schema).Put("at", type == "Time" ? (int)count : (object)count))]);
+        await task.CloseAsync();
+        Assert.Equal(hasTimeTypes ? 3 : 0, task.DeadLetters.Count);
+        Assert.All(task.DeadLetters, letter => Assert.Contains("parquet.all.time.types=false", letter, StringComparison.Ordinal));
+    }
+
     private Task<TaskDriver> StartAsync(params string[] settings) => TaskDriver.StartAsync(null, [$"store.url={_datasets.Url}", .. settings]);
 }

@@ -82,6 +82,26 @@ internal sealed partial class RowEncoder
             _ => ToInteger(schema, value, int.MinValue, int.MaxValue),
         };
 
+    // MySQL's TIME is a duration of up to 838 hours. Readers of Parquet's TIME would return it modulo 24 hours.
+    private long CheckTimeOfDay(Schema schema, long count)
+    {
+        if (_types != DatasetTypes.All || count is >= 0 and < TimeSpan.MillisecondsPerDay)
+            return count;
+        long? unitsPerDay = schema.TimeUnitIn(_types) switch
+        {
+            "time-millis" => TimeSpan.MillisecondsPerDay,
+            "time-micros" => TimeSpan.MicrosecondsPerDay,
+            "time-nanos" => TimeSpan.MicrosecondsPerDay * 1000,
+            _ => null,
+        };
+        return unitsPerDay is null || (count >= 0 && count < unitsPerDay)
+            ? count
+            : throw new DataException(
+                "Parquet's TIME cannot store a negative time or one of 24 hours or more. "
+                    + "To store times as integers, set parquet.all.time.types=false and use a new topics.dir."
+            );
+    }
+
     private BigInteger ToUnscaled(Schema schema, object value)
     {
         var number = value switch
@@ -133,10 +153,10 @@ internal sealed partial class RowEncoder
                 _row.Advance(sizeof(float));
                 break;
             case ColumnKind.Int64:
-                WriteLong(ToInteger(schema, value, long.MinValue, long.MaxValue));
+                WriteLong(CheckTimeOfDay(schema, ToInteger(schema, value, long.MinValue, long.MaxValue)));
                 break;
             case ColumnKind.Int32:
-                WriteLong(ToInteger(schema, value, int.MinValue, int.MaxValue));
+                WriteLong(CheckTimeOfDay(schema, ToInteger(schema, value, int.MinValue, int.MaxValue)));
                 break;
             case ColumnKind.Int16:
                 WriteLong(ToInteger(schema, value, short.MinValue, short.MaxValue));
