@@ -57,6 +57,13 @@ public sealed class TransformTests
         "outbox.event.order 1 {'a':[{'b':1.0,'c':null},{'b':2.5,'c':true}]} id=1"
     )]
     [InlineData(Outbox + "|table.expand.json.payload=true", "c", "{\"a\": [1, \"b\"]}", @"outbox.event.order 1 '{\'a\': [1, \'b\']}' id=1")]
+    [InlineData(Outbox + "|table.expand.json.payload=true", "c", "{\"a\": [\"b\", 1]}", @"outbox.event.order 1 '{\'a\': [\'b\', 1]}' id=1")]
+    [InlineData(
+        Outbox + "|table.expand.json.payload=true",
+        "c",
+        "{\"a\": 12345678901234567890, \"b\": [9007199254740993, 2.5], \"c\": 9007199254740993, \"d\": 1e400}",
+        "outbox.event.order 1 {'a':'12345678901234567890','b':['9007199254740993','2.5'],'c':9007199254740993,'d':'1e400'} id=1"
+    )]
     [InlineData(
         Outbox + "|table.fields.additional.placement=kind:envelope:type,kind:header|route.topic.replacement=${routedByValue}.events",
         "c",

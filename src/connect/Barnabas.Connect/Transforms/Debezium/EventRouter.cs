@@ -21,7 +21,7 @@ internal sealed class EventRouter : ITransformation
         .Choice("table.field.additional.missing", ["error", "ignore"], "Whether a missing additional column is an error.")
         .Flag("table.fields.additional.error.on.missing", true, "The older setting for a missing additional column.")
         .Choice("table.op.invalid.behavior", ["warn", "error", "fatal"], "With fatal, an update of the outbox table is an error. Otherwise it is dropped.")
-        .Flag("table.expand.json.payload", false, "Whether a JSON payload becomes a struct.")
+        .Flag("table.expand.json.payload", false, "Whether a JSON payload becomes a struct. An integer that would be rounded becomes a string.")
         .Choice("table.json.payload.null.behavior", ["ignore", "optional_bytes"], "Whether an expanded payload omits or keeps null members.")
         .Choice("table.json.payload.empty.array.behavior", ["ignore", "optional_string"], "Whether an expanded payload omits or keeps empty arrays.")
         .Text("route.by.field", "aggregatetype", "The column from which the topic is derived.")

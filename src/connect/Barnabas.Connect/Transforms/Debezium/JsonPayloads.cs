@@ -34,7 +34,7 @@ internal sealed class JsonPayloads(bool keepsNulls, bool keepsEmptyArrays)
                 SchemaType.Int32 => json.GetInt32(),
                 SchemaType.Int64 => json.GetInt64(),
                 SchemaType.Float64 => json.GetDouble(),
-                _ => json.GetString(),
+                _ => json.ValueKind == JsonValueKind.Number ? json.GetRawText() : json.GetString(),
             };
         }
         var value = new Struct(schema);
@@ -44,12 +44,21 @@ internal sealed class JsonPayloads(bool keepsNulls, bool keepsEmptyArrays)
         return value;
     }
 
+    // Other numbers become strings. A Decimal would also be exact, but JsonConverter writes it as Base64 by default.
+    private static bool FitsDouble(JsonElement number) =>
+        number.TryGetInt64(out var integer)
+            ? integer is >= -InferredTypes.MaxExactDouble and <= InferredTypes.MaxExactDouble
+            : number.GetRawText().AsSpan().ContainsAny(".eE") && number.TryGetDouble(out var real) && double.IsFinite(real);
+
     /// <summary>Returns the schema for all values of one member, or null if the member is omitted.</summary>
     private Schema? Infer(string name, IEnumerable<JsonElement> samples)
     {
         var values = samples.Where(sample => sample.ValueKind != JsonValueKind.Null).ToList();
         if (values.Count == 0)
             return keepsNulls ? Schema.OptionalBytes : null;
+
+        if (values.Exists(value => (value.ValueKind == JsonValueKind.Number) != (values[0].ValueKind == JsonValueKind.Number)))
+            throw new DataException($"Only some values of {name} are numbers.");
 
         // Reading a value as another kind throws InvalidOperationException.
         switch (values[0].ValueKind)
@@ -68,7 +77,8 @@ internal sealed class JsonPayloads(bool keepsNulls, bool keepsEmptyArrays)
             case JsonValueKind.Number:
                 return values.TrueForAll(value => value.TryGetInt32(out _)) ? Schema.OptionalInt32
                     : values.TrueForAll(value => value.TryGetInt64(out _)) ? Schema.OptionalInt64
-                    : Schema.OptionalFloat64;
+                    : values.TrueForAll(FitsDouble) ? Schema.OptionalFloat64
+                    : Schema.OptionalString;
             default:
                 return values[0].ValueKind == JsonValueKind.String ? Schema.OptionalString : Schema.OptionalBoolean;
         }
