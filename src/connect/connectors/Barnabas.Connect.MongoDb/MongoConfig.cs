@@ -7,14 +7,8 @@ namespace Barnabas.Connect.MongoDb;
 /// <summary>Helpers to define, read and validate the keys of both connectors. Does not load the driver.</summary>
 internal static class MongoConfig
 {
-    public static ConfigDef Text(this ConfigDef keys, string name, string defaultValue, string documentation) =>
-        keys.Define(new(name, ConfigType.String) { Default = defaultValue, Documentation = documentation });
-
     public static ConfigDef Secret(this ConfigDef keys, string name, string defaultValue, string documentation) =>
         keys.Define(new(name, ConfigType.Password) { Default = defaultValue, Documentation = documentation });
-
-    public static ConfigDef Flag(this ConfigDef keys, string name, bool defaultValue, string documentation) =>
-        keys.Define(new(name, ConfigType.Boolean) { Default = defaultValue ? "true" : "false", Documentation = documentation });
 
     public static ConfigDef Number(this ConfigDef keys, string name, string defaultValue, string minimum, string documentation) =>
         keys.Define(
@@ -25,19 +19,6 @@ internal static class MongoConfig
                 Documentation = documentation,
             }
         );
-
-    /// <summary>Defines a key whose value is one of <paramref name="choices"/>, in any case. The first choice is the default.</summary>
-    public static ConfigDef Choice(this ConfigDef keys, string name, string[] choices, string documentation) =>
-        keys.Define(
-            new(name, ConfigType.String)
-            {
-                Default = choices[0],
-                Validator = ConfigValidators.OneOfIgnoringCase(choices),
-                Documentation = documentation,
-            }
-        );
-
-    public static string GetChoice(this ConfigValues values, string name) => values.GetString(name).ToLowerInvariant();
 
     /// <summary>
     /// Returns the name of a configured class without its Java package. <paramref name="package"/> is relative to the root package of MongoDB's Kafka

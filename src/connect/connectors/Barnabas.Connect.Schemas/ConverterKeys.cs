@@ -40,9 +40,6 @@ internal static class ConverterKeys
                 "The number of seconds after which use.latest.version fetches the schema again, or -1 for never."
             );
 
-    public static ConfigDef Flag(this ConfigDef definition, string name, bool defaultValue, string documentation) =>
-        definition.Add(name, ConfigType.Boolean, defaultValue ? "true" : "false", documentation);
-
     /// <summary>Defines a setting of Confluent's converter of which only one value is supported.</summary>
     public static ConfigDef Unsupported(this ConfigDef definition, string name, string value) =>
         definition.Define(

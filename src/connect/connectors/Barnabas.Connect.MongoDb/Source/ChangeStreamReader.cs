@@ -1,3 +1,4 @@
+using Barnabas.Connect.Config;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.MongoDb.Connections;
 using Barnabas.Connect.MongoDb.Documents;
