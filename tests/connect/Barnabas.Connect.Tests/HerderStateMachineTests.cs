@@ -161,6 +161,24 @@ public sealed class HerderStateMachineTests
     }
 
     [Fact]
+    public void Task_progress_is_independent_of_waits_and_is_shown_only_while_the_task_runs()
+    {
+        var task = Step().OfType<StartTask>().Single().Instance;
+        _machine.Tasks.OnProgress(task, "3 rows");
+        Assert.Equal((null, null, "3 rows"), StatusAfter(RunState.Running, null));
+        Assert.Equal((null, "Kafka", "3 rows"), StatusAfter(RunState.Running, new Waiting("Kafka", _now)));
+        Assert.Equal(("No key", null, "3 rows"), StatusAfter(RunState.Running, new Waiting("No key", _now) { IsWarning = true }));
+        Assert.Equal((null, null, null), StatusAfter(RunState.Paused, null));
+
+        (string? Trace, string? WaitsFor, string? Progress) StatusAfter(RunState state, Waiting? waiting)
+        {
+            _machine.Tasks.OnActive(task, state, waiting);
+            var status = StatusOf(Step(), new StatusKey(Task0));
+            return (status.Trace, status.Waiting?.Reason, status.Progress);
+        }
+    }
+
+    [Fact]
     public void Assigned_task_without_a_configuration_is_reported_as_failed()
     {
         _config = new ConnectorConfig(Configs, TargetState.Started, []);

@@ -9,4 +9,6 @@ internal sealed class MaskingTaskListener(ITaskListener inner, SecretMask mask) 
         inner.OnState(task, state, error is null ? null : mask.Apply(error), waiting is null ? null : waiting with { Reason = mask.Apply(waiting.Reason) });
 
     public void OnTopic(ConnectorTaskId task, string topic) => inner.OnTopic(task, topic);
+
+    void ITaskListener.OnProgress(ConnectorTaskId task, string? progress) => inner.OnProgress(task, progress);
 }

@@ -309,7 +309,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             IsExactlyOnce = Setup.Producer.Options.TransactionalId is not null,
             WaitsFor = Waits.SetPluginReason,
             Warns = Waits.Warn,
-            ReportsProgress = Waits.SetProgress,
+            ReportsProgress = ReportProgress,
             RegistersSchemas = Setup.Pipeline.ValueConverter is IDescribedConverter,
             Partitions = new()
             {

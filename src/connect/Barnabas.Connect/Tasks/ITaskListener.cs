@@ -13,4 +13,7 @@ public interface ITaskListener
 
     /// <summary>Called when a task uses a topic.</summary>
     void OnTopic(ConnectorTaskId task, string topic);
+
+    /// <summary>Called when a task's description of its progress changes; null clears it.</summary>
+    internal void OnProgress(ConnectorTaskId task, string? progress) { }
 }

@@ -14,9 +14,6 @@ public sealed record Waiting(string Reason, DateTimeOffset Since)
     /// <summary>Whether a status also shows the reason as its trace, because it concerns only some source partitions.</summary>
     internal bool IsPartial { get; init; }
 
-    /// <summary>The task's description of its progress, or null. If there is nothing else to report, the reason is an empty warning.</summary>
-    internal string? Progress { get; init; }
-
     /// <summary>The time in ISO 8601, to the second.</summary>
     public string SinceText => Since.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
@@ -37,7 +34,6 @@ internal sealed class WaitReport(string subject, TimeProvider time, ILogger logg
 {
     private readonly Lock _gate = new();
     private volatile string? _failure;
-    private volatile string? _progress;
     private string? _pluginReason;
     private string? _pausedPartitions;
     private string? _stall;
@@ -48,16 +44,8 @@ internal sealed class WaitReport(string subject, TimeProvider time, ILogger logg
     private volatile Waiting? _wait;
     private volatile Waiting? _warning;
 
-    /// <summary>The current wait, or else the current warning, together with the progress. Null if there is none of them.</summary>
-    public Waiting? Current =>
-        _progress is { } progress ? (_wait ?? _warning ?? new("", default) { IsWarning = true }) with { Progress = progress } : _wait ?? _warning;
-
-    /// <summary>Sets the description of the task's progress; null clears it.</summary>
-    public void SetProgress(string? progress)
-    {
-        if (Interlocked.Exchange(ref _progress, progress) != progress)
-            changed();
-    }
+    /// <summary>The current wait, or else the current warning. Null if there is neither.</summary>
+    public Waiting? Current => _wait ?? _warning;
 
     /// <summary>Sets a problem that does not block the work; null clears it.</summary>
     public void Warn(string? warning)

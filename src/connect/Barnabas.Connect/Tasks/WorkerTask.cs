@@ -33,6 +33,7 @@ public abstract class WorkerTask
     private Exception? _failureToReport;
     private (long RequestedAt, TimeSpan Limit)? _stop;
     private (RunState State, Waiting? Waiting)? _reported;
+    private string? _progress;
     private Task _loop = Task.CompletedTask;
 
     /// <summary>Creates the task. Nothing runs before <see cref="Start"/>.</summary>
@@ -193,6 +194,18 @@ public abstract class WorkerTask
     {
         if (!IsAbandoned)
             _listener.OnTopic(Id, topic);
+    }
+
+    /// <summary>Reports the task's description of its progress; null clears it. Thread-safe.</summary>
+    private protected void ReportProgress(string? progress)
+    {
+        lock (_gate)
+        {
+            if (_phase >= Phase.Ended || progress == _progress)
+                return;
+            _progress = progress;
+            _listener.OnProgress(Id, progress);
+        }
     }
 
     /// <summary>Waits while the task is paused, up to a limit.</summary>

@@ -139,5 +139,7 @@ internal sealed class TaskRunner(
         }
 
         public void OnTopic(ConnectorTaskId task, string topic) => onTopic(task, topic);
+
+        void ITaskListener.OnProgress(ConnectorTaskId task, string? progress) => loop.Post(machine => machine.Tasks.OnProgress(instance, progress));
     }
 }

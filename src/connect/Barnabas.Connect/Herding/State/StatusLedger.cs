@@ -27,11 +27,10 @@ internal sealed class StatusLedger(string workerId, Func<IReadOnlyDictionary<str
     public bool Contains(StatusKey key) => _owned.ContainsKey(key);
 
     /// <summary>Writes the status of a connector or task that this worker owns, if it has changed.</summary>
-    public void Report(ClusterView view, StatusKey key, RunState state, string? trace = null, Waiting? waiting = null)
+    public void Report(ClusterView view, StatusKey key, RunState state, string? trace = null, Waiting? waiting = null, string? progress = null)
     {
-        var progress = waiting?.Progress;
         if (waiting is { IsWarning: true })
-            (trace, waiting) = (trace ?? (waiting.Reason.Length > 0 ? waiting.Reason : null), null);
+            (trace, waiting) = (trace ?? waiting.Reason, null);
         else if (waiting is { IsPartial: true })
             trace ??= waiting.Reason;
         if (_owned.TryGetValue(key, out var last) && (last.State, last.Trace, last.Waiting, last.Progress) == (state, trace, waiting, progress))

@@ -48,6 +48,9 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
             entry.Report = new Report(state, null, waiting);
     }
 
+    /// <summary>Records a task's progress, which its status shows while it is running.</summary>
+    public void OnProgress(TaskInstance instance, string? progress) => Find(instance)?.Progress = progress;
+
     /// <summary>Records that a task has failed, during its setup or later. The task is restarted after a backoff unless the restart policy is null.</summary>
     public void OnFailed(TaskInstance instance, string trace, RestartPolicy? policy, DateTimeOffset now, RejectedRecord? rejected = null)
     {
@@ -141,7 +144,7 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
         if (entry.Target != config.Target && (config.Target == TargetState.Paused || !IsAwaitingNewTasks(config)))
             actions.Add(new SetTaskTarget(entry.Instance, entry.Target = config.Target));
         if (entry.Report is { } report)
-            statuses.Report(view, new StatusKey(task), report.State, report.Trace, report.Waiting);
+            statuses.Report(view, new StatusKey(task), report.State, report.Trace, report.Waiting, report.State == RunState.Running ? entry.Progress : null);
         if (entry.RestartAt is { } restartAt && !(NextRestart < restartAt))
             NextRestart = restartAt;
     }
@@ -184,6 +187,8 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
         public TargetState Target { get; set; }
 
         public Report? Report { get; set; }
+
+        public string? Progress { get; set; }
 
         public bool IsRestartRequested { get; set; }
 
