@@ -51,6 +51,18 @@ public sealed class ConnectorContractTests
     }
 
     [Fact]
+    public Task A_source_task_sets_and_clears_the_progress_in_its_status() =>
+        _recorder.RunAsync(async connect =>
+        {
+            await _recorder.DeliverAsync(connect, "item");
+            var context = (SourceTaskContext)Assert.Single(_recorder.Named("Task.StartAsync")).Argument!;
+            context.ReportsProgress("3 rows");
+            await connect.WaitUntilAsync("the progress is shown", () => connect.Status!.Tasks.GetValueOrDefault(0) is { Progress: "3 rows", Waiting: null });
+            context.ReportsProgress(null);
+            await connect.WaitUntilAsync("the progress is cleared", () => connect.Status!.Tasks[0].Progress is null);
+        });
+
+    [Fact]
     public Task ConnectorContext_supports_RequestTaskReconfiguration_WaitsFor_and_Fail_from_any_thread() =>
         _recorder.RunAsync(async connect =>
         {
