@@ -535,7 +535,22 @@ public sealed class SourceTaskTests : IAsyncLifetime
     }
 
     // Reads to the log end offset, so a transaction that was left open fails the test.
-    private static async Task<List<string>> ReadCommittedAsync(TestBroker broker, string topic)
+    [Fact]
+    public async Task Records_that_share_their_headers_are_sent_with_their_own()
+    {
+        await using var rig = new SourceTaskRig(_broker.BootstrapServers);
+        ConnectHeaders[] headers = [new([new("h", Data.Schema.String, "a")]), new([new("h", Data.Schema.String, "b")]), ConnectHeaders.Empty];
+        int[] order = [0, 0, 0, 1, 1, 2, 0, 0];
+        rig.Start(new PollingTask(Array.ConvertAll(order, index => Record("", "a", 1) with { Headers = headers[index] })));
+        await UntilAsync("the offset is committed", () => rig.Offsets.Count > 0);
+
+        var sent = await ReadCommittedAsync(_broker, "rows", record =>
+            string.Concat(record.Headers.Select(header => System.Text.Encoding.UTF8.GetString(header.Value!.Value.Span)))
+        );
+        Assert.Equal(["a", "a", "a", "b", "b", "", "a", "a"], sent);
+    }
+
+    private static async Task<List<string>> ReadCommittedAsync(TestBroker broker, string topic, Func<ConsumeResult<string?, string?>, string>? format = null)
     {
         var settings = new Dictionary<string, string> { ["bootstrap.servers"] = broker.BootstrapServers };
         await using var admin = new AdminClient(AdminClientOptions.Parse(settings), Client.ClientEnvironment.ForProgram());
@@ -551,7 +566,7 @@ public sealed class SourceTaskTests : IAsyncLifetime
         await TestWorker.AwaitAsync($"{topic} is read to its end", async () =>
         {
             while (await consumer.PollAsync(TimeSpan.FromMilliseconds(10), Token) is { Count: > 0 } records)
-                values.AddRange(records.Select(record => record.Value ?? "null"));
+                values.AddRange(records.Select(record => format?.Invoke(record) ?? record.Value ?? "null"));
             return await consumer.PositionAsync(partition, cancellationToken: Token) >= ends[partition].Value.Offset;
         });
         return values;

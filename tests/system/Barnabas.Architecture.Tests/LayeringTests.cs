@@ -88,7 +88,7 @@ public sealed class LayeringTests
         ["Mirror"] = "Cli",
         ["ObjectStores"] = "Connect.Storage",
         ["Operations"] = "Cli Connect.Mirror Mirror Registry WebConsole",
-        ["Protocol"] = "Broker Coordination Operations Storage Transport",
+        ["Protocol"] = "Broker Connect Coordination Operations Storage Transport",
         ["Raft"] = "Broker Cli",
         ["Registry"] = "Cli Testing",
         ["SchemaRegistry"] = "Cli Connect.Schemas Registry Schemas WebConsole",

@@ -172,6 +172,25 @@ public sealed class RecordBatchBuilder : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _buffer.Dispose();
 
+    internal static int WriteHeaders(Span<byte> output, IReadOnlyList<RecordHeader> headers)
+    {
+        if (headers is EncodedHeaders encoded)
+        {
+            encoded.Bytes.CopyTo(output);
+            return encoded.Bytes.Length;
+        }
+        var count = headers.Count;
+        var written = Varint.Write(output, count);
+        for (var i = 0; i < count; i++)
+        {
+            var header = headers[i];
+            written += Varint.Write(output[written..], Encoding.UTF8.GetByteCount(header.Key));
+            written += Encoding.UTF8.GetBytes(header.Key, output[written..]);
+            written += WriteField(output[written..], header.Value is null, header.Value.GetValueOrDefault().Span);
+        }
+        return written;
+    }
+
     private PooledBuffer NewBuffer(int initialBytes, int limitBytes)
     {
         var buffer = new PooledBuffer(_pool, Math.Max(initialBytes, HeaderBytes), Math.Max(limitBytes, HeaderBytes));
@@ -229,16 +248,7 @@ public sealed class RecordBatchBuilder : IDisposable
 
     private void EndRecord(Span<byte> output, int written, int total, long offset, long timestamp, IReadOnlyList<RecordHeader>? headers)
     {
-        var headerCount = headers?.Count ?? 0;
-        written += Varint.Write(output[written..], headerCount);
-        for (var i = 0; i < headerCount; i++)
-        {
-            var header = headers![i];
-            var keyBytes = Encoding.UTF8.GetByteCount(header.Key);
-            written += Varint.Write(output[written..], keyBytes);
-            written += Encoding.UTF8.GetBytes(header.Key, output[written..]);
-            written += WriteField(output[written..], header.Value is null, header.Value.GetValueOrDefault().Span);
-        }
+        written += headers is null ? Varint.Write(output[written..], 0) : WriteHeaders(output[written..], headers);
         if (written != total)
             throw new InvalidOperationException($"A record of {total} bytes was written as {written} bytes: its headers changed while it was appended.");
         _buffer.Advance(total);

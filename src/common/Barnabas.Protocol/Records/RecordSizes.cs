@@ -29,12 +29,11 @@ public static class RecordSizes
     internal static int BodySize(int offsetDelta, long timestampDelta, int keyBytes, int valueBytes, IReadOnlyList<RecordHeader>? headers) =>
         checked(1 + Varint.SizeOf(timestampDelta) + Varint.SizeOf(offsetDelta) + SizeOfParts(keyBytes, valueBytes, headers));
 
-    private static int SizeOfParts(int keyBytes, int valueBytes, IReadOnlyList<RecordHeader>? headers)
+    internal static int SizeOfHeaders(IReadOnlyList<RecordHeader> headers)
     {
-        var size = checked(SizeOfField(keyBytes) + SizeOfField(valueBytes));
-        if (headers is null)
-            return size + 1;
-        size += Varint.SizeOf(headers.Count);
+        if (headers is EncodedHeaders encoded)
+            return encoded.Bytes.Length;
+        var size = Varint.SizeOf(headers.Count);
         for (var i = 0; i < headers.Count; i++)
         {
             var header = headers[i];
@@ -42,6 +41,9 @@ public static class RecordSizes
         }
         return size;
     }
+
+    private static int SizeOfParts(int keyBytes, int valueBytes, IReadOnlyList<RecordHeader>? headers) =>
+        checked(SizeOfField(keyBytes) + SizeOfField(valueBytes) + (headers is null ? 1 : SizeOfHeaders(headers)));
 
     private static int SizeOfField(int bytes) => bytes < 0 ? 1 : checked(Varint.SizeOf(bytes) + bytes);
 }

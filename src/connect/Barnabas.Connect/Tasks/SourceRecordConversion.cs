@@ -20,6 +20,7 @@ internal sealed class SourceRecordConversion(SourceTaskSetup setup, Action<strin
     private readonly string _keyConverterName = setup.Pipeline.KeyConverter.GetType().FullName!;
     private readonly string _valueConverterName = setup.Pipeline.ValueConverter.GetType().FullName!;
     private (ConnectHeaders Original, List<RecordHeader> Converted)? _constantHeaders;
+    private EncodedHeaders? _encodedHeaders;
     private Progress _progress;
 
     public RecordStep Step { get; } = new(ErrorStage.Transformation, "");
@@ -102,13 +103,13 @@ internal sealed class SourceRecordConversion(SourceTaskSetup setup, Action<strin
     }
 
     // A source may give all records the same headers. Other header converters may depend on the topic, and values other than strings may change.
-    private List<RecordHeader> HeadersOf(ConnectRecord record)
+    private IReadOnlyList<RecordHeader> HeadersOf(ConnectRecord record)
     {
         if (_constantHeaders is var (original, converted) && original == record.Headers)
-            return converted;
+            return _encodedHeaders ??= new EncodedHeaders(converted);
         var headers = _pipeline.HeadersOf(record);
         if (_pipeline.HeaderConverter is SimpleHeaderConverter && record.Headers.All(header => header.Value is string))
-            _constantHeaders = (record.Headers, headers);
+            (_constantHeaders, _encodedHeaders) = ((record.Headers, headers), null);
         return headers;
     }
 
@@ -118,7 +119,7 @@ internal sealed class SourceRecordConversion(SourceTaskSetup setup, Action<strin
         public SourceRecord Polled;
         public ConnectRecord? Record;
         public int NextTransform;
-        public List<RecordHeader>? Headers;
+        public IReadOnlyList<RecordHeader>? Headers;
         public bool HasKey;
         public byte[]? Key;
     }

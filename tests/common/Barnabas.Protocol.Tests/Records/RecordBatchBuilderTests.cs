@@ -8,6 +8,23 @@ namespace Barnabas.Protocol.Tests.Records;
 public sealed class RecordBatchBuilderTests
 {
     [Fact]
+    public void Encoded_headers_produce_the_same_batch_as_a_list()
+    {
+        RecordHeader[] headers = [new("größe", new byte[200]), new("null", null), new("", Array.Empty<byte>())];
+
+        Assert.Equal(Build(headers), Build(new EncodedHeaders(headers)));
+        Assert.Equal(headers, new EncodedHeaders(headers));
+
+        static byte[] Build(IReadOnlyList<RecordHeader> headers)
+        {
+            using var builder = new RecordBatchBuilder(new RecordBatchOptions());
+            builder.Append(1, null, null, headers);
+            builder.Append(2, null, null, headers);
+            return builder.Build().ToArray();
+        }
+    }
+
+    [Fact]
     public void Arbitrary_records_round_trip_with_every_codec()
     {
         Prop.ForAll<(long Timestamp, byte[]? Key, byte[]? Value, (string? Key, byte[]? Value)[]? Headers)[], byte>(
