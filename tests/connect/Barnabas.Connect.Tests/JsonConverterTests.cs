@@ -154,6 +154,38 @@ public sealed class JsonConverterTests
     public void Malformed_schemaless_JSON_is_a_data_error(string json) =>
         Assert.Throws<DataException>(() => JsonConverter.WithoutSchemas().ToConnectData("t", ConnectHeaders.Empty, Encoding.UTF8.GetBytes(json)));
 
+    [Fact]
+    public void A_change_of_a_shared_struct_is_written_and_affects_no_other_copy()
+    {
+        var inner = SchemaBuilder.Struct().Field("a", Schema.Int32).Build();
+        var outer = SchemaBuilder.Struct().Field("first", inner).Field("second", inner).Build();
+        var original = new Struct(inner).Put("a", 1);
+        var (first, second) = (original.Share(), original.Share());
+        var converter = JsonConverter.WithoutSchemas();
+
+        Assert.Equal("""{"first":{"a":1},"second":{"a":1}}""", Write(first, second));
+        Assert.Equal("""{"first":{"a":1},"second":{"a":2}}""", Write(first, second.Put("a", 2)));
+        Assert.Equal("""{"first":{"a":3},"second":{"a":1}}""", Write(original.Put("a", 3), first));
+        Assert.Equal("""{"first":{"a":3},"second":{"a":4}}""", Write(original.Share(), original.Put("a", 4).Share()));
+
+        string Write(Struct x, Struct y) => Encoding.UTF8.GetString(converter.FromConnectData("t", ConnectHeaders.Empty, outer, new Struct(outer, [x, y]))!);
+    }
+
+    [Fact]
+    public void A_nested_struct_that_lacks_a_required_field_or_has_another_schema_is_rejected_each_time()
+    {
+        var inner = SchemaBuilder.Struct().Field("a", Schema.Int32).Build();
+        var outer = SchemaBuilder.Struct().Field("inner", inner).Build();
+        var incomplete = new Struct(inner).Share();
+
+        Assert.Contains("required field: \"a\"", FailureOf(incomplete), StringComparison.Ordinal);
+        Assert.Contains("required field: \"a\"", FailureOf(incomplete), StringComparison.Ordinal);
+        Assert.Equal("Struct schemas do not match.", FailureOf(new Struct(SchemaBuilder.Struct().Build())));
+
+        string FailureOf(Struct nested) =>
+            Assert.Throws<DataException>(() => _converter.FromConnectData("t", ConnectHeaders.Empty, outer, new Struct(outer, [nested]))).Message;
+    }
+
     private static string Record(string payload) => $$"""{"schema":{{SchemaText}},"payload":{{payload}}}""";
 
     private static string Written(object value) =>

@@ -39,5 +39,9 @@ internal sealed class FieldNames
     /// <param name="Plain">The name in UTF-8.</param>
     /// <param name="Quoted">The quoted and escaped name, followed by a colon.</param>
     /// <param name="Field">The field.</param>
-    internal readonly record struct Entry(byte[] Plain, byte[] Quoted, Field Field);
+    internal readonly record struct Entry(byte[] Plain, byte[] Quoted, Field Field)
+    {
+        /// <summary>The field's type, or null for a logical type whose values are converted.</summary>
+        public SchemaType? PlainType { get; } = LogicalTypes.IsLogical(Field.Schema) ? null : Field.Schema.Type;
+    }
 }

@@ -17,6 +17,7 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool 
 
     private readonly FieldNames _names = new();
     private readonly SchemalessJson _schemaless = new(roundsNumbers);
+    private (object? Values, byte[] Json) _lastShared = (null, []);
     private long _values;
 
     /// <summary>Resets the count of the values that have been read.</summary>
@@ -158,25 +159,54 @@ internal sealed class JsonValues(bool isDecimalNumeric, bool replacesNull, bool 
     private void WriteStruct(JsonText json, Struct structure)
     {
         json.BeginObject();
-        foreach (var (_, name, field) in _names.Of(structure.Schema))
+        foreach (ref readonly var entry in _names.Of(structure.Schema).AsSpan())
         {
-            json.RawName(name);
+            json.RawName(entry.Quoted);
             // The most common values need no further validation.
-            switch (replacesNull ? structure.Get(field) : structure.GetWithoutDefault(field))
+            switch (replacesNull ? structure.Get(entry.Field) : structure.GetWithoutDefault(entry.Field))
             {
-                case string text when field.Schema is { Type: SchemaType.String, Name: null }:
+                case string text when entry.PlainType == SchemaType.String:
                     json.Text(text);
                     break;
-                case long number when field.Schema is { Type: SchemaType.Int64, Name: null }:
+                case long number when entry.PlainType == SchemaType.Int64:
                     json.Number(number);
                     break;
+                case int number when entry.PlainType == SchemaType.Int32:
+                    json.Number(number);
+                    break;
+                case double number when entry.PlainType == SchemaType.Float64 && double.IsFinite(number):
+                    json.Number(number);
+                    break;
+                case bool flag when entry.PlainType == SchemaType.Boolean:
+                    json.Boolean(flag);
+                    break;
+                case Struct nested when entry.PlainType == SchemaType.Struct && nested.Schema.Equals(entry.Field.Schema):
+                    WriteNested(json, nested);
+                    break;
                 case var value:
-                    Write(json, field.Schema, value);
+                    Write(json, entry.Field.Schema, value);
                     break;
             }
         }
 
         json.EndObject();
+    }
+
+    // The events of a snapshot share the values of their source struct, which is half of their JSON.
+    private void WriteNested(JsonText json, Struct structure)
+    {
+        var shared = structure.SharedValues;
+        if (shared is not null && shared == _lastShared.Values)
+        {
+            json.Raw(_lastShared.Json);
+            return;
+        }
+
+        var start = json.Written.Length;
+        structure.Validate();
+        WriteStruct(json, structure);
+        if (shared is not null)
+            _lastShared = (shared, json.Written[start..].ToArray());
     }
 
     // A map with string keys is written as an object, and any other map as an array of pairs.

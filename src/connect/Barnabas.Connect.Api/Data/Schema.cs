@@ -21,6 +21,7 @@ public sealed class Schema : IEquatable<Schema>
         Doc = builder.Doc;
         Parameters = builder.Parameters is { } parameters ? new Dictionary<string, string>(parameters) : NoParameters;
         Fields = [.. builder.Fields];
+        RequiredFields = Fields.Count == 0 ? [] : [.. builder.Fields.Where(field => field.Schema is { IsOptional: false, DefaultValue: null })];
         KeySchema = builder.KeySchema;
         ValueSchema = builder.ValueSchema;
         Precision = builder.Precision;
@@ -121,6 +122,9 @@ public sealed class Schema : IEquatable<Schema>
     /// key, so a new one would move existing keys to other partitions.
     /// </summary>
     internal int? Precision { get; }
+
+    /// <summary>The fields that are not optional and have no default.</summary>
+    internal Field[] RequiredFields { get; }
 
     /// <summary>How the type was chosen. It does not affect equality.</summary>
     internal TypeOrigin Origin { get; }

@@ -9,6 +9,7 @@ public sealed class Struct : IEquatable<Struct>
     private readonly int _branch;
     private readonly object? _branchValue;
     private object?[]? _values;
+    private bool _isShared;
 
     /// <summary>Creates a struct with all fields unset.</summary>
     /// <exception cref="DataException">The schema is not a struct schema.</exception>
@@ -29,6 +30,9 @@ public sealed class Struct : IEquatable<Struct>
     /// <summary>The struct's schema.</summary>
     public Schema Schema { get; }
 
+    /// <summary>An identity that is the same for all unchanged results of <see cref="Share"/>; null for other structs.</summary>
+    internal object? SharedValues => _isShared ? _values : null;
+
     /// <summary>Gets a field's value, or its default if the field is unset.</summary>
     /// <exception cref="DataException">There is no such field.</exception>
     public object? Get(string name) => Get(Lookup(name));
@@ -48,6 +52,8 @@ public sealed class Struct : IEquatable<Struct>
     public Struct Put(Field field, object? value)
     {
         ConnectValues.Validate(field.Schema, value, field.Name);
+        if (_isShared)
+            (_values, _isShared) = ([.. _values!], false);
         (_values ??= ToArray())[field.Index] = value;
         return this;
     }
@@ -56,9 +62,9 @@ public sealed class Struct : IEquatable<Struct>
     /// <exception cref="DataException">A required field has no value.</exception>
     public void Validate()
     {
-        foreach (var field in Schema.Fields)
+        foreach (var field in Schema.RequiredFields)
         {
-            if (At(field.Index) is null && !field.Schema.IsOptional && field.Schema.DefaultValue is null)
+            if (At(field.Index) is null)
                 throw new DataException(
                     $"Invalid value: null used for required field: \"{field.Name}\", schema type: {SchemaTypes.NameOf(field.Schema.Type).ToUpperInvariant()}"
                 );
@@ -91,6 +97,13 @@ public sealed class Struct : IEquatable<Struct>
         }
 
         return text.Append('}').ToString();
+    }
+
+    /// <summary>Returns a copy-on-write copy, whose encoding a converter can reuse. The values must be immutable, such as strings and numbers.</summary>
+    internal Struct Share()
+    {
+        (_values, _isShared) = (ToArray(), true);
+        return new(Schema, _values) { _isShared = true };
     }
 
     private object? At(int index) =>

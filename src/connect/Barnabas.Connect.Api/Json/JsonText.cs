@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Text;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Barnabas.Configuration.Validation;
 
@@ -14,14 +15,15 @@ internal sealed class JsonText
 {
     private const int MaxNumberLength = 32;
 
-    private readonly ArrayBufferWriter<byte> _output = new(512);
+    private byte[] _buffer = new byte[512];
+    private int _length;
     private bool _needsComma;
 
-    public ReadOnlySpan<byte> Written => _output.WrittenSpan;
+    public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, _length);
 
     public void Reset()
     {
-        _output.ResetWrittenCount();
+        _length = 0;
         _needsComma = false;
     }
 
@@ -55,8 +57,8 @@ internal sealed class JsonText
     public void Number(long value)
     {
         Separate();
-        Utf8Formatter.TryFormat(value, _output.GetSpan(20), out var count);
-        _output.Advance(count);
+        Utf8Formatter.TryFormat(value, Reserve(20), out var count);
+        _length += count;
     }
 
     /// <summary>Writes a finite number in the format of Java's <c>Double.toString</c>.</summary>
@@ -93,24 +95,19 @@ internal sealed class JsonText
     {
         Separate();
         Byte((byte)'"');
-        System.Buffers.Text.Base64.EncodeToUtf8(
-            bytes,
-            _output.GetSpan(System.Buffers.Text.Base64.GetMaxEncodedToUtf8Length(bytes.Length)),
-            out _,
-            out var count
-        );
-        _output.Advance(count);
+        System.Buffers.Text.Base64.EncodeToUtf8(bytes, Reserve(System.Buffers.Text.Base64.GetMaxEncodedToUtf8Length(bytes.Length)), out _, out var count);
+        _length += count;
         Byte((byte)'"');
     }
 
     /// <summary>Writes a value that is already encoded as JSON.</summary>
     public void Raw(ReadOnlySpan<byte> json)
     {
-        var target = _output.GetSpan(json.Length + 1);
+        var target = Reserve(json.Length + 1);
         var start = _needsComma ? 1 : 0;
         target[0] = (byte)',';
         json.CopyTo(target[start..]);
-        _output.Advance(start + json.Length);
+        _length += start + json.Length;
         _needsComma = true;
     }
 
@@ -119,18 +116,18 @@ internal sealed class JsonText
         where T : IUtf8SpanFormattable
     {
         Separate();
-        var digits = _output.GetSpan(MaxNumberLength);
+        var digits = Reserve(MaxNumberLength);
         value.TryFormat(digits, out var count, "R", CultureInfo.InvariantCulture);
         var isWhole = !digits[..count].Contains((byte)'.');
-        _output.Advance(count);
+        _length += count;
         if (isWhole)
-            _output.Write(".0"u8);
+            Append(".0"u8);
     }
 
     private void Ascii(string text)
     {
         Separate();
-        _output.Advance(Encoding.ASCII.GetBytes(text, _output.GetSpan(text.Length)));
+        _length += Encoding.ASCII.GetBytes(text, Reserve(text.Length));
     }
 
     private void Begin(byte bracket)
@@ -155,9 +152,26 @@ internal sealed class JsonText
 
     private void Byte(byte value)
     {
-        _output.GetSpan(1)[0] = value;
-        _output.Advance(1);
+        Reserve(1)[0] = value;
+        _length++;
     }
+
+    private void Append(ReadOnlySpan<byte> bytes)
+    {
+        bytes.CopyTo(Reserve(bytes.Length));
+        _length += bytes.Length;
+    }
+
+    // Returns the free part of the buffer, which has at least the given length.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private Span<byte> Reserve(int count)
+    {
+        if (_buffer.Length - _length < count)
+            Grow(count);
+        return _buffer.AsSpan(_length);
+    }
+
+    private void Grow(int count) => Array.Resize(ref _buffer, Math.Max(checked(_length + count), (int)Math.Min(2L * _buffer.Length, Array.MaxLength)));
 
     // Kafka Connect's JSON library escapes both halves of a surrogate pair.
     private static readonly SearchValues<char> Escaped = SearchValues.Create([
@@ -172,10 +186,10 @@ internal sealed class JsonText
     {
         if (!text.ContainsAnyExcept(PlainAscii))
         {
-            var quoted = _output.GetSpan(text.Length + 2);
+            var quoted = Reserve(text.Length + 2);
             System.Text.Ascii.FromUtf16(text, quoted[1..], out _);
             quoted[0] = quoted[text.Length + 1] = (byte)'"';
-            _output.Advance(text.Length + 2);
+            _length += text.Length + 2;
             return;
         }
 
@@ -195,7 +209,7 @@ internal sealed class JsonText
     {
         if (text.IsEmpty)
             return;
-        _output.Advance(Encoding.UTF8.GetBytes(text, _output.GetSpan(Encoding.UTF8.GetMaxByteCount(text.Length))));
+        _length += Encoding.UTF8.GetBytes(text, Reserve(Encoding.UTF8.GetMaxByteCount(text.Length)));
     }
 
     private void Escape(char character)
@@ -212,8 +226,8 @@ internal sealed class JsonText
             _ => '\0',
         };
         if (letter != '\0')
-            _output.Write([(byte)'\\', (byte)letter]);
+            Append([(byte)'\\', (byte)letter]);
         else
-            _output.Write(Encoding.ASCII.GetBytes($"\\u{(int)character:X4}"));
+            Append(Encoding.ASCII.GetBytes($"\\u{(int)character:X4}"));
     }
 }
