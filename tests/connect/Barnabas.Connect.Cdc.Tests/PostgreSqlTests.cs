@@ -104,6 +104,17 @@ public sealed class PostgreSqlTests(Servers servers)
     [InlineData("money", "-1234.5", "'-1234.50'", "decimal.handling.mode=string")]
     [InlineData("numeric(5,-2)", "12345", "12300.0", "decimal.handling.mode=double")]
     [InlineData("numeric(5,2) not null", "'NaN'", "null", "")]
+    [InlineData("bool", "true", "true", "")]
+    [InlineData("bool", "false", "false", "")]
+    [InlineData("int2", "-32768", "-32768", "")]
+    [InlineData("quantity", "2147483647", "2147483647", "")]
+    [InlineData("int8", "-9223372036854775808", "-9223372036854775808", "")]
+    [InlineData("oid", "4294967295", "4294967295", "")]
+    [InlineData("float4", "0.1", "0.1", "")]
+    [InlineData("float4", "'-Infinity'", "'-Infinity'", "")]
+    [InlineData("float8", "'NaN'", "'NaN'", "")]
+    [InlineData("float8", "'-0'", "-0.0", "")]
+    [InlineData("float8", "1.7976931348623157e308", "1.7976931348623157E308", "")]
     [InlineData("numeric[]", "'{1.50,null}'", "[{'scale':1,'value':'Dw=='},null]", "")]
     [InlineData("mood[]", "'{low}'", "['low']", "")]
     [InlineData("price", "2.5", "'APo='", "")]
@@ -116,7 +127,7 @@ public sealed class PostgreSqlTests(Servers servers)
         var database = await servers.CreateAsync(
             "postgres",
             $"""
-            create extension hstore; create type mood as enum ('low'); create domain price as numeric(5,2);
+            create extension hstore; create type mood as enum ('low'); create domain price as numeric(5,2); create domain quantity as int;
             create table t (v {type}); insert into t values ({literal});
             """
         );

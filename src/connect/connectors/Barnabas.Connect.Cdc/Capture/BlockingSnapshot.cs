@@ -16,6 +16,7 @@ internal sealed class BlockingSnapshot(CdcConfig config, IDatabase database, Cap
     private readonly List<TablePart> _finished = [];
     private PendingRow? _pending;
     private PendingRow? _written;
+    private Struct? _sourceField;
 
     /// <summary>Whether this is the snapshot that precedes streaming.</summary>
     public required bool IsInitial { get; init; }
@@ -93,7 +94,7 @@ internal sealed class BlockingSnapshot(CdcConfig config, IDatabase database, Cap
         for (var rows = pageRows; rows == pageRows; after = _pending?.Key)
         {
             rows = 0;
-            await foreach (var row in database.Sql.ReadAsync(scan.Page(after, null, source.Condition, pageRows), cancellationToken))
+            await foreach (var row in database.Sql.ReadAsync(scan.Page(after, null, source.Condition, pageRows), scan.IsPrimitive, cancellationToken))
             {
                 var isFirst = _pending?.Source.Table != table;
                 WritePending(writer, isFirst ? LastInTable : null);
@@ -111,7 +112,7 @@ internal sealed class BlockingSnapshot(CdcConfig config, IDatabase database, Cap
     {
         var bytes = 0;
         foreach (var value in row)
-            bytes += (value as string)?.Length ?? (value as byte[])?.Length ?? 0;
+            bytes += (value as string)?.Length ?? (value as byte[])?.Length ?? sizeof(long);
         return bytes;
     }
 
@@ -124,9 +125,12 @@ internal sealed class BlockingSnapshot(CdcConfig config, IDatabase database, Cap
         }
         if (_pending is not { Source.Table: var table } row)
             return;
-        writer.WriteRead(table, row.Values, database.Log.SnapshotSource(table.Name, phase ?? row.Phase, _micros));
+        phase ??= row.Phase;
+        if (_written?.Source.Table != table || _written?.Phase != phase)
+            _sourceField = database.Log.SnapshotSource(table.Name, phase, _micros);
+        writer.WriteRead(table, row.Values, _sourceField!.Share());
         status.CountSnapshotRows(1);
-        _written = row with { Phase = phase ?? row.Phase };
+        _written = row with { Phase = phase };
     }
 
     private sealed record Source(TableSchema Table, TableScan Scan, SnapshotCursor Cursor, string? Condition);

@@ -140,11 +140,13 @@ internal sealed partial class IncrementalSnapshot(CdcConfig config, IDatabase da
             );
         cursor = cursor.For(scan);
         if (cursor.Last is null)
-            await foreach (var row in database.Sql.ReadAsync(scan.LastRow(), cancellationToken))
+            await foreach (var row in database.Sql.ReadAsync(scan.LastRow(), null, cancellationToken))
                 cursor = cursor with { Last = scan.KeyOf(row) };
 
         var size = config.Values.GetInt("incremental.snapshot.chunk.size");
-        var rows = await database.Sql.ReadAsync(scan.Page(cursor.After, cursor.Last, cursor.Filter, size), cancellationToken).ToListAsync(cancellationToken);
+        var rows = await database
+            .Sql.ReadAsync(scan.Page(cursor.After, cursor.Last, cursor.Filter, size), scan.IsPrimitive, cancellationToken)
+            .ToListAsync(cancellationToken);
         var chunk = new SnapshotChunk(
             table,
             definition.Key.Length > 0 ? definition.Key : order,
@@ -171,9 +173,9 @@ internal sealed partial class IncrementalSnapshot(CdcConfig config, IDatabase da
         (var chunk, _chunk, _watermark, _isAtWatermark) = (_chunk, null, null, !_isPaused);
         if (chunk is null)
             return;
-        var micros = EventSchemas.ToMicros(status.Time.GetUtcNow());
+        var source = database.Log.SnapshotSource(chunk.Table.Name, "incremental", EventSchemas.ToMicros(status.Time.GetUtcNow()));
         foreach (var row in chunk.Rows)
-            writer.WriteRead(chunk.Table, row, database.Log.SnapshotSource(chunk.Table.Name, "incremental", micros));
+            writer.WriteRead(chunk.Table, row, source.Share());
         status.CountSnapshotRows(chunk.Rows.Count());
         if (chunk.Next is { } next)
         {

@@ -6,8 +6,8 @@ namespace Barnabas.Connect.Cdc.Capture;
 
 /// <summary>A query connection that returns raw values: text, or bytes for MySQL's binary types. Not thread-safe.</summary>
 /// <param name="connection">An open connection, which the session owns.</param>
-/// <param name="prepare">Configures each command.</param>
-internal sealed class SqlSession(DbConnection connection, Action<DbCommand> prepare) : IAsyncDisposable
+/// <param name="prepare">Configures each command, with the columns that are read as primitive values, or null.</param>
+internal sealed class SqlSession(DbConnection connection, Action<DbCommand, bool[]?> prepare) : IAsyncDisposable
 {
     public async Task ExecuteAsync(string statement, CancellationToken cancellationToken)
     {
@@ -27,7 +27,7 @@ internal sealed class SqlSession(DbConnection connection, Action<DbCommand> prep
     public async Task<List<string?[]>> QueryAsync(string query, CancellationToken cancellationToken)
     {
         List<string?[]> rows = [];
-        await foreach (var row in ReadAsync(query, cancellationToken))
+        await foreach (var row in ReadAsync(query, null, cancellationToken))
             rows.Add(Array.ConvertAll(row, value => value is byte[] bytes ? Encoding.UTF8.GetString(bytes) : (string?)value));
         return rows;
     }
@@ -44,9 +44,12 @@ internal sealed class SqlSession(DbConnection connection, Action<DbCommand> prep
     }
 
     /// <summary>Reads the rows of a query one by one.</summary>
-    public async IAsyncEnumerable<object?[]> ReadAsync(string query, [EnumeratorCancellation] CancellationToken cancellationToken)
+    /// <param name="query">The query.</param>
+    /// <param name="isPrimitive">For each column, whether it is returned as a number or a boolean instead of text. Null for none.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    public async IAsyncEnumerable<object?[]> ReadAsync(string query, bool[]? isPrimitive, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        await using var command = Command(query);
+        await using var command = Command(query, isPrimitive);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         while (await reader.ReadAsync(cancellationToken))
         {
@@ -56,6 +59,7 @@ internal sealed class SqlSession(DbConnection connection, Action<DbCommand> prep
                 row[i] = reader.GetValue(i) switch
                 {
                     DBNull => null,
+                    var raw when raw is string || isPrimitive?[i] == true => raw,
                     IFormattable number => number.ToString(null, CultureInfo.InvariantCulture),
                     var raw => raw,
                 };
@@ -66,11 +70,11 @@ internal sealed class SqlSession(DbConnection connection, Action<DbCommand> prep
 
     public ValueTask DisposeAsync() => connection.DisposeAsync();
 
-    private DbCommand Command(string text)
+    private DbCommand Command(string text, bool[]? isPrimitive = null)
     {
         var command = connection.CreateCommand();
         command.CommandText = text;
-        prepare(command);
+        prepare(command, isPrimitive);
         return command;
     }
 }

@@ -22,10 +22,16 @@ internal sealed class TableScan
         var expressions = columns.Select((column, index) => table.IsNeeded(index) || key.Contains(index) ? database.SelectExpression(column) : "NULL");
         _select = string.Join(", ", expressions);
         _from = query is null ? database.From(table.Name) : $"({query}) AS custom_query";
+
+        // A cursor stores the key as text, and a custom query may change the type of a column.
+        IsPrimitive = [.. columns.Select((column, index) => column.Type.IsPrimitive && query is null && table.IsNeeded(index) && !key.Contains(index))];
     }
 
     /// <summary>Whether the table can be read in pages. Otherwise <see cref="Page"/> reads all rows.</summary>
     public bool IsPageable => _key.Length > 0;
+
+    /// <summary>For each column, whether it can be read as a number or a boolean instead of text.</summary>
+    public bool[] IsPrimitive { get; }
 
     /// <summary>The names of the key's columns. A stored key is valid only while they are unchanged.</summary>
     public string KeyColumns => string.Join(',', _key.Select(column => $"{column.Name} {column.TypeName}"));
@@ -47,7 +53,13 @@ internal sealed class TableScan
     public string LastRow() => $"SELECT {_select} FROM {_from}{Order(" DESC", 1)}";
 
     /// <summary>Returns the key of a row that has not been converted yet.</summary>
-    public string[] KeyOf(object?[] row) => Array.ConvertAll(_keyPositions, index => row[index] as string ?? Convert.ToHexString((byte[])row[index]!));
+    public string[] KeyOf(object?[] row)
+    {
+        var key = new string[_keyPositions.Length];
+        for (var i = 0; i < key.Length; i++)
+            key[i] = row[_keyPositions[i]] as string ?? Convert.ToHexString((byte[])row[_keyPositions[i]]!);
+        return key;
+    }
 
     private string Order(string direction, int rows) =>
         string.Create(

@@ -64,5 +64,14 @@ internal static class CivilTime
         return $"{FormatDate(days)}T{FormatTime(micros - (days * MicrosPerDay), digits)}";
     }
 
-    private static int Number(ReadOnlySpan<char> digits) => int.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture);
+    // A timestamp has seven short numbers, for which int.Parse is slow.
+    private static int Number(ReadOnlySpan<char> digits)
+    {
+        var number = digits.IsEmpty ? throw NotANumber(digits) : 0;
+        foreach (var digit in digits)
+            number = char.IsAsciiDigit(digit) ? checked((number * 10) + (digit - '0')) : throw NotANumber(digits);
+        return number;
+    }
+
+    private static FormatException NotANumber(ReadOnlySpan<char> text) => new($"'{text}' is not a number.");
 }

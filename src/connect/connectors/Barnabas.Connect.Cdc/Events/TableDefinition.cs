@@ -53,6 +53,9 @@ internal sealed record FieldType(Schema Schema, Func<object, object?> Convert, o
     /// <summary>Whether the type is unsupported, so that values omit the column.</summary>
     public bool IsOmitted { get; init; }
 
+    /// <summary>Whether a raw value may already be the Connect value, which is a number or a boolean. Readers then need not create its text.</summary>
+    public bool IsPrimitive { get; init; }
+
     /// <summary>Returns a type that applies a function to raw values first.</summary>
     public FieldType From(Func<object, object?> parse, object zero) => new(Schema, raw => parse(raw) is { } value ? Convert(value) : null, zero);
 }

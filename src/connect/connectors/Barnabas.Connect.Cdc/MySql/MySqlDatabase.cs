@@ -99,7 +99,7 @@ internal sealed class MySqlDatabase : IDatabase
 
     public async Task<SqlSession> ConnectAsync(CancellationToken cancellationToken)
     {
-        var sql = new SqlSession(await _dialect.OpenAsync(cancellationToken), _ => { });
+        var sql = new SqlSession(await _dialect.OpenAsync(cancellationToken), (_, _) => { });
         try
         {
             var lockSeconds = Math.Clamp(_config.Values.GetLong("snapshot.lock.timeout.ms") / 1000, 1, 31_536_000);

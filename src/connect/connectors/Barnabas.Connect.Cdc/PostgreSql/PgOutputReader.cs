@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Buffers.Text;
 using System.Text;
 
 namespace Barnabas.Connect.Cdc.PostgreSql;
@@ -37,7 +38,7 @@ internal ref struct PgOutputReader(ReadOnlySpan<byte> message)
         return new(id, new(schema.Length == 0 ? "pg_catalog" : schema, name), identity == 'd', columns);
     }
 
-    /// <summary>Reads a row as text. Columns that the table does not need are null.</summary>
+    /// <summary>Reads the raw values of a row. Key columns are text. Columns that the table does not need are null.</summary>
     public object?[] ReadTuple(TableSchema table)
     {
         var row = new object?[ReadCount()];
@@ -49,13 +50,31 @@ internal ref struct PgOutputReader(ReadOnlySpan<byte> message)
             var text = kind == 't' ? ReadBytes() : default;
             row[i] = kind switch
             {
-                't' => table.IsNeeded(i) ? Encoding.UTF8.GetString(text) : null,
+                't' => table.IsNeeded(i) ? ParsePrimitive(table.Definition, i, text) ?? Encoding.UTF8.GetString(text) : null,
                 'u' => MissingValue.Unchanged,
                 'n' => null,
                 _ => throw Malformed(),
             };
         }
         return row;
+    }
+
+    private static object? ParsePrimitive(TableDefinition table, int column, ReadOnlySpan<byte> text)
+    {
+        if (table.Columns[column].Type is not { IsPrimitive: true } type || table.Key.Contains(column))
+            return null;
+        var length = text.Length;
+        var value = type.Schema.Type switch
+        {
+            SchemaType.Boolean => (object)(text is [(byte)'t']),
+            SchemaType.Int16 when Utf8Parser.TryParse(text, out short number, out length) => number,
+            SchemaType.Int32 when Utf8Parser.TryParse(text, out int number, out length) => number,
+            SchemaType.Int64 when Utf8Parser.TryParse(text, out long number, out length) => number,
+            SchemaType.Float32 when Utf8Parser.TryParse(text, out float number, out length) => number,
+            SchemaType.Float64 when Utf8Parser.TryParse(text, out double number, out length) => number,
+            _ => null,
+        };
+        return length == text.Length ? value : null;
     }
 
     private static ConnectException Malformed() => new("The server sent a malformed pgoutput message.");

@@ -116,7 +116,7 @@ internal sealed class PostgreSqlDatabase : IDatabase
         try
         {
             await connection.OpenAsync(cancellationToken);
-            return new SqlSession(connection, command => ((NpgsqlCommand)command).AllResultTypesAreUnknown = true);
+            return new SqlSession(connection, (command, isPrimitive) => RequestText((NpgsqlCommand)command, isPrimitive));
         }
         catch
         {
@@ -234,6 +234,14 @@ internal sealed class PostgreSqlDatabase : IDatabase
         await _log.DisposeAsync();
         if (_sql is not null)
             await _sql.DisposeAsync();
+    }
+
+    private static void RequestText(NpgsqlCommand command, bool[]? isPrimitive)
+    {
+        if (isPrimitive is null)
+            command.AllResultTypesAreUnknown = true;
+        else
+            command.UnknownResultTypeList = Array.ConvertAll(isPrimitive, isBinary => !isBinary);
     }
 
     // Npgsql has no TLS callback for replication connections, and its connection string cannot name a key in the JDBC driver's format.

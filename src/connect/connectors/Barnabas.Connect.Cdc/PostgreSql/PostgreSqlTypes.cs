@@ -32,7 +32,7 @@ internal sealed record PostgreSqlType(string Name, int Modifier, List<string>? L
     public int Digits => Modifier < 0 ? 6 : Modifier;
 }
 
-/// <summary>Maps PostgreSQL's types to fields. Raw values are text, from queries and from the log alike.</summary>
+/// <summary>Maps PostgreSQL's types to fields. Raw values are text, from queries and from the log alike, unless the type is primitive.</summary>
 /// <param name="config">The configuration.</param>
 /// <param name="moneyScale">The number of fractional digits of the server's <c>lc_monetary</c>.</param>
 internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
@@ -63,7 +63,7 @@ internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
     private static FieldType Parsed<T>(FieldType type, Func<string, T> parse, string zero) => type.From(raw => parse((string)raw), zero);
 
     private static FieldType Number<T>(Schema schema)
-        where T : IParsable<T> => new(schema, raw => T.Parse((string)raw, CultureInfo.InvariantCulture), "0");
+        where T : IParsable<T> => new(schema, raw => raw is T ? raw : T.Parse((string)raw, CultureInfo.InvariantCulture), "0") { IsPrimitive = true };
 
     private static FieldType Vector<T>(string name, Schema element)
         where T : IParsable<T> =>
@@ -117,10 +117,11 @@ internal sealed class PostgreSqlTypes(CdcConfig config, int moneyScale)
     private FieldType? Find(string name, PostgreSqlType type) =>
         name switch
         {
-            "bool" => new(Schema.Boolean, raw => (string)raw is "t" or "true", "f"),
+            "bool" => new(Schema.Boolean, raw => raw is bool ? raw : (string)raw is "t" or "true", "f") { IsPrimitive = true },
             "int2" => Number<short>(Schema.Int16),
             "int4" => Number<int>(Schema.Int32),
-            "int8" or "oid" => Number<long>(Schema.Int64),
+            "int8" => Number<long>(Schema.Int64),
+            "oid" => Number<long>(Schema.Int64) with { IsPrimitive = false },
             "float4" => Number<float>(Schema.Float32),
             "float8" => Number<double>(Schema.Float64),
             "numeric" => _fields.Decimal(type.Length, type.Scale),
