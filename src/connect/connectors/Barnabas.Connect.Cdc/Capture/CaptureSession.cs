@@ -255,12 +255,8 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
 
     private async ValueTask FlushAsync(bool commitsAtOnce, CancellationToken cancellationToken)
     {
-        if ((_isStreaming || _isOffsetResumable) && output.WaitForRoomAsync(cancellationToken) is { IsCompleted: false } room)
-        {
-            await room.WaitAsync(MaxBlockedTime, time, cancellationToken).Ended();
-            if (!room.IsCompleted && !cancellationToken.IsCancellationRequested)
-                throw new OutputBlockedException();
-        }
+        var isFull = IsBatchFull(0);
+        await WaitForRoomAsync(cancellationToken);
         var records = Writer.TakeRecords();
         status.CountEvents(records.Count);
         _hasWrittenSinceCheckpoint |= records.Count > 0;
@@ -268,6 +264,20 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         _onProgress();
         await output.WriteAsync(records, CurrentOffset(), commitsAtOnce, cancellationToken);
         _isOffsetResumable = _snapshot?.IsResumable != false;
+
+        // One batch of read-ahead keeps the worker busy. A second one would only give each garbage collection more objects to copy.
+        if (isFull)
+            await WaitForRoomAsync(cancellationToken);
+    }
+
+    private async ValueTask WaitForRoomAsync(CancellationToken cancellationToken)
+    {
+        if ((_isStreaming || _isOffsetResumable) && output.WaitForRoomAsync(cancellationToken) is { IsCompleted: false } room)
+        {
+            await room.WaitAsync(MaxBlockedTime, time, cancellationToken).Ended();
+            if (!room.IsCompleted && !cancellationToken.IsCancellationRequested)
+                throw new OutputBlockedException();
+        }
     }
 
     private Dictionary<string, object?> CurrentOffset()
