@@ -113,7 +113,7 @@ public sealed class BinlogParserTests
         var map = TableMap.Parse(description, isMariaDb: false);
         var columns = map.Columns.Select(column => MySqlColumn.From("c", column, column.IsString ? "utf8mb4" : null) ?? new("c", "blob", true)).ToList();
         var reader = new BinlogReader(row);
-        return new RowDecoder(map, columns, _ => true).Read(ref reader);
+        return new RowDecoder(map, columns, _ => true, new Dictionary<string, CharacterTable>()).Read(ref reader);
     }
 
     private static void Read(byte[] bytes)

@@ -28,10 +28,14 @@ public sealed class MySqlTests(Servers servers)
             ("bit(64)", "x'8000000000000001'", "'AQAAAAAAAIA='"),
             ("char(100)", "'😀 '", @"'\uD83D\uDE00'"),
             ("varchar(9) character set euckr", "'센서'", "'센서'"),
+            ("varchar(9) character set sjis", "x'815F41B18160'", @"'\\Aｱ〜'"),
+            ("varchar(9) character set ujis", "x'8FB0A1A4A2'", "'丂あ'"),
             ("text character set utf16", "'é'", "'é'"),
             ("varchar(9) character set latin1", "'€'", "'€'"),
             ("varchar(9) collate utf8mb4_bin", "'b'", "'b'"),
             ("enum('it''s', 'a,b')", "'a,b'", "'a,b'"),
+            ("enum('👍', 'a', '👎', 'why?') collate utf8mb4_bin", "'👎'", @"'\uD83D\uDC4E'"),
+            ("set('a', '👍')", "'a,👍'", @"'a,\uD83D\uDC4D'"),
             ("set('x', 'y', 'z')", "'z,x'", "'x,z'"),
             ("int invisible", "3", "3"),
             .. server == "mariadb"
@@ -159,7 +163,11 @@ public sealed class MySqlTests(Servers servers)
     public async Task An_offset_of_Debezium_without_GTIDs_continues_at_its_position(string server)
     {
         var database = await servers.CreateAsync(server, Table);
-        await using var capture = await TestCapture.StartAsync(database, "database.initial.statements=set @a = ';;'; set @b = 1");
+        await using var capture = await TestCapture.StartAsync(
+            database,
+            "database.initial.statements=set @a = ';;'; set @b = 1",
+            "status.update.interval.ms=100"
+        );
         await capture.DisposeAsync();
         capture.Offset = capture.Offset!.Where(field => field.Key is "file" or "pos").Append(new("ts_sec", 1L)).ToDictionary();
         await database.QueryAsync("insert into t values (1, 1); flush binary logs; insert into t values (2, 2);");
@@ -167,6 +175,7 @@ public sealed class MySqlTests(Servers servers)
         await capture.RestartAsync();
 
         Assert.Equal(["c {'id':1,'a':1}", "c {'id':2,'a':2}"], await capture.TakeAsync(2));
+        await capture.PollUntilAsync(() => capture.Offset!.ContainsKey("gtids"));
     }
 
     [Theory]
@@ -174,7 +183,7 @@ public sealed class MySqlTests(Servers servers)
     public async Task Without_GTIDs_a_binlog_file_of_the_same_name_but_another_age_stops_the_task(string server)
     {
         var database = await servers.CreateAsync(server, Table);
-        await using var capture = await TestCapture.StartAsync(database);
+        await using var capture = await TestCapture.StartAsync(database, "status.update.interval.ms=100");
         await capture.PollUntilAsync(() => capture.Offset!.ContainsKey("file_created_sec"));
         await capture.DisposeAsync();
         var offset = capture.Offset!.Where(field => field.Key != "gtids").ToDictionary();
@@ -189,6 +198,76 @@ public sealed class MySqlTests(Servers servers)
         await capture.RestartAsync();
 
         Assert.Contains("The binlog was reset", await capture.FailureAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(Both))]
+    public async Task Defaults_keep_their_four_byte_characters(string server)
+    {
+        var database = await servers.CreateAsync(server, "create table t (id int, a varchar(5) not null default 'x😀', b char(5) default 'why?');");
+        await using var capture = await TestCapture.StartAsync(database);
+
+        await database.QueryAsync("insert into t (id) values (1)");
+        await capture.PollUntilAsync(() => capture.Events.Count > 0);
+
+        Assert.Equal([null, "x😀", "why?"], ((Struct)capture.Events[0].Get("after")!).Schema.Fields.Select(field => field.Schema.DefaultValue));
+    }
+
+    [Theory]
+    [MemberData(nameof(Both))]
+    public async Task An_XA_transaction_has_events_only_after_its_commit(string server)
+    {
+        var database = await servers.CreateAsync(server, "create table t (id int primary key, v longtext);");
+        await using var capture = await TestCapture.StartAsync(database);
+        foreach (var id in (int[])[1, 2, 3, 4])
+            await database.QueryAsync($"{Run(id, "''")} xa prepare {Xid(id)};");
+
+        // These two transactions exceed the memory for held events.
+        await database.QueryAsync($"{Run(5, "repeat('a', 9000000)")} xa commit {Xid(5)} one phase; {Run(6, "repeat('a', 9000000)")} xa prepare {Xid(6)};");
+        await EndAsync(("rollback", 1), ("commit", 6), ("commit", 2));
+        await database.QueryAsync($"{Run(7, "''")} xa commit {Xid(7)} one phase;");
+        await capture.PollUntilAsync(() => capture.Events.Count == 4);
+        await capture.DisposeAsync();
+        await EndAsync(("rollback", 3), ("commit", 4));
+        await database.QueryAsync("insert into t values (8, '')");
+        await capture.RestartAsync();
+        await capture.PollUntilAsync(() => capture.Events.Count == 6);
+
+        Assert.Equal([5, 6, 2, 7, 4, 8], capture.Events.Select(change => (int)((Struct)change.Get("after")!).Get("id")!));
+        Assert.DoesNotContain("prepared_xa", capture.Offset!.Keys);
+
+        string Xid(int id) => $"'{database.Name}', 'branch{id}', 7";
+
+        string Run(int id, string value) => $"xa start {Xid(id)}; insert into t values ({id}, {value}); xa end {Xid(id)};";
+
+        // MariaDB hands a prepared transaction over when it has closed the connection.
+        async Task EndAsync(params (string Verb, int Id)[] ends)
+        {
+            foreach (var (verb, id) in ends)
+                await Wait.UntilAsync("the transaction ends", async () => (await database.Server.RunAsync(null, $"xa {verb} {Xid(id)}")).ExitCode == 0);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Both))]
+    public async Task Only_connectors_with_the_same_name_share_a_server_ID_and_are_warned(string server)
+    {
+        var database = await servers.CreateAsync(server, Table);
+        await using var first = await StartAsync("first");
+        await using var second = await StartAsync("second");
+        await using var third = await StartAsync("second");
+
+        await second.PollUntilAsync(() => second.Warnings?.Contains("Set database.server.id", StringComparison.Ordinal) == true);
+
+        Assert.DoesNotContain("database.server.id", first.Warnings ?? "", StringComparison.Ordinal);
+
+        async Task<TestCapture> StartAsync(string name)
+        {
+            var capture = await TestCapture.StartAsync(database, $"name={name}");
+            await database.QueryAsync("insert into t select count(*), 0 from t");
+            await capture.PollUntilAsync(() => capture.Changes.Exists(change => change[0] == 'c'));
+            return capture;
+        }
     }
 
     private static Microsoft.Extensions.Logging.ILogger Logger => Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
@@ -246,6 +325,26 @@ public sealed class MySqlServerChangeTests(Servers servers)
         {
             await database.QueryAsync("set global binlog_row_metadata = default");
         }
+    }
+
+    [Fact]
+    public async Task GTIDs_are_stored_once_they_are_enabled()
+    {
+        var database = await servers.CreateAsync("mysql", "create table t (id int primary key);" + SetModes("ON_PERMISSIVE", "OFF_PERMISSIVE"));
+        await using var capture = await TestCapture.StartAsync(database);
+        await database.QueryAsync($"insert into t values (1); {SetModes("ON_PERMISSIVE")} insert into t values (2);");
+        await capture.TakeAsync(2);
+        var hadGtids = capture.Offset!.ContainsKey("gtids");
+
+        await database.QueryAsync($"{SetModes("ON")} insert into t values (3);");
+        await capture.PollUntilAsync(() => capture.Offset!.ContainsKey("gtids"));
+        await capture.RestartAsync();
+        await database.QueryAsync("insert into t values (4)");
+
+        Assert.False(hadGtids);
+        Assert.Equal(["c {'id':3}", "c {'id':4}"], await capture.TakeAsync(2));
+
+        static string SetModes(params string[] modes) => string.Concat(modes.Select(mode => $"set global gtid_mode = {mode};"));
     }
 
     [Fact]

@@ -6,11 +6,14 @@ namespace Barnabas.Connect.Cdc.MySql;
 internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, CaptureStatus status)
 {
     private const int MaxTableMaps = 100_000;
+    private const int CompletesXa = 128;
 
     private readonly Dictionary<long, MappedTable?> _tablesById = [];
     private readonly Dictionary<TableName, bool> _isRead = [];
     private readonly bool _includesQueries = config.Values.GetBoolean("include.query");
     private BinlogEvent _event;
+    private BinlogPosition _groupStart;
+    private string? _committingXid;
     private bool _isInGroup;
     private bool _isStandalone;
     private string? _gtid;
@@ -31,6 +34,17 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
     /// <summary>The latest binlog file, and the time at which the server created it. A reset binlog reuses file names.</summary>
     public (string Name, long Seconds)? File { get; set; }
 
+    public PreparedTransactions Prepared { get; } = new();
+
+    /// <summary>
+    /// The XA transaction that has just been committed, with the event that ends it. The caller takes it, and passes its events and then that event before
+    /// it continues with the stream.
+    /// </summary>
+    public (PreparedTransaction Transaction, BinlogEvent End)? Committed { get; set; }
+
+    /// <summary>The GTID of a complete transaction that <see cref="Gtids"/> lacks because it is null. The caller takes it.</summary>
+    public string? UntrackedGtid { get; set; }
+
     private EventWriter Writer => Handler.Writer;
 
     private long Micros => _commitMicros ?? (_event.Seconds * CivilTime.MicrosPerSecond);
@@ -41,6 +55,16 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
         var reader = new BinlogReader(read.Body.Span);
         switch (read.Type)
         {
+            case EventType.XaPrepare when Prepared.Open is { } open:
+                if (reader.ReadByte() != 0)
+                    Commit(open);
+                else
+                    Prepare();
+                break;
+            case var _ when Prepared.Open is { } open && IsPartOfTransaction(read):
+                open.IsRead |= read.Type == EventType.TableMap ? IsRead(TableMap.ReadName(ref reader).Name) : IsUnreadableChange(read);
+                Prepared.Hold(read);
+                break;
             case EventType.TableMap:
                 return MapTable(ref reader, cancellationToken);
             case >= EventType.WriteRows and <= EventType.DeleteRows or EventType.PartialUpdateRows:
@@ -58,7 +82,10 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
             case EventType.MariaDbGtid:
                 var (sequence, domain, flags) = (reader.ReadLittle(8), reader.ReadLittle(4), reader.ReadByte());
                 StartGroup(string.Create(CultureInfo.InvariantCulture, $"{domain}-{read.ServerId}-{sequence}"), commitMicros: null);
-                Begin();
+                if (PreparedTransactions.FindStart(read) is { } xid)
+                    Prepared.Start(xid, _groupStart, Gtids);
+                else if ((flags & CompletesXa) == 0)
+                    Begin();
                 _isStandalone = (flags & 1) != 0;
                 break;
             case EventType.Xid or EventType.XaPrepare:
@@ -85,6 +112,77 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
         return default;
     }
 
+    /// <summary>Whether an event inside an XA transaction belongs to it, instead of to the log's structure.</summary>
+    public static bool IsPartOfTransaction(in BinlogEvent read) =>
+        read.Type
+            is not (
+                EventType.Gtid
+                or EventType.AnonymousGtid
+                or EventType.MariaDbGtid
+                or EventType.Rotate
+                or EventType.FormatDescription
+                or EventType.Heartbeat
+                or EventType.HeartbeatV2
+                or EventType.XaPrepare
+            );
+
+    /// <summary>Reports that the events of a committed XA transaction are not available.</summary>
+    public void OnMissingTransaction(PreparedTransaction transaction) =>
+        Skip(
+            "event.processing.failure.handling.mode",
+            $"The server no longer has the binlog at {transaction.Position}, where a committed XA transaction was prepared."
+        );
+
+    private static bool IsUnreadableChange(in BinlogEvent read) =>
+        read.IsQuery
+            ? LoggedStatement.Parse(read.ReadQuery().Sql, "").Kind == StatementKind.Dml
+            : read.Type == EventType.Incident || !Enum.IsDefined(read.Type);
+
+    private void Prepare()
+    {
+        Prepared.Prepare();
+        Complete();
+    }
+
+    // The changes belong to the transaction of the commit. A restart before its end finds them in the offset, or reads a one-phase transaction again.
+    private void Commit(PreparedTransaction transaction)
+    {
+        Committed = (transaction with { Events = transaction.IsRead ? transaction.Events : [] }, _event with { Type = EventType.Xid, Body = default });
+        _committingXid = transaction.Xid;
+        Prepared.Close();
+        Begin();
+    }
+
+    private void HandleXa(string sql)
+    {
+        if (PreparedTransactions.FindXid(sql, "XA START ") is { } started)
+        {
+            Prepared.Start(started, _isInGroup ? _groupStart : _event.Start, Gtids);
+            (_isInGroup, _isStandalone) = (true, false);
+        }
+        else if (PreparedTransactions.FindXid(sql, "XA ROLLBACK ") is { } rolledBack)
+        {
+            Prepared.Remove(rolledBack);
+        }
+        else if (PreparedTransactions.FindXid(sql, "XA COMMIT ") is { } committed)
+        {
+            if (Prepared.Find(committed) is { } transaction)
+                Commit(transaction);
+            else
+                status.Warn(
+                    "An XA transaction was prepared before the connector's first position and committed after it. "
+                        + "If it changed captured tables, request an incremental snapshot."
+                );
+        }
+    }
+
+    private bool IsRead(TableName name)
+    {
+        if (_isRead.Count >= MaxTableMaps)
+            _isRead.Clear();
+        return _isRead.TryGetValue(name, out var isRead) ? isRead : _isRead[name] = config.IsRead(name);
+    }
+
     private void ReadGtid(ref BinlogReader reader)
     {
         const int LogicalClockBytes = 17;
@@ -107,6 +205,8 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
         if (Writer.IsInTransaction)
             Writer.End(null);
         (_isInGroup, _isStandalone, _gtid, _commitMicros, _thread, _query) = (true, true, gtid, commitMicros, null, null);
+        _groupStart = _event.Start;
+        Prepared.Close();
         status.OnTransaction(Micros);
     }
 
@@ -123,13 +223,17 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
             Writer.End(_isStandalone ? null : Micros / 1000);
         if (_gtid is null)
             Gtids = null;
+        else if (Gtids is null)
+            UntrackedGtid = _gtid;
         else
-            Gtids?.Add(_gtid);
+            Gtids.Add(_gtid);
+        if (_committingXid is not null)
+            Prepared.Remove(_committingXid);
 
         // A dump cannot start beyond 32 bits. The file is rotated after such a transaction.
         if (_event.End.Offset <= uint.MaxValue)
             Position = _event.End;
-        (_isInGroup, _gtid, _commitMicros) = (false, null, null);
+        (_isInGroup, _gtid, _commitMicros, _committingXid) = (false, null, null, null);
         _tablesById.Clear();
         tables.Complete(_event.End);
     }
@@ -145,7 +249,10 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
                 Begin();
                 break;
             case StatementKind.Rollback:
-                status.Warn("The binlog has a rollback of changes that were already logged, such as XA ROLLBACK. Their events are not retracted.");
+                status.Warn("The binlog has a rollback to a savepoint, of changes that were already logged. Their events are not retracted.");
+                break;
+            case StatementKind.Xa:
+                HandleXa(sql);
                 break;
             case StatementKind.Dml when statement.Tables.FirstOrDefault(IsKnownTable) is { } table:
                 Skip("event.processing.failure.handling.mode", $"A change of {table} was logged as a statement. All sessions must use binlog_format=ROW.");
@@ -201,12 +308,8 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
         var (id, name) = TableMap.ReadName(ref reader);
         if (_tablesById.Count >= MaxTableMaps)
             throw new MalformedBinlogException("a transaction has too many tables");
-        if (_isRead.Count >= MaxTableMaps)
-            _isRead.Clear();
-        if (!_isRead.TryGetValue(name, out var isRead))
-            _isRead[name] = isRead = config.IsRead(name);
         MappedTable? table = null;
-        if (isRead && !tables.TryFind(name, reader.Rest, out table))
+        if (IsRead(name) && !tables.TryFind(name, reader.Rest, out table))
             return ResolveAsync(id, name, reader.Rest.ToArray(), cancellationToken);
         _tablesById[id] = table;
         return default;

@@ -19,6 +19,7 @@ internal sealed class BinlogTables(MySqlDatabase database, CdcConfig config, Cap
     ];
 
     private readonly Dictionary<TableName, (byte[] Description, KnownTable? Known, MappedTable? Table)> _mapped = [];
+    private readonly Dictionary<string, CharacterTable> _characters = [];
     private readonly StoredDefinitions _stored = new(string.Join('\n', FilterKeys.Select(config.Values.Originals.GetValueOrDefault)));
 
     /// <summary>Available once the database is open.</summary>
@@ -78,7 +79,7 @@ internal sealed class BinlogTables(MySqlDatabase database, CdcConfig config, Cap
             ? resolution.FromNames(name, map, current, Definitions[name] ?? KnownTable.Unknown)
             : await Definitions.ResolveAsync(name, map, end, resolution, cancellationToken);
         var isVersioned = current.IsVersioned || Definitions[name]?.IsVersioned == true || Definitions.OutlookOf(name).Table.IsVersioned;
-        var mapped = table is null || isVersioned ? null : Map(table, map);
+        var mapped = table is null || isVersioned ? null : await MapAsync(table, map, cancellationToken);
         if (_mapped.Count >= MaxCachedTables)
             _mapped.Clear();
         _mapped[name] = (description, Definitions[name], mapped);
@@ -87,9 +88,10 @@ internal sealed class BinlogTables(MySqlDatabase database, CdcConfig config, Cap
 
     public bool Contains(TableName name) => Definitions[name] is not null || _mapped.ContainsKey(name);
 
-    /// <summary>Returns a table's schema for an event without rows, or null if the table no longer exists.</summary>
+    /// <summary>Returns a table's schema for an event without rows, or null if the table is unknown and no longer exists.</summary>
     public async Task<TableSchema?> FindForTruncateAsync(TableName name, CancellationToken cancellationToken) =>
-        _mapped.GetValueOrDefault(name).Table?.Schema ?? (await ReadCurrentAsync(name, cancellationToken) is { } table ? SchemaOf(table) : null);
+        _mapped.GetValueOrDefault(name).Table?.Schema
+        ?? ((await ReadCurrentAsync(name, cancellationToken) ?? Definitions[name]?.ToTable(name)) is { } table ? SchemaOf(table) : null);
 
     /// <summary>Applies a DDL statement of the stream. Returns whether a definition was established from the catalog.</summary>
     public async Task<bool> ApplyAsync(LoggedStatement statement, BinlogPosition start, BinlogPosition end, CancellationToken cancellationToken)
@@ -109,15 +111,21 @@ internal sealed class BinlogTables(MySqlDatabase database, CdcConfig config, Cap
     public async Task<MySqlTable?> ReadCurrentAsync(TableName name, CancellationToken cancellationToken) =>
         (await database.Catalog.ReadAsync([name], cancellationToken)).Find(table => Server.Names.Equals(table.Name.Name, name.Name));
 
-    private MappedTable Map(MySqlTable table, TableMap map)
+    private async Task<MappedTable> MapAsync(MySqlTable table, TableMap map, CancellationToken cancellationToken)
     {
-        var lossy = table.Columns.FirstOrDefault(column =>
-            column.Charset == "utf8mb4" && column.Labels.Any(label => label.Contains('?', StringComparison.Ordinal))
-        );
-        if (!map.HasNames && lossy is not null)
-            status.Warn($"If a label of {table.Name}.{lossy.Name} has an emoji, its events have '?' instead, as the catalog does. {Prevention}");
+        foreach (var charset in table.Columns.Select(column => column.Charset).OfType<string>().Where(CharacterTable.IsNeeded))
+            if (!_characters.ContainsKey(charset))
+                _characters[charset] = await CharacterTable.ReadAsync(database.Sql, charset, cancellationToken);
+        var lossy = table.Columns.FirstOrDefault(column => column.Labels.Any(label => SupplementaryText.MayBeLossy(column, label)));
+        if (!map.HasNames && lossy is not null && database.Catalog.SupplementaryText.WasDenied)
+        {
+            status.Warn(
+                $"If a label of {table.Name}.{lossy.Name} has an emoji, its events have '?' instead, as the catalog does. "
+                    + $"{Prevention} Alternatively, grant CREATE TEMPORARY TABLES on {table.Name.Namespace} and restart the task."
+            );
+        }
         var schema = SchemaOf(table);
-        return new(schema, new RowDecoder(map, table.Columns, schema.IsNeeded));
+        return new(schema, new RowDecoder(map, table.Columns, schema.IsNeeded, _characters));
     }
 
     private TableSchema SchemaOf(MySqlTable table) => new(database.Types.Define(table), config, status);

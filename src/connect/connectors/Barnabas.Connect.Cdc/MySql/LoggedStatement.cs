@@ -6,8 +6,9 @@ internal enum StatementKind
     Begin,
     Commit,
 
-    /// <summary>A rollback of changes that are already in the log.</summary>
+    /// <summary>A rollback to a savepoint, of changes that are already in the log.</summary>
     Rollback,
+    Xa,
 
     /// <summary>An INSERT, UPDATE or DELETE that was logged as a statement instead of as rows.</summary>
     Dml,
@@ -60,11 +61,7 @@ internal sealed record LoggedStatement(StatementKind Kind, string Database, IRea
             "BEGIN" => Of(StatementKind.Begin),
             "COMMIT" => Of(StatementKind.Commit),
             "ROLLBACK" => Of(tokens.Is("TO") ? StatementKind.Rollback : StatementKind.Commit),
-            "XA" => Of(
-                tokens.Is("START") ? StatementKind.Begin
-                : tokens.Is("ROLLBACK") ? StatementKind.Rollback
-                : StatementKind.Other
-            ),
+            "XA" => Of(StatementKind.Xa),
             "INSERT" or "REPLACE" or "UPDATE" or "DELETE" or "LOAD" or "WITH" => ParseDml(tokens, verb, database),
             "TRUNCATE" => Of(StatementKind.Truncate, Table("TABLE")),
             "CREATE" or "ALTER" or "DROP" or "RENAME" => ParseDdl(tokens, verb, database),

@@ -10,6 +10,8 @@ internal sealed partial class MySqlCatalog(SqlSession sql, bool isMariaDb)
 
     private Dictionary<long, string>? _charsets;
 
+    public SupplementaryText SupplementaryText { get; } = new(sql, isMariaDb);
+
     public async Task<List<TableName>> ListTablesAsync(CancellationToken cancellationToken)
     {
         const string Query = "SELECT table_schema, table_name FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')";
@@ -57,6 +59,8 @@ internal sealed partial class MySqlCatalog(SqlSession sql, bool isMariaDb)
                 return rows.ToLookup(row => new TableName(row[0]!, row[1]!), row => row[2..]);
             }
         }
+        for (var i = 0; i < tables.Count; i++)
+            tables[i] = await SupplementaryText.RestoreAsync(tables[i], cancellationToken);
         return tables;
     }
 

@@ -105,7 +105,7 @@ internal sealed record MySqlColumn(string Name, string DataType, bool IsNullable
     public bool DecodesLike(MySqlColumn earlier) =>
         (DataType, IsUnsigned) == (earlier.DataType, earlier.IsUnsigned)
         && (Charset == earlier.Charset || Labels.Count > 0)
-        && Labels.Take(earlier.Labels.Count).SequenceEqual(earlier.Labels);
+        && Labels.Take(earlier.Labels.Count).Select(SupplementaryText.ToLossy).SequenceEqual(earlier.Labels.Select(SupplementaryText.ToLossy));
 
     /// <summary>Applies the properties that the binlog has, which take precedence over the catalog's.</summary>
     public MySqlColumn With(BinlogColumn stored, string? charset) =>

@@ -1,5 +1,4 @@
 using Barnabas.Connect.Cdc.MySql.Binlog;
-using Barnabas.Connect.Jdbc.Dialects;
 using MySqlConnector;
 
 namespace Barnabas.Connect.Cdc.MySql;
@@ -18,17 +17,22 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
     private readonly CaptureStatus _status;
     private readonly BinlogTables _tables;
     private readonly BinlogDecoder _decoder;
+    private readonly GtidRecovery _gtidRecovery;
     private BinlogDump? _dump;
+    private IAsyncEnumerator<BinlogEvent>? _replay;
+    private long _serverId;
     private BinlogEvent _event;
 
     public MySqlLog(MySqlDatabase database, CdcConfig config, CaptureStatus status)
     {
         (_database, _config, _status, _tables) = (database, config, status, new BinlogTables(database, config, status));
-        _decoder = new BinlogDecoder(_tables, config, status);
+        (_decoder, _gtidRecovery) = (new BinlogDecoder(_tables, config, status), new GtidRecovery(database));
     }
 
     // The server sends a heartbeat every five seconds.
     public TimeSpan ReadTimeout { get; } = TimeSpan.FromSeconds(60);
+
+    private bool Annotates => _database.IsMariaDb && _config.Values.GetBoolean("include.query");
 
     private string Server => _database.Variables.GetValueOrDefault("server_uuid") ?? _database.Variables["server_id"];
 
@@ -48,7 +52,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
             : !startsAtEnd ? (new((await _database.Sql.ValueAsync("SHOW BINARY LOGS", cancellationToken))!, BinlogPosition.Start), null)
             : await _database.ReadEndAsync(cancellationToken);
         if (_database.IsMariaDb)
-            gtids = await _database.Sql.ValueAsync($"SELECT BINLOG_GTID_POS({MySqlText.Literal(position.File)}, {position.Offset})", cancellationToken);
+            gtids = await _gtidRecovery.ReadMariaDbAsync(position, cancellationToken);
         (_decoder.Position, _decoder.Gtids) = (position, gtids is null ? null : new GtidSet(gtids));
         await _tables.Definitions.InitializeAsync(catalog, position, cancellationToken);
     }
@@ -87,6 +91,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
             return $"The server no longer has the binlog at {position}. It may have been purged: {error.Message.TrimEnd('.')}.";
         }
         _tables.Restore(offset);
+        _decoder.Prepared.Restore(offset);
         return null;
     }
 
@@ -99,6 +104,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
         if (_decoder.Gtids is { } gtids)
             offset["gtids"] = gtids.ToString();
         _tables.Save(offset);
+        _decoder.Prepared.Save(offset);
     }
 
     public Struct SnapshotSource(TableName table, string phase, long micros) =>
@@ -147,22 +153,39 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
     public async Task<string> StartAsync(IChangeHandler handler, CancellationToken cancellationToken)
     {
         _decoder.Handler = handler;
-        var serverId = _config.Values.GetLong("database.server.id") is > 0 and var configured
+        _serverId = _config.Values.GetLong("database.server.id") is > 0 and var configured
             ? configured
-            : System.IO.Hashing.Crc32.HashToUInt32(System.Text.Encoding.UTF8.GetBytes(_config.Prefix)) | 0x10000;
-        var annotates = _database.IsMariaDb && _config.Values.GetBoolean("include.query");
+            : System.IO.Hashing.Crc32.HashToUInt32(System.Text.Encoding.UTF8.GetBytes($"{_config.Prefix} {_config.Values.Originals.GetValueOrDefault("name")}"))
+                | 0x10000;
         await _tables.StartAsync(_decoder.Position, _decoder.Gtids, cancellationToken);
-        _dump = await BinlogDump.StartAsync(_database.Login, _decoder.Position, _decoder.Gtids, serverId, annotates, cancellationToken);
+        _dump = await BinlogDump.StartAsync(_database.Login, _decoder.Position, _decoder.Gtids, _serverId, Annotates, cancellationToken);
         return _decoder.Gtids is { IsEmpty: false } gtids ? $"the GTIDs after {gtids}" : _decoder.Position.ToString();
     }
 
     public async ValueTask<int> ReadAsync(CancellationToken cancellationToken)
     {
-        _event = await _dump!.ReadAsync(cancellationToken) ?? throw new IOException("The server ended the binlog dump");
-        return _event.Body.Length;
+        if (_decoder.Committed is var (transaction, end))
+            (_replay, _decoder.Committed) = (
+                new PreparedReplay(_database.Login, _decoder, Annotates).ReadAsync(transaction, end, cancellationToken).GetAsyncEnumerator(cancellationToken),
+                null
+            );
+        if (_replay is not null && await _replay.MoveNextAsync())
+            return (_event = _replay.Current).Body.Length;
+        _replay = null;
+        try
+        {
+            _event = await _dump!.ReadAsync(cancellationToken) ?? throw new IOException("The server ended the binlog dump");
+            return _event.Body.Length;
+        }
+        catch (BinlogServerException error) when (error.Message.Contains("same server_uuid/server_id", StringComparison.Ordinal))
+        {
+            _status.Warn($"Another connector or replica has connected with the server ID {_serverId}. Set database.server.id to a unique value.");
+            throw;
+        }
     }
 
-    public ValueTask HandleAsync(CancellationToken cancellationToken) => _decoder.HandleAsync(_event, cancellationToken);
+    public ValueTask HandleAsync(CancellationToken cancellationToken) =>
+        _decoder.Gtids is null ? HandleWithoutGtidsAsync(cancellationToken) : _decoder.HandleAsync(_event, cancellationToken);
 
     public void OnIdle()
     {
@@ -176,7 +199,18 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
 
     public Task OnStoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public ValueTask DisposeAsync() => _dump?.DisposeAsync() ?? default;
+    public async ValueTask DisposeAsync()
+    {
+        await (_replay?.DisposeAsync() ?? default);
+        await (_dump?.DisposeAsync() ?? default);
+    }
+
+    private async ValueTask HandleWithoutGtidsAsync(CancellationToken cancellationToken)
+    {
+        await _decoder.HandleAsync(_event, cancellationToken);
+        if (_decoder.UntrackedGtid is { } gtid)
+            (_decoder.Gtids, _decoder.UntrackedGtid) = (await _gtidRecovery.FindAsync(gtid, _decoder.Position, cancellationToken), null);
+    }
 
     private async Task<(BinlogPosition, string?)> BeginSnapshotAsync(CancellationToken cancellationToken)
     {

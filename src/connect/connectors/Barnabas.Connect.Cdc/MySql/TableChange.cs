@@ -161,7 +161,7 @@ internal sealed class TableChange
         // PERIOD FOR, SYSTEM VERSIONING and VECTOR INDEX are not columns. A name is garbled if the client's character set was not UTF-8.
         IsUnknown |= tokens.Is("FOR", "VERSIONING", "INDEX", "KEY", "(", ".") || (oldName + name).Contains('\uFFFD', StringComparison.Ordinal);
         string? after = null;
-        while (tokens.SkipTo(",", ")", "FIRST", "AFTER", "UNIQUE", "SERIAL", "KEY", "REFERENCES") && !tokens.Is(",", ")"))
+        while (tokens.SkipTo(",", ")", "FIRST", "AFTER", "UNIQUE", "SERIAL", "KEY", "REFERENCES", "PARTITION") && !tokens.Is(",", ")", "PARTITION"))
         {
             switch (tokens.Take().ToUpperInvariant())
             {

@@ -20,6 +20,9 @@ internal sealed class GtidSet
     /// <summary>Whether the GTIDs have MariaDB's form.</summary>
     public bool HasDomains => _domains.Count > 0;
 
+    /// <summary>Whether a set of MySQL has tagged GTIDs, which are not supported.</summary>
+    public static bool HasTags(string text) => text.Split(':').Skip(1).Any(part => part is not [>= '0' and <= '9', ..]);
+
     /// <summary>Adds <c>UUID:1-5:7</c> or <c>DOMAIN-SERVER-SEQUENCE</c>.</summary>
     public void Add(string entry)
     {

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Barnabas.Connect.Cdc.MySql.Binlog;
 
 /// <summary>A date and time without a time zone. The month and the day are 0 in a zero date.</summary>
@@ -9,12 +7,20 @@ internal readonly record struct LocalTime(int Year, int Month, int Day, long Mic
 /// Decodes the rows of one table map to raw values: longs for integers, bits, times and timestamps, <see cref="LocalTime"/>, floats, strings for text and
 /// decimals, and byte arrays.
 /// </summary>
-internal sealed class RowDecoder(TableMap map, IReadOnlyList<MySqlColumn> columns, Func<int, bool> isNeeded)
+internal sealed class RowDecoder(
+    TableMap map,
+    IReadOnlyList<MySqlColumn> columns,
+    Func<int, bool> isNeeded,
+    IReadOnlyDictionary<string, CharacterTable> characters
+)
 {
     private const int DigitsPerGroup = 9;
 
     private readonly bool[] _isNeeded = [.. columns.Select((_, index) => isNeeded(index))];
-    private readonly Encoding?[] _encodings = [.. columns.Select((column, index) => isNeeded(index) ? MySqlCharsets.EncodingOf(column.Charset) : null)];
+    private readonly Func<ReadOnlySpan<byte>, string>?[] _textDecoders =
+    [
+        .. columns.Select((column, index) => isNeeded(index) ? FindDecoder(column.Charset, characters) : null),
+    ];
 
     private static ReadOnlySpan<byte> BytesOfDigits => [0, 1, 1, 2, 2, 3, 3, 4, 4, 4];
 
@@ -69,6 +75,11 @@ internal sealed class RowDecoder(TableMap map, IReadOnlyList<MySqlColumn> column
             reader.Take(IsSet(nulls, i) ? 0 : sizeof(long));
         return row;
     }
+
+    private static Func<ReadOnlySpan<byte>, string>? FindDecoder(string? charset, IReadOnlyDictionary<string, CharacterTable> characters) =>
+        charset is not null && characters.TryGetValue(charset, out var table) ? table.Decode
+        : MySqlCharsets.EncodingOf(charset) is { } encoding ? encoding.GetString
+        : null;
 
     private static long ReadFraction(ref BinlogReader reader, int digits) => reader.ReadBig((digits + 1) / 2) * MicrosPerUnit(digits);
 
@@ -143,16 +154,16 @@ internal sealed class RowDecoder(TableMap map, IReadOnlyList<MySqlColumn> column
             default:
                 var lengthBytes = stored.Type is BinlogType.Char or BinlogType.VarChar ? (stored.Size > 255 ? 2 : 1) : stored.Size;
                 var bytes = reader.Take(reader.ReadLittle(lengthBytes));
-                return _isNeeded[index] ? ReadString(bytes, stored, _encodings[index]) : null;
+                return _isNeeded[index] ? ReadString(bytes, stored, _textDecoders[index]) : null;
         }
     }
 
-    private static object ReadString(ReadOnlySpan<byte> bytes, BinlogColumn stored, Encoding? encoding)
+    private static object ReadString(ReadOnlySpan<byte> bytes, BinlogColumn stored, Func<ReadOnlySpan<byte>, string>? decode)
     {
         if (stored.Type == BinlogType.Json)
             return BinaryJson.ToText(bytes);
-        if (encoding is not null)
-            return encoding.GetString(bytes);
+        if (decode is not null)
+            return decode(bytes);
 
         // The log omits the padding of BINARY.
         var padded = new byte[Math.Max(bytes.Length, stored.Type == BinlogType.Char ? stored.Size : 0)];

@@ -80,13 +80,9 @@ internal sealed class DefinitionTracker(IDefinitionSource source, Func<TableName
     /// <param name="cancellationToken">Cancels the call.</param>
     public async Task StartAsync(Func<Task<BinlogPosition>> findPosition, CancellationToken cancellationToken)
     {
-        var listed = (await source.ListTablesAsync(cancellationToken)).FindAll(name => isRead(name));
-        var current = await source.ReadTablesAsync(listed, waits: false, cancellationToken);
-        var changed = current
-            .Where(table => _tables[table.Name]?.Describes(table) != true)
-            .Select(table => table.Name)
-            .Union(_tables.Entries.Where(entry => isRead(entry.Name) && !entry.Value.IsComplete).Select(entry => entry.Name))
-            .ToList();
+        var names = (await source.ListTablesAsync(cancellationToken)).Union(_tables.Entries.Select(entry => entry.Name)).Where(isRead).ToList();
+        var current = Index(await source.ReadTablesAsync(names, waits: false, cancellationToken));
+        var changed = names.FindAll(name => current[name] is not { } table || _tables[name]?.Describes(table) != true);
         if (changed.Count == 0 && _isComplete)
             return;
         var position = await findPosition();
@@ -179,6 +175,9 @@ internal sealed class DefinitionTracker(IDefinitionSource source, Func<TableName
         return statement.Change.OtherTables.Aggregate(tables, (all, other) => all.With(other, Track(other, null)));
     }
 
+    private TableIndex<MySqlTable> Index(List<MySqlTable> tables) =>
+        tables.Aggregate(new TableIndex<MySqlTable>(source.Names), (all, table) => all.With(table.Name, table));
+
     private KnownTable? Track(TableName name, KnownTable? table) => table ?? (isRead(name) ? KnownTable.Unknown : null);
 
     // At its own position, the catalog replaces the derived definition. That also corrects it after an unlogged statement.
@@ -226,8 +225,7 @@ internal sealed class DefinitionTracker(IDefinitionSource source, Func<TableName
     {
         var start = await source.ReadEndAsync(cancellationToken);
         names ??= (await source.ListTablesAsync(cancellationToken)).FindAll(name => isRead(name));
-        var tables = await source.ReadTablesAsync(names, waits: true, cancellationToken);
-        var found = tables.Aggregate(new TableIndex<MySqlTable>(source.Names), (all, table) => all.With(table.Name, table));
+        var found = Index(await source.ReadTablesAsync(names, waits: true, cancellationToken));
         return new(start, await source.ReadEndAsync(cancellationToken), names.ConvertAll(name => (name, found[name])));
     }
 }

@@ -62,6 +62,12 @@ internal sealed record KnownTable
             IsVersioned = table.IsVersioned,
         };
 
+    /// <summary>Returns null if the definition is incomplete.</summary>
+    public MySqlTable? ToTable(TableName name) =>
+        IsComplete
+            ? new(name, [.. Columns.Select(column => column.Definition! with { Name = column.Name })], PrimaryKey is [_, ..] ? PrimaryKey : UniqueKey!)
+            : null;
+
     /// <summary>Whether this definition is complete and equal to the catalog's.</summary>
     public bool Describes(MySqlTable table) =>
         IsComplete
