@@ -112,7 +112,10 @@ internal sealed record KnownTable
             return Unknown;
         var clauses = change.Columns.Where(clause => clause.Action != ColumnAction.Drop).ToDictionary(clause => clause.Name, Names);
         List<KnownColumn> columns = [];
-        foreach (var column in Columns)
+
+        // An optional column did not exist after a statement that freed its name.
+        var freed = change.Columns.Select(clause => clause.OldName).Where(name => !clauses.ContainsKey(name)).ToHashSet(Names);
+        foreach (var column in Columns.Where(column => !freed.Contains(column.Name)))
         {
             // If a column existed before ADD COLUMN IF NOT EXISTS, its definition was the same.
             var clause = clauses.GetValueOrDefault(column.Name);
