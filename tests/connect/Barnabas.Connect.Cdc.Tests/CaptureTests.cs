@@ -142,6 +142,7 @@ public sealed class CaptureTests(Servers servers)
 
     [Theory]
     [InlineData("postgres", "t_1", "create table t_1 partition of t default", "partition by list (id)")]
+    [InlineData("postgres", "t_1", "create table t_1 partition of t default; alter table t detach partition t_1", "partition by list (id)")]
     [InlineData("mariadb", "_t_new", "create table _t_new like t", "")]
     public async Task Masks_and_column_filters_cover_partitions_and_the_copy_of_an_online_schema_change(string server, string copy, string ddl, string options)
     {

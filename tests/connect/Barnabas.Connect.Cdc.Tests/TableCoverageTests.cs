@@ -34,6 +34,54 @@ public sealed class TableCoverageTests(Servers servers)
     }
 
     [Theory]
+    [InlineData("alter table t detach partition t_0; update t_0 set v = 1; alter table t attach partition t_0 for values in (0);", ViaRoot)]
+    [InlineData("alter publication dbz_publication drop table t; update t set v = 1;", ViaRoot)]
+    [InlineData("alter publication dbz_publication drop table t, t_0; update t set v = 1; alter publication dbz_publication add table t;")]
+    [InlineData("alter publication dbz_publication set table other; update t set v = 1; alter publication dbz_publication add table t_0;")]
+    public async Task A_table_that_leaves_and_rejoins_the_publication_between_two_checks_is_copied(string statements, params string[] settings)
+    {
+        var database = await servers.CreateAsync(
+            "postgres",
+            Partitioned + "alter table t add v int; insert into t values (0, 0); create table other (id int primary key);"
+        );
+        await using var capture = await TestCapture.StartAsync(database, [Filtered, "table.include.list=public.t.*", .. settings]);
+        await capture.DisposeAsync();
+        await database.QueryAsync(statements);
+
+        await capture.RestartAsync();
+
+        Assert.Equal(["r {'id':0,'v':0}", "r {'id':0,'v':1}"], await capture.TakeAsync(2));
+        Assert.Contains("Rows deleted meanwhile", capture.Warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_table_that_becomes_a_partition_under_its_old_name_is_copied()
+    {
+        var database = await servers.CreateAsync("postgres", "create table t (id int primary key);");
+        await using var capture = await TestCapture.StartAsync(database, Filtered, ViaRoot, "table.include.list=public.t");
+        await capture.DisposeAsync();
+        await database.QueryAsync($"alter table t rename to old; {Partitioned} alter table t attach partition old default; insert into t values (1);");
+
+        await capture.RestartAsync();
+
+        Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
+        Assert.Contains("Rows deleted meanwhile", capture.Warnings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_running_task_publishes_a_new_table_only_once_it_has_a_replica_identity()
+    {
+        var database = await servers.CreateAsync("postgres", "create table t (id int primary key);");
+        await using var capture = await TestCapture.StartAsync(database, Filtered, Quick);
+        await database.QueryAsync("create table u (id int); insert into u values (1), (2);");
+        await capture.PollUntilAsync(() => capture.Warnings?.Contains("lacks captured tables", StringComparison.Ordinal) == true);
+
+        await database.QueryAsync("delete from u where id = 2; alter table u add primary key (id);");
+
+        Assert.Equal(["r {'id':1}"], await capture.TakeAsync(1));
+    }
+
+    [Theory]
     [InlineData(Filtered)]
     [InlineData(ViaRoot)]
     [InlineData("publication.autocreate.mode=all_tables")]
@@ -61,7 +109,7 @@ public sealed class TableCoverageTests(Servers servers)
         await database.QueryAsync("insert into t values (2)");
 
         Assert.Equal(["c {'id':2}"], await capture.TakeAsync(1));
-        Assert.Contains("Rows that were deleted meanwhile", capture.Warnings, StringComparison.Ordinal);
+        Assert.Contains("Rows deleted meanwhile", capture.Warnings, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -71,7 +119,7 @@ public sealed class TableCoverageTests(Servers servers)
         await using var capture = await TestCapture.StartAsync(database, Quick);
 
         await database.QueryAsync("alter table t rename to u");
-        await capture.PollUntilAsync(() => capture.Warnings?.Contains("before it got this name", StringComparison.Ordinal) == true);
+        await capture.PollUntilAsync(() => capture.Warnings?.Contains("renamed to public.u", StringComparison.Ordinal) == true);
         await database.QueryAsync("insert into u values (2)");
 
         Assert.Equal(["r {'id':1}", "c {'id':2}"], await capture.TakeAsync(2));
@@ -136,13 +184,20 @@ public sealed class TableCoverageTests(Servers servers)
         Assert.Equal(ids, capture.Events.Select(change => (int)((Struct)change.Get("after")!).Get("id")!).Order());
     }
 
-    [Fact]
-    public async Task An_offset_of_format_1_continues_without_a_copy()
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(2, 9L)]
+    public async Task An_offset_of_format_1_or_from_before_a_server_upgrade_continues_without_a_copy(long format, long? version)
     {
         var database = await servers.CreateAsync("postgres", "create table t (id int primary key); insert into t values (1);");
         await using var capture = await TestCapture.StartAsync(database);
         await capture.DisposeAsync();
-        capture.Offset = new Dictionary<string, object?>(capture.Offset!.Where(field => field.Key != "covered_tables")) { [StoredOffset.FormatKey] = 1L };
+        capture.Offset = new Dictionary<string, object?>(capture.Offset!)
+        {
+            [StoredOffset.FormatKey] = format,
+            ["covered_tables"] = version is null ? null : "AAAAAAAAAAA=",
+            ["covered_tables_version"] = version,
+        };
         await database.QueryAsync("insert into t values (2)");
 
         await capture.RestartAsync();

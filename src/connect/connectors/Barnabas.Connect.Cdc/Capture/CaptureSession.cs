@@ -94,10 +94,10 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         }
 
         // Filters that have matched no table yet are probably being corrected.
-        _coverage = new TableCoverage(config.FiltersHash, offset);
+        _coverage = new TableCoverage(config.FiltersHash, database.PartsVersion, offset);
         var resumesSnapshot = policy.CopiesRows && (offset is { IsInSnapshot: true } || _coverage is { IsEmpty: true, HasOtherFilters: true });
         if (!resumesSnapshot && !output.HasWritten && config.Choice("snapshot.mode") == "always")
-            (copiesRows, _coverage) = (true, new TableCoverage(config.FiltersHash, null));
+            (copiesRows, _coverage) = (true, new TableCoverage(config.FiltersHash, database.PartsVersion, null));
         copiesRows |= resumesSnapshot;
         Writer = new EventWriter(config, offset, output.Headers, time);
         _tables = new CapturedTables(config, database, status, _coverage);

@@ -52,7 +52,7 @@ internal sealed class CapturedTables(CdcConfig config, IDatabase database, Captu
         var parts = await database.ListPartsAsync(database.Sql, cancellationToken);
         foreach (var table in parts.GroupBy(part => part.Table).ToList())
         {
-            if (coverage.IsStored && (table.Any(coverage.Covers) || coverage.CoversName(table.Key)))
+            if (coverage.IsStored && (table.Any(coverage.Covers) || table.Any(coverage.CoversPredecessor)))
                 continue;
             if (coverage.IsStored && IsCopied(table.Key) && await MayHaveRowsAsync(table.Key, cancellationToken))
                 coverage.SetUncopied(table.Key, true);
@@ -77,8 +77,8 @@ internal sealed class CapturedTables(CdcConfig config, IDatabase database, Captu
         foreach (var check in survey.Checks.Where(check => check.Rows != LoggedRows.Undecided && !coverage.Covers(check.Part)))
         {
             var table = check.Part.Table;
-            if (check is { Rows: LoggedRows.Incomplete, Condition: null } && coverage.CoversName(table))
-                status.Warn($"The log lacks some changes of {table}, which was replaced or not published. Rows that were deleted meanwhile have no events.");
+            if (check.Rows == LoggedRows.Incomplete && coverage.CoversPredecessor(check.Part))
+                status.Warn($"The log lacks some changes of {table}, which was replaced, detached or unpublished. Rows deleted meanwhile have no events.");
             if (check.Rows == LoggedRows.Incomplete && IsCopied(table))
             {
                 incomplete.Add(check);

@@ -42,6 +42,9 @@ internal interface IDatabase : IAsyncDisposable
     /// <summary>The query for the schema or database, the table and the name of every column.</summary>
     string ColumnsQuery { get; }
 
+    /// <summary>A number that changes when the IDs of all parts change without a gap in the log.</summary>
+    long PartsVersion { get; }
+
     /// <summary>Connects, and checks the server's settings and the user's privileges.</summary>
     /// <exception cref="ConnectException">A check has failed. The message contains the remedy.</exception>
     /// <param name="isNew">Whether the connector may have no offset, so that the privileges for a snapshot are checked too.</param>

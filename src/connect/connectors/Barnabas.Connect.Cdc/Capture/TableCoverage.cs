@@ -7,8 +7,12 @@ namespace Barnabas.Connect.Cdc.Capture;
 
 /// <summary>A captured table, or one partition if the events of all partitions have the name of their table.</summary>
 /// <param name="Table">The name in events.</param>
-/// <param name="Id">A text that changes if the table is replaced, or if the log starts to report its changes.</param>
-internal record TablePart(TableName Table, string Id);
+/// <param name="Id">A text that changes if the table is replaced, and whenever the log starts to report its changes.</param>
+internal record TablePart(TableName Table, string Id)
+{
+    /// <summary>A text that is the same for a part and its replacement.</summary>
+    public virtual string Place => Table.ToString();
+}
 
 /// <summary>
 /// The parts that need no snapshot, because their rows have been copied, are all in the log, or were left out by the configuration. It is stored in the
@@ -17,6 +21,7 @@ internal record TablePart(TableName Table, string Id);
 internal sealed class TableCoverage
 {
     private const string FiltersKey = "table_filters";
+    private const string VersionKey = "covered_tables_version";
     private const string CoveredKey = "covered_tables";
     private const string UncopiedKey = "uncopied_tables";
 
@@ -24,20 +29,22 @@ internal sealed class TableCoverage
     private const int MaxStoredParts = 20_000;
 
     private readonly long _filters;
+    private readonly long _version;
     private volatile Hashes _covered;
     private Hashes _uncopied;
 
     /// <param name="filters">The <see cref="CdcConfig.FiltersHash"/>.</param>
+    /// <param name="version">The <see cref="IDatabase.PartsVersion"/>.</param>
     /// <param name="offset">The stored offset, or null.</param>
     /// <exception cref="ConnectException">The offset is invalid.</exception>
-    public TableCoverage(long filters, StoredOffset? offset)
+    public TableCoverage(long filters, long version, StoredOffset? offset)
     {
-        (_filters, _covered, _uncopied) = (filters, Hashes.Parse(offset, CoveredKey), Hashes.Parse(offset, UncopiedKey));
-        IsStored = offset?.Text(CoveredKey) is not null;
+        IsStored = offset?.Text(CoveredKey) is not null && offset.Number(VersionKey) == version;
+        (_filters, _version, _covered, _uncopied) = (filters, version, Hashes.Parse(IsStored ? offset : null, CoveredKey), Hashes.Parse(offset, UncopiedKey));
         HasOtherFilters = IsStored && offset!.Number(FiltersKey) != filters;
     }
 
-    /// <summary>False for a new connector, for an offset of Debezium or of format 1, and if there were too many parts.</summary>
+    /// <summary>False for a new connector, for an offset of Debezium or of format 1, after a server upgrade, and with too many parts.</summary>
     public bool IsStored { get; }
 
     /// <summary>Whether the offset was written with other table filters.</summary>
@@ -45,15 +52,15 @@ internal sealed class TableCoverage
 
     public bool IsEmpty => _covered.Set.IsEmpty;
 
-    public static ulong HashOf(TablePart part) => (HashOf(part.Table) & 0xFFFF_FFFF_0000_0000) | (HashOf($"{part.Table} {part.Id}") & uint.MaxValue);
+    public static ulong HashOf(TablePart part) => (HashOf(part.Place) & 0xFFFF_FFFF_0000_0000) | (HashOf($"{part.Table} {part.Id}") & uint.MaxValue);
 
     public bool Covers(TablePart part) => _covered.Set.Contains(HashOf(part));
 
-    /// <summary>Whether any part with this name is covered, which may be of a table that has since been replaced.</summary>
-    public bool CoversName(TableName table)
+    /// <summary>Whether a part that this one replaces is covered.</summary>
+    public bool CoversPredecessor(TablePart part)
     {
-        var name = HashOf(table) >> 32;
-        return _covered.Set.Any(hash => hash >> 32 == name);
+        var (place, table) = (HashOf(part.Place) >> 32, HashOf(part.Table) >> 32);
+        return _covered.Set.Any(hash => hash >> 32 == place || hash >> 32 == table);
     }
 
     public void Add(IEnumerable<TablePart> parts) => _covered = _covered.With(_covered.Set.Union(parts.Select(HashOf)));
@@ -76,7 +83,7 @@ internal sealed class TableCoverage
         offset[FiltersKey] = _filters;
         if (_covered.Set.Count > MaxStoredParts)
             return;
-        offset[CoveredKey] = _covered.Text;
+        (offset[CoveredKey], offset[VersionKey]) = (_covered.Text, _version);
         if (!_uncopied.Set.IsEmpty)
             offset[UncopiedKey] = _uncopied.Text;
     }

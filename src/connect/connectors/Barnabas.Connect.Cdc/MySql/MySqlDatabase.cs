@@ -63,6 +63,8 @@ internal sealed class MySqlDatabase : IDatabase
 
     public string ColumnsQuery => "SELECT table_schema, table_name, column_name FROM information_schema.columns";
 
+    public long PartsVersion => 0;
+
     public BinlogLogin Login { get; }
 
     public MySqlTypes Types { get; }

@@ -57,11 +57,17 @@ internal sealed class PostgreSqlCatalog(SqlSession sql, PostgreSqlTypes types)
     private static List<TableName> PossibleParentsOf(TableName table) =>
         [.. table.Name.Index().Where(letter => letter.Item == '_').Select(letter => new TableName(table.Namespace, table.Name[..letter.Index]))];
 
+    // A partition can have been detached since the change. It then has only columns of a partitioned table whose name starts its own.
     private async Task<List<TableName>> ReadParentsAsync(uint table, CancellationToken cancellationToken)
     {
         var query = $"""
             with recursive parents(id) as (
-                select inhparent from pg_inherits where inhrelid = {table} union select inhparent from pg_inherits join parents on inhrelid = id)
+                select inhparent from pg_inherits where inhrelid = {table}
+                union select p.oid from pg_class p, pg_class t
+                where t.oid = {table} and p.relkind = 'p' and strpos(t.relname, p.relname) = 1 and not exists (
+                    select attname from pg_attribute where attrelid = t.oid and attnum > 0 and not attisdropped
+                    except select attname from pg_attribute where attrelid = p.oid)
+                union select inhparent from pg_inherits join parents on inhrelid = id)
             select nspname, relname from parents join pg_class c on c.oid = id join pg_namespace n on n.oid = relnamespace
             """;
         return (await sql.QueryAsync(query, cancellationToken)).ConvertAll(row => new TableName(row[0]!, row[1]!));

@@ -81,6 +81,9 @@ internal sealed class PostgreSqlDatabase : IDatabase
             where relkind in ('r', 'p') and attnum > 0 and not attisdropped
             """;
 
+    // pg_upgrade writes all catalog rows again.
+    public long PartsVersion => Version;
+
     public Publication Publication { get; }
 
     public ReplicationSlot Slot { get; }
@@ -149,7 +152,7 @@ internal sealed class PostgreSqlDatabase : IDatabase
 
     public Task<PartCheck> CheckAsync(SqlSession sql, TablePart part, CancellationToken cancellationToken) => _rows.CheckAsync(sql, part, cancellationToken);
 
-    public Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken) => Publication.ExtendAsync(sql, cancellationToken);
+    public Task LogNewTablesAsync(SqlSession sql, CancellationToken cancellationToken) => Publication.ExtendAsync(sql, addsKeyless: false, cancellationToken);
 
     public async Task<long?> ReadRetainedBytesAsync(SqlSession sql, CancellationToken cancellationToken) =>
         (await Slot.ReadAsync(sql, cancellationToken))?.RetainedBytes;

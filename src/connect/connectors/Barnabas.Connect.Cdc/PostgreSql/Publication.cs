@@ -18,6 +18,12 @@ internal sealed record PublishedTable(TableName Name, bool HasEvents, bool IsPub
 
     /// <summary>The OID of a partition's parent, or 0.</summary>
     public uint Parent { get; init; }
+
+    /// <summary>The transaction that attached a partition, or null.</summary>
+    public string? Attachment { get; init; }
+
+    /// <summary>The OID of the catalog row that puts the table or its schema into the publication, "all" for FOR ALL TABLES, or null.</summary>
+    public string? Membership { get; init; }
 }
 
 /// <summary>Creates the connector's publication, and finds the tables that it omits or harms.</summary>
@@ -60,14 +66,18 @@ internal sealed class Publication
     public async Task<List<PublishedTable>> ListTablesAsync(SqlSession sql, CancellationToken cancellationToken)
     {
         var usesRoots = (await ReadAsync(sql, cancellationToken))?[1] is { } setting ? setting == "true" : AsksForRoots;
+        var schemaMembership = _database.Version < 15 ? "null" : "(select oid::text from pg_publication_namespace where pnpubid = pub.oid and pnnspid = n.oid)";
         var query = $"""
             select n.nspname, c.relname, c.relkind = 'p', c.relispartition, p.tablename is not null,
                 c.relreplident = 'f' or exists (
                     select from pg_index i
                     where i.indrelid = c.oid and i.indimmediate and (c.relreplident = 'd' and i.indisprimary or c.relreplident = 'i' and i.indisreplident)),
                 has_schema_privilege(n.oid, 'usage') and has_any_column_privilege(c.oid, 'select'), pg_has_role(c.relowner, 'usage'), c.relpersistence = 'p',
-                c.oid, coalesce((select inhparent from pg_inherits where inhrelid = c.oid and c.relispartition), 0)
+                c.oid, coalesce(h.inhparent, 0), h.xmin, case when pub.puballtables then 'all' else coalesce(r.oid::text, {schemaMembership}) end
             from pg_class c join pg_namespace n on n.oid = c.relnamespace
+            left join pg_inherits h on h.inhrelid = c.oid and c.relispartition
+            left join pg_publication pub on pub.pubname = {PostgreSqlText.Literal(Name)}
+            left join pg_publication_rel r on r.prpubid = pub.oid and r.prrelid = c.oid
             left join pg_publication_tables p on p.pubname = {PostgreSqlText.Literal(Name)} and p.schemaname = n.nspname and p.tablename = c.relname
             where c.relkind in ('r', 'p') and c.relpersistence <> 't' and n.nspname not in ('pg_catalog', 'information_schema')
                 and c.relname <> 'spatial_ref_sys'
@@ -80,6 +90,8 @@ internal sealed class Publication
                 IsPartitioned = Is(2),
                 Oid = uint.Parse(row[9]!, CultureInfo.InvariantCulture),
                 Parent = uint.Parse(row[10]!, CultureInfo.InvariantCulture),
+                Attachment = row[11],
+                Membership = row[12],
             };
 
             bool Is(int column) => row[column] == "t";
@@ -106,15 +118,17 @@ internal sealed class Publication
             var options = AsksForRoots ? " WITH (publish_via_partition_root = true)" : "";
             await RunAsync(sql, $"CREATE PUBLICATION {PostgreSqlText.Identifier(Name)}{scope}{options}", cancellationToken);
         }
-        await ExtendAsync(sql, cancellationToken);
+        await ExtendAsync(sql, addsKeyless: true, cancellationToken);
     }
 
     /// <summary>Adds new captured tables to a filtered publication, and updates the warnings. Thread-safe.</summary>
-    public async Task ExtendAsync(SqlSession sql, CancellationToken cancellationToken)
+    /// <remarks>A running task adds no table without a replica identity, because a migration may still be updating it.</remarks>
+    public async Task ExtendAsync(SqlSession sql, bool addsKeyless, CancellationToken cancellationToken)
     {
         if (await ReadAsync(sql, cancellationToken) is not { } publication)
             return;
-        if (publication[2] == "t" && await FindMissingAsync(sql, cancellationToken) is { Count: > 0 } wanted)
+        var missing = publication[2] == "t" ? await FindMissingAsync(sql, cancellationToken) : [];
+        if (missing.FindAll(table => addsKeyless || table.HasIdentity) is { Count: > 0 } wanted)
             await RunAsync(sql, $"ALTER PUBLICATION {PostgreSqlText.Identifier(Name)} ADD TABLE {ListOf(wanted)}", cancellationToken);
         UpdateWarnings(publication, await ListTablesAsync(sql, cancellationToken));
     }
@@ -135,7 +149,9 @@ internal sealed class Publication
         Warn(
             "unpublished",
             table => table is { HasEvents: true, IsPublished: false } && _config.IsRead(table.Name),
-            list => $"The publication {name} lacks captured tables, so their changes are missed. Run: ALTER PUBLICATION {name} ADD TABLE {list};"
+            list =>
+                $"The publication {name} lacks captured tables, so their changes are missed. Give each a primary key or REPLICA IDENTITY FULL, "
+                + $"unless it is only inserted into, and run: ALTER PUBLICATION {name} ADD TABLE {list};"
         );
         Warn(
             "partitions",

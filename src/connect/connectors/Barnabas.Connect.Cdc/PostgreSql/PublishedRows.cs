@@ -11,22 +11,28 @@ internal sealed class PublishedRows(PostgreSqlDatabase database, CdcConfig confi
     public async Task<List<TablePart>> ListPartsAsync(SqlSession sql, CancellationToken cancellationToken)
     {
         var tables = await database.Publication.ListTablesAsync(sql, cancellationToken);
-        var partitions = tables.ToLookup(table => table.Parent);
+        var (partitions, byOid) = (tables.ToLookup(table => table.Parent), tables.ToDictionary(table => table.Oid));
         return
         [
             .. from table in tables
             where table.HasEvents && config.IsCaptured(table.Name)
             from leaf in LeavesOf(table)
-            select new Part(table.Name, table.Oid, leaf.Oid, table.IsPublished),
+            select new Part(table.Name, table.Oid, leaf.Oid, table.IsPublished ? PathOf(leaf, table, hasPassed: false) : null),
         ];
 
         IEnumerable<PublishedTable> LeavesOf(PublishedTable table) => table.IsPartitioned ? partitions[table.Oid].SelectMany(LeavesOf) : [table];
+
+        // The attachments up to the table of the events, and further up to the first member of the publication.
+        string PathOf(PublishedTable current, PublishedTable table, bool hasPassed) =>
+            ((hasPassed |= current == table) && current.Membership is not null) || !byOid.TryGetValue(current.Parent, out var parent)
+                ? $"{current.Membership}"
+                : $"{current.Attachment} {PathOf(parent, table, hasPassed)}";
     }
 
     public async Task<PartCheck> CheckAsync(SqlSession sql, TablePart listed, CancellationToken cancellationToken)
     {
         // The publication's own warning covers an unpublished table, which becomes a new part once it is published.
-        if (listed is not Part { IsPublished: true } part)
+        if (listed is not Part { Path: not null } part)
             return new(listed, LoggedRows.All);
         if (await sql.QueryAsync(StartQuery(part), cancellationToken) is not [[{ } xid, var command, var isName, "f", var condition]])
             return new(part, LoggedRows.Undecided);
@@ -46,14 +52,12 @@ internal sealed class PublishedRows(PostgreSqlDatabase database, CdcConfig confi
             return new(part, LoggedRows.Incomplete, condition);
 
         // Renaming a large table must not delay the stream by a copy.
-        status.Warn(
-            $"Rows of {part.Table} that were written before it got this name have no events in its topic. To copy them, request an incremental snapshot."
-        );
+        status.Warn($"If a table was renamed to {part.Table}, its earlier rows have no events in that topic. To copy them, request an incremental snapshot.");
         return new(part, LoggedRows.All);
     }
 
-    // Returns the newest catalog row's transaction and command, whether that row is the table's type, which is written when the table is created or
-    // renamed, whether an older transaction is still writing or the table is locked, and the partition's constraint.
+    // Returns the newest catalog row's transaction and command, whether that row is the table's type, which is written when the table is created,
+    // renamed or given another owner, whether an older transaction is still writing or the table is locked, and the partition's constraint.
     private string StartQuery(Part part)
     {
         var schemas =
@@ -87,5 +91,9 @@ internal sealed class PublishedRows(PostgreSqlDatabase database, CdcConfig confi
             """;
     }
 
-    private sealed record Part(TableName Table, uint Oid, uint Leaf, bool IsPublished) : TablePart(Table, $"{Leaf} {IsPublished}");
+    /// <summary>A part whose path has the catalog rows that publish it, or is null if it is unpublished. Undoing and redoing a step changes the path.</summary>
+    private sealed record Part(TableName Table, uint Oid, uint Leaf, string? Path) : TablePart(Table, $"{Oid} {Leaf} {Path}")
+    {
+        public override string Place => Oid == Leaf ? base.Place : $"{Table} {Leaf}";
+    }
 }
