@@ -187,6 +187,7 @@ public sealed class DefinitionTrackerTests
             [() => server.Alter(table)],
             [() => server.Create(table, isConditional: true), () => server.Drop(table)],
             [() => server.AddColumn(table), () => server.AddColumn(table), () => server.AddColumn(table)],
+            [() => server.AddColumn(table), () => server.RequireNewColumn(table), () => server.RequireNewColumn(table)],
             [.. online, .. online],
             // gh-ost has a changelog table, and blocks the cut-over with an empty table.
             [.. shortLived[..2], .. online[..2], () => server.Alter(copy), online[3], () => server.Create(old), online[5], .. online[4..], .. shortLived[1..]],

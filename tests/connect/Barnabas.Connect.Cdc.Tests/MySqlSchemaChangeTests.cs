@@ -16,6 +16,13 @@ public sealed class MySqlSchemaChangeTests(Servers servers)
             ("alter table @ modify v varchar(300) charset latin1 first, drop a; insert into @ values ('é', 2, 'x')", ["c {'v':'é','id':2,'e':'x'}"]),
             ("alter table @ add b int; update @ set b = a; alter table @ drop a", ["u {'id':1,'a':-2,'e':'y','v':'é','b':-2}"]),
             ("alter table @ drop primary key, add k int auto_increment primary key, convert to character set latin1", []),
+            (
+                "alter table @ drop a, drop v, modify e enum('x', 'y', 'z'), add b varchar(5), add c int unsigned;"
+                    + "update @ set e = 'z', b = 'é', c = 4000000000;"
+                    + "alter table @ modify e enum('x', 'y', 'z', 'w'), modify b varchar(300) not null default '', change c d int unsigned not null",
+                ["u {'id':1,'e':'z','b':'é','c':4000000000}"]
+            ),
+            ("create table _@_new (e enum('x')); insert into _@_new values ('x'); rename table _@_new to @n; drop table @n", []),
             ("drop table @", []),
             (
                 "create table @n (x int); insert into @n values (3); rename table @ to @o, @n to @; drop table @o; insert into @ values (4)",
@@ -77,6 +84,20 @@ public sealed class MySqlSchemaChangeTests(Servers servers)
         await capture.RestartAsync();
 
         Assert.Matches("Failed to establish the columns.*binlog_row_metadata = 'FULL'", await capture.FailureAsync());
+    }
+
+    [Theory]
+    [InlineData("insert into t (id) values (1); alter table t engine = InnoDB default charset latin1")]
+    [InlineData("alter table t default charset latin1; insert into t (id) values (1)")]
+    public async Task Equal_declarations_prove_nothing_across_a_new_default_character_set(string statements)
+    {
+        var database = await servers.CreateAsync("mariadb", "create table t (id int primary key) charset utf8mb4;");
+        await using var capture = await StartAndStopAsync(database);
+        await database.QueryAsync($"alter table t add v text; {statements}; alter table t modify v text;");
+
+        await capture.RestartAsync();
+
+        Assert.Contains("Failed to establish the columns", await capture.FailureAsync(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Barnabas.Connect.Cdc.Events;
 using Barnabas.Connect.Cdc.MySql;
 using Barnabas.Connect.Cdc.MySql.Binlog;
@@ -19,6 +20,7 @@ internal sealed class ModelMySqlServer(Random random) : IDefinitionSource
         new("", "varchar", true) { Bytes = 20, Charset = "latin1" },
         new("", "varchar", true) { Bytes = 20, Charset = "utf8mb4" },
         new("", "enum", true) { Labels = ["x", "y"], Charset = "utf8mb4" },
+        new("", "enum", true) { Labels = ["x", "y", "z"], Charset = "utf8mb4" },
         new("", "enum", true) { Labels = ["y", "x", "z"], Charset = "utf8mb4" },
     ];
 
@@ -62,7 +64,7 @@ internal sealed class ModelMySqlServer(Random random) : IDefinitionSource
         MySqlColumn[] columns = [Types[0] with { Name = "id" }, .. Enumerable.Range(0, 3).Select(index => NewColumn($"c{index}"))];
         random.Shuffle(columns);
         Tables.TryAdd(table, columns);
-        var list = string.Join(", ", columns.Select(column => column.Name + " type"));
+        var list = string.Join(", ", columns.Select(column => $"{column.Name} {TypeOf(column)}"));
         Run($"create table {(isConditional ? "if not exists" : "")} {table} ({list}, primary key (id))");
     }
 
@@ -100,6 +102,13 @@ internal sealed class ModelMySqlServer(Random random) : IDefinitionSource
         Alter(table, columns, Place(columns, NewColumn($"n{_newColumns++}"), "add"));
     }
 
+    /// <summary>Declares the newest column again with the same type.</summary>
+    public void RequireNewColumn(string table)
+    {
+        var column = Tables[table].Where(column => column.Name[0] == 'n').MaxBy(column => int.Parse(column.Name[1..], CultureInfo.InvariantCulture))!;
+        Run($"alter table {table} modify {column.Name} {TypeOf(column)} not null");
+    }
+
     /// <summary>Changes columns in a random way, and reuses their names.</summary>
     public void Alter(string table)
     {
@@ -118,7 +127,7 @@ internal sealed class ModelMySqlServer(Random random) : IDefinitionSource
                 break;
             case 2:
                 columns[at] = NewColumn(old.Name);
-                Alter(table, columns, $"modify {old.Name} type");
+                Alter(table, columns, $"modify {old.Name} {TypeOf(columns[at])}");
                 break;
             case 3:
                 columns.RemoveAt(at);
@@ -130,7 +139,7 @@ internal sealed class ModelMySqlServer(Random random) : IDefinitionSource
                 Alter(table, columns, $"rename column {old.Name} to {second.Name}, rename column {second.Name} to {old.Name}");
                 break;
             case 5:
-                Alter(table, columns, $"add column if not exists {old.Name} type first, drop column if exists {free}");
+                Alter(table, columns, $"add column if not exists {old.Name} {TypeOf(second)} first, drop column if exists {free}");
                 break;
             case 6:
                 Alter(
@@ -173,6 +182,14 @@ internal sealed class ModelMySqlServer(Random random) : IDefinitionSource
         return Task.CompletedTask;
     }
 
+    private static string TypeOf(MySqlColumn column) =>
+        column.DataType switch
+        {
+            "enum" => $"enum('{string.Join("', '", column.Labels)}')",
+            "varchar" => column.Charset == "latin1" ? "varchar(20) charset latin1" : "varchar(5) null collate utf8mb4_bin",
+            _ => column.TypeName,
+        };
+
     private Task<T> WithRaces<T>(Func<T> read)
     {
         Race();
@@ -189,7 +206,7 @@ internal sealed class ModelMySqlServer(Random random) : IDefinitionSource
     {
         var at = random.Next(columns.Count + 1);
         columns.Insert(at, column);
-        return $"{verb} {column.Name} type "
+        return $"{verb} {column.Name} {TypeOf(column)} "
             + (
                 at == 0 ? "first"
                 : mayAppend && at == columns.Count - 1 ? ""

@@ -101,7 +101,7 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         copiesRows |= resumesSnapshot;
         Writer = new EventWriter(config, offset, output.Headers, time);
         _tables = new CapturedTables(config, database, status, _coverage);
-        _incremental = new IncrementalSnapshot(config, database, status, offset) { OnFinished = _tables.OnIncrementalSnapshotFinished };
+        _incremental = new IncrementalSnapshot(config, database, status, offset) { OnFinished = _tables.OnCopied };
         if (copiesRows)
             await Task.Delay(config.Values.GetMilliseconds("snapshot.delay.ms"), time, cancellationToken);
         if (offset is null)
@@ -160,6 +160,8 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
     {
         await _snapshot!.RunAsync(copies, Writer, bytes => IsBatchFull(bytes) ? FlushAsync(false, cancellationToken) : default, cancellationToken);
         _snapshot = null;
+        foreach (var copy in copies.Where(copy => copy.Condition is null && _coverage.IsUncopied(copy.Name)))
+            _tables.OnCopied(copy.Name);
         await FlushAsync(commitsAtOnce: true, cancellationToken);
     }
 

@@ -117,7 +117,8 @@ internal sealed class CapturedTables(CdcConfig config, IDatabase database, Captu
         ReportUncopied();
     }
 
-    public void OnIncrementalSnapshotFinished(TableName table)
+    /// <summary>Called when all rows of a table have been copied.</summary>
+    public void OnCopied(TableName table)
     {
         coverage.SetUncopied(table, false);
         ReportUncopied();

@@ -37,17 +37,10 @@ internal sealed partial class ColumnRules
     /// <summary>
     /// Returns the tables whose masks and column filters apply to a table's rows: itself, its parents, and the original of an online schema change's copy.
     /// </summary>
-    public static TableName[] TablesOf(TableDefinition table) =>
-        SchemaChangeCopy().Match(table.Name.Name) is { Success: true } copy
-            ? [table.Name, .. table.Parents, .. OriginalsOf(copy).Select(name => new TableName(table.Name.Namespace, name))]
-            : [table.Name, .. table.Parents];
+    public static TableName[] TablesOf(TableDefinition table) => [table.Name, .. table.Parents, .. SchemaChangeCopies.OriginalsOf(table.Name)];
 
     /// <summary>Returns the rule for any of a column's fully qualified names, or null.</summary>
     public ColumnRule? Find(string[] names) => _rules.Find(entry => Array.Exists(names, entry.Columns.Matches)).Rule;
-
-    // The original's name can start with underscores too.
-    private static IEnumerable<string> OriginalsOf(Match copy) =>
-        Enumerable.Range(0, Math.Max(1, copy.Groups["prefix"].Length)).Select(count => new string('_', count) + copy.Groups["table"].Value);
 
     private static ColumnRule Parse(string key, string columns)
     {
@@ -110,8 +103,4 @@ internal sealed partial class ColumnRules
             + @"|mask\.hash\.(?<v2>v2\.)?(?<algorithm>[^.]+)\.with\.salt\.(?<salt>.+))$"
     )]
     private static partial Regex RuleKey();
-
-    // The names that pt-online-schema-change, gh-ost, Spirit, LHM and pg-osc use.
-    [GeneratedRegex(@"^(?:(?<prefix>_+)(?<table>.+)_(?:new|gho)|lhmn_(?<table>.+)|pgosc_[as]t_(?<table>.+)_[0-9a-f]{6})$")]
-    private static partial Regex SchemaChangeCopy();
 }

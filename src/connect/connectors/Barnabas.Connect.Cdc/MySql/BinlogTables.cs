@@ -136,9 +136,9 @@ internal sealed class BinlogTables(MySqlDatabase database, CdcConfig config, Cap
             return $"{name} is system-versioned, which is not supported. Add it to table.exclude.list.";
         if (Definitions.OutlookOf(name).IsInvisible)
             return $"Failed to establish the columns of {name}: the user cannot see it. Grant SELECT on it, or add it to table.exclude.list.";
-        if (!Definitions.IsShortLived(name) || IsListedByName(name))
+        if (!(Definitions.IsShortLived(name) || SchemaChangeCopies.OriginalsOf(name).Any()) || IsListedByName(name))
             return $"Failed to establish the columns of {name}: the binlog has no column names, and the table has since been altered or dropped. {Prevention}";
-        status.SetWarning("scratch", $"Skipped the rows of {name}, which was created and dropped before its columns could be read. {Prevention}");
+        status.SetWarning("scratch", $"Skipped the rows of {name}, a temporary table or copy whose columns cannot be established. {Prevention}");
         return null;
     }
 

@@ -20,7 +20,7 @@ internal enum StatementKind
 }
 
 /// <summary>
-/// Classifies a statement of the binlog, and finds the names that it affects. It reads no column definitions: those always come from the catalog or from a
+/// Classifies a statement of the binlog, and finds the names that it affects. It parses no column definitions: those always come from the catalog or from a
 /// table map.
 /// </summary>
 /// <param name="Kind">The kind.</param>

@@ -17,9 +17,13 @@ internal enum ColumnAction
 /// <param name="Name">Its name afterwards.</param>
 /// <param name="IsConditional">Whether the clause has IF EXISTS or IF NOT EXISTS.</param>
 /// <param name="After">The column that it is placed after, empty for FIRST, or null.</param>
-internal sealed record ColumnChange(ColumnAction Action, string OldName, string Name, bool IsConditional, string? After);
+internal sealed record ColumnChange(ColumnAction Action, string OldName, string Name, bool IsConditional, string? After)
+{
+    /// <summary>The type in ADD, MODIFY or CHANGE, or null.</summary>
+    public TypeDeclaration? Declaration { get; init; }
+}
 
-/// <summary>The names in the clauses of ALTER TABLE or CREATE TABLE. Types are not read: they always come from the catalog or from a table map.</summary>
+/// <summary>The names in the clauses of ALTER TABLE or CREATE TABLE. Types are not parsed: they always come from the catalog or from a table map.</summary>
 internal sealed class TableChange
 {
     private static readonly string[] Indexes = ["INDEX", "KEY", "UNIQUE", "CONSTRAINT", "PRIMARY", "FOREIGN", "FULLTEXT", "SPATIAL", "CHECK"];
@@ -40,6 +44,9 @@ internal sealed class TableChange
     /// <summary>Whether it changes the character set of all text columns.</summary>
     public bool ConvertsText { get; private set; }
 
+    /// <summary>Whether it may change the table's default character set, on which the meaning of a declaration depends.</summary>
+    public bool SetsCharset { get; private set; }
+
     /// <summary>The columns of an added primary key, or null.</summary>
     public List<string>? PrimaryKey { get; private set; }
 
@@ -56,7 +63,7 @@ internal sealed class TableChange
     public List<TableName> OtherTables { get; } = [];
 
     /// <summary>Whether the columns and keys stay the same.</summary>
-    public bool IsEmpty => Columns.Count == 0 && PrimaryKey is null && !(IsUnknown || ConvertsText || DropsPrimaryKey || ChangesUniqueKeys);
+    public bool IsEmpty => Columns.Count == 0 && PrimaryKey is null && !(IsUnknown || SetsCharset || DropsPrimaryKey || ChangesUniqueKeys);
 
     public static bool IsPrimary(string index) => index.Equals("PRIMARY", StringComparison.OrdinalIgnoreCase);
 
@@ -86,13 +93,16 @@ internal sealed class TableChange
     private bool ReadClause(SqlTokens tokens, string database)
     {
         if (tokens.Current is null || tokens.Is(Options))
+        {
+            SetsCharset |= tokens.SkipTo(",", "CHARACTER", "CHAR", "CHARSET", "COLLATE") && !tokens.Is(",");
             return true;
+        }
         var action = tokens.Take().ToUpperInvariant();
         switch (action)
         {
             case "CONVERT" when tokens.Accept("TO"):
                 tokens.Skip("CHARACTER", "CHAR", "SET", "CHARSET");
-                ConvertsText = true;
+                ConvertsText = SetsCharset = true;
                 IsUnknown |= tokens.Take().ToUpperInvariant() is "BINARY" or "DEFAULT";
                 break;
             case "CONVERT" when tokens.SkipPast("TABLE"):
@@ -160,8 +170,9 @@ internal sealed class TableChange
 
         // PERIOD FOR, SYSTEM VERSIONING and VECTOR INDEX are not columns. A name is garbled if the client's character set was not UTF-8.
         IsUnknown |= tokens.Is("FOR", "VERSIONING", "INDEX", "KEY", "(", ".") || (oldName + name).Contains('\uFFFD', StringComparison.Ordinal);
+        var declaration = verb is "ADD" or "MODIFY" or "CHANGE" ? TypeDeclaration.Read(tokens) : null;
         string? after = null;
-        while (tokens.SkipTo(",", ")", "FIRST", "AFTER", "UNIQUE", "SERIAL", "KEY", "REFERENCES", "PARTITION") && !tokens.Is(",", ")", "PARTITION"))
+        while (tokens.SkipTo(",", ")", "FIRST", "AFTER", "UNIQUE", "SERIAL", "KEY", "REFERENCES", "PARTITION", "COLLATE") && !tokens.Is(",", ")", "PARTITION"))
         {
             switch (tokens.Take().ToUpperInvariant())
             {
@@ -173,6 +184,9 @@ internal sealed class TableChange
                     break;
                 case "KEY":
                     PrimaryKey = [name];
+                    break;
+                case "COLLATE":
+                    declaration = declaration?.With($"COLLATE {tokens.Take()}");
                     break;
                 case "REFERENCES":
                     tokens.TakeTable("");
@@ -191,6 +205,6 @@ internal sealed class TableChange
             "ALTER" => ColumnAction.SetDefault,
             _ => ColumnAction.Redefine,
         };
-        Columns.Add(new(action, oldName, name, isConditional, after));
+        Columns.Add(new(action, oldName, name, isConditional, after) { Declaration = declaration });
     }
 }

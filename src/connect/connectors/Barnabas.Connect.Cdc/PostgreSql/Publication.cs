@@ -129,8 +129,23 @@ internal sealed class Publication
             return;
         var missing = publication[2] == "t" ? await FindMissingAsync(sql, cancellationToken) : [];
         if (missing.FindAll(table => addsKeyless || table.HasIdentity) is { Count: > 0 } wanted)
-            await RunAsync(sql, $"ALTER PUBLICATION {PostgreSqlText.Identifier(Name)} ADD TABLE {ListOf(wanted)}", cancellationToken);
+            await AddAsync(sql, wanted, cancellationToken);
         UpdateWarnings(publication, await ListTablesAsync(sql, cancellationToken));
+    }
+
+    // VACUUM and index builds hold a conflicting lock. The other tables must not wait for them, and the missed rows are copied later.
+    private async Task AddAsync(SqlSession sql, List<PublishedTable> tables, CancellationToken cancellationToken)
+    {
+        await sql.ExecuteAsync("set lock_timeout = '3s'", cancellationToken);
+        try
+        {
+            await RunAsync(sql, $"ALTER PUBLICATION {PostgreSqlText.Identifier(Name)} ADD TABLE {ListOf(tables)}", cancellationToken);
+        }
+        catch (Npgsql.PostgresException error) when (error.SqlState == Npgsql.PostgresErrorCodes.LockNotAvailable)
+        {
+            CdcLogMessages.PublishingDelayed(_status.Logger, error.MessageText);
+        }
+        await sql.ExecuteAsync("reset lock_timeout", cancellationToken);
     }
 
     private static string ListOf(List<PublishedTable> tables) =>

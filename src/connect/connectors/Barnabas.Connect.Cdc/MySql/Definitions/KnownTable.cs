@@ -8,6 +8,12 @@ internal sealed record KnownColumn(string Name, MySqlColumn? Definition = null, 
     /// <summary>Whether the column may not exist. Only a table whose columns are not listed has such a column.</summary>
     public bool IsOptional { get; init; }
 
+    /// <summary>The type in the last statement that defined the column, or null. It is not stored.</summary>
+    public TypeDeclaration? Declaration { get; init; }
+
+    /// <summary>The next redefinition, if the knowledge comes from later statements. Otherwise null.</summary>
+    public Redefinition? Next { get; init; }
+
     public bool IsComplete => Definition is not null && !LacksDefault;
 }
 
@@ -120,7 +126,10 @@ internal sealed record KnownTable
             // If a column existed before ADD COLUMN IF NOT EXISTS, its definition was the same.
             var clause = clauses.GetValueOrDefault(column.Name);
             if (clause is not { Action: ColumnAction.Add, IsConditional: false })
-                columns.Add(Carry(column, clause, clause?.OldName, change) with { IsOptional = column.IsOptional || clause?.Action == ColumnAction.Add });
+            {
+                var isOptional = column.IsOptional || clause?.Action == ColumnAction.Add;
+                columns.Add(Carry(column, clause, clause?.OldName, change) with { IsOptional = isOptional, Next = NextOf(column, clause, change) });
+            }
         }
 
         if (HasDuplicates(columns.Select(column => column.Name)))
@@ -169,6 +178,10 @@ internal sealed record KnownTable
             {
                 columns[at] = column with { IsOptional = columns[at].IsOptional };
             }
+            else if (columns[at] is { Definition: null, Declaration: { } declaration } && declaration.DeriveFrom(column.Next) is { } derived)
+            {
+                columns[at] = columns[at] with { Definition = derived, LacksDefault = true };
+            }
         }
         return this with
         {
@@ -191,6 +204,12 @@ internal sealed record KnownTable
     }
 
     private static bool HasDuplicates(IEnumerable<string> names) => names.CountBy(name => name, Names).Any(entry => entry.Value > 1);
+
+    private static Redefinition? NextOf(KnownColumn later, ColumnChange? clause, TableChange change) =>
+        change.SetsCharset ? null
+        : clause?.Action != ColumnAction.Redefine ? later.Next
+        : clause.Declaration is { } declaration && (later.Definition ?? declaration.DeriveFrom(later.Next)) is { } column ? new(declaration, column)
+        : null;
 
     private static KnownColumn Carry(KnownColumn column, ColumnChange? clause, string? name, TableChange change)
     {
@@ -222,7 +241,11 @@ internal sealed record KnownTable
             .. from column in Columns
             let clause = clauses.GetValueOrDefault(column.Name)
             where clause?.Action != ColumnAction.Drop
-            select Carry(column, clause, clause?.Name, change),
+            select Carry(column, clause, clause?.Name, change) with
+            {
+                Declaration = clause?.Action == ColumnAction.Redefine ? Declared(clause) : (change.SetsCharset ? null : column.Declaration),
+                Next = null,
+            },
         ];
         foreach (var clause in effective.Where(clause => clause.Action == ColumnAction.Add || clause.After is not null))
         {
@@ -231,8 +254,10 @@ internal sealed record KnownTable
             var at = clause.After is null ? columns.Count : columns.FindIndex(column => Names.Equals(column.Name, clause.After)) + 1;
             if (at == 0 && clause.After is { Length: > 0 })
                 return null;
-            columns.Insert(at, new(clause.Name));
+            columns.Insert(at, new(clause.Name) { Declaration = Declared(clause) });
         }
         return HasDuplicates(columns.Select(column => column.Name)) ? null : columns;
+
+        TypeDeclaration? Declared(ColumnChange clause) => change.ConvertsText ? null : clause.Declaration;
     }
 }
