@@ -12,6 +12,8 @@ namespace Barnabas.Connect.Cdc;
 /// </summary>
 internal sealed class CdcTask(DatabaseKind kind) : SourceTask, IDisposable
 {
+    // Small batches are rarely alive at a garbage collection. With exactly-once, each batch costs a transaction, so large ones are faster.
+    private const int SmallBatchRecords = 256;
     private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
@@ -28,7 +30,10 @@ internal sealed class CdcTask(DatabaseKind kind) : SourceTask, IDisposable
         var config = new CdcConfig(kind, configs);
         var status = new CaptureStatus(context.Time, context.Logger) { Warns = context.Warns, ReportsProgress = context.ReportsProgress };
         status.Publish(context.Metrics);
-        var output = new CaptureOutput(config, context.Offsets, _batches.Writer, context.Time, context.TaskNumber);
+        var output = new CaptureOutput(config, context.Offsets, _batches.Writer, context.Time, context.TaskNumber)
+        {
+            MaxBatchRecords = Math.Min(config.Values.GetInt("max.batch.size"), context.IsExactlyOnce ? int.MaxValue : SmallBatchRecords),
+        };
         await output.LoadAsync(cancellationToken);
         _running = RunAsync(context, config, output, status, _stopping.Token);
     }

@@ -23,6 +23,9 @@ internal sealed class CaptureOutput(CdcConfig config, IOffsetReader offsets, Cha
     /// <summary>Whether this task has written a batch.</summary>
     public bool HasWritten { get; private set; }
 
+    /// <summary>The number of records after which a batch is written.</summary>
+    public required int MaxBatchRecords { get; init; }
+
     public ConnectHeaders Headers { get; } =
         config.Values.GetBoolean("extended.headers.enabled")
             ? new([

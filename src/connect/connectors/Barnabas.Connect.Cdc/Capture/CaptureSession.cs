@@ -13,7 +13,6 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
     private static readonly TimeSpan IdleTick = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxBlockedTime = TimeSpan.FromSeconds(10);
 
-    private readonly int _maxBatchRecords = config.Values.GetInt("max.batch.size");
     private readonly TimeSpan _statusInterval = config.Values.GetMilliseconds("status.update.interval.ms");
     private readonly TimeSpan _heartbeatInterval = config.Values.GetMilliseconds("heartbeat.interval.ms");
     private readonly DatabaseMonitor _monitor = new(config, database, status);
@@ -253,7 +252,7 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
     }
 
     private bool IsBatchFull(int addedBytes) =>
-        (_batchBytes += addedBytes) >= MaxBatchBytes && Writer.Records.Count > 0 || Writer.Records.Count >= _maxBatchRecords;
+        (_batchBytes += addedBytes) >= MaxBatchBytes && Writer.Records.Count > 0 || Writer.Records.Count >= output.MaxBatchRecords;
 
     private async ValueTask FlushAsync(bool commitsAtOnce, CancellationToken cancellationToken)
     {
