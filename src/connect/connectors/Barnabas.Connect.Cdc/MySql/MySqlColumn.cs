@@ -122,5 +122,5 @@ internal sealed record MySqlColumn(string Name, string DataType, bool IsNullable
         DataType == "set" ? string.Join(',', Labels.Where((_, bit) => ((value >> bit) & 1) != 0))
         : value == 0 ? ""
         : value > 0 && value <= Labels.Count ? Labels[(int)value - 1]
-        : throw new MalformedBinlogException($"the enum {Name} has no value {value}");
+        : throw new MalformedBinlogException($"the enum {Name} has no value {value}. If a label was added with sql_log_bin=0, restart the task");
 }
