@@ -71,7 +71,8 @@ internal sealed class BlockingSnapshot(CdcConfig config, IDatabase database, Cap
 
     private async Task<Source> PlanAsync(TableCopy copy, TableDefinition definition, CancellationToken cancellationToken)
     {
-        if (config.SnapshotQueries.GetValueOrDefault(definition.Name.ToString()) is { } query)
+        var query = config.SnapshotQueries.GetValueOrDefault(definition.Name.ToString());
+        if (query is not null)
         {
             var selected = await database.Sql.ColumnNamesAsync($"SELECT * FROM ({query}) AS custom_query LIMIT 0", cancellationToken);
             var key = definition.Key.Select(index => definition.Columns[index].Name);
@@ -81,7 +82,7 @@ internal sealed class BlockingSnapshot(CdcConfig config, IDatabase database, Cap
             };
         }
         var table = new TableSchema(definition, config, status);
-        var scan = new TableScan(database, table, definition.Key, config.SnapshotQueries.GetValueOrDefault(definition.Name.ToString()));
+        var scan = new TableScan(database, table, definition.Key, query);
         var parts = copy.Parts.Aggregate(0UL, (hash, part) => hash ^ TableCoverage.HashOf(part)).ToString("x", CultureInfo.InvariantCulture);
         var cursor = _start?.Parts == parts ? _start : new SnapshotCursor(copy.Name.Namespace, copy.Name.Name) { Parts = parts };
         return new(table, scan, cursor.For(scan), copy.Condition);

@@ -155,8 +155,7 @@ internal sealed class MySqlLog : IChangeLog, IAsyncDisposable
         _decoder.Handler = handler;
         _serverId = _config.Values.GetLong("database.server.id") is > 0 and var configured
             ? configured
-            : System.IO.Hashing.Crc32.HashToUInt32(System.Text.Encoding.UTF8.GetBytes($"{_config.Prefix} {_config.Values.Originals.GetValueOrDefault("name")}"))
-                | 0x10000;
+            : System.IO.Hashing.Crc32.HashToUInt32(System.Text.Encoding.UTF8.GetBytes($"{_config.Prefix} {_config.Name}")) | 0x10000;
         await _tables.StartAsync(_decoder.Position, _decoder.Gtids, cancellationToken);
         _dump = await BinlogDump.StartAsync(_database.Login, _decoder.Position, _decoder.Gtids, _serverId, Annotates, cancellationToken);
         return _decoder.Gtids is { IsEmpty: false } gtids ? $"the GTIDs after {gtids}" : _decoder.Position.ToString();

@@ -110,7 +110,7 @@ internal sealed class Publication
 
         if (!await ExistsAsync(sql, cancellationToken))
         {
-            var wanted = await FindMissingAsync(sql, cancellationToken);
+            var wanted = await FindMissingAsync(sql, await ListTablesAsync(sql, cancellationToken), cancellationToken);
             var scope =
                 _config.Choice("publication.autocreate.mode") == "all_tables" ? " FOR ALL TABLES"
                 : wanted.Count > 0 ? " FOR TABLE " + ListOf(wanted)
@@ -127,10 +127,14 @@ internal sealed class Publication
     {
         if (await ReadAsync(sql, cancellationToken) is not { } publication)
             return;
-        var missing = publication[2] == "t" ? await FindMissingAsync(sql, cancellationToken) : [];
+        var tables = await ListTablesAsync(sql, cancellationToken);
+        var missing = publication[2] == "t" ? await FindMissingAsync(sql, tables, cancellationToken) : [];
         if (missing.FindAll(table => addsKeyless || table.HasIdentity) is { Count: > 0 } wanted)
+        {
             await AddAsync(sql, wanted, cancellationToken);
-        UpdateWarnings(publication, await ListTablesAsync(sql, cancellationToken));
+            tables = await ListTablesAsync(sql, cancellationToken);
+        }
+        UpdateWarnings(publication, tables);
     }
 
     // VACUUM and index builds hold a conflicting lock. The other tables must not wait for them, and the missed rows are copied later.
@@ -192,7 +196,7 @@ internal sealed class Publication
     }
 
     // Since PostgreSQL 13, publishing a partitioned table covers its future partitions.
-    private async Task<List<PublishedTable>> FindMissingAsync(SqlSession sql, CancellationToken cancellationToken)
+    private async Task<List<PublishedTable>> FindMissingAsync(SqlSession sql, List<PublishedTable> tables, CancellationToken cancellationToken)
     {
         if (_config.Choice("publication.autocreate.mode") != "filtered")
             return [];
@@ -205,7 +209,6 @@ internal sealed class Publication
                 where p.pubname = {PostgreSqlText.Literal(Name)}
                     and (p.puballtables or exists (select from pg_publication_rel where prpubid = p.oid and prrelid = r.oid)))
             """;
-        var tables = await ListTablesAsync(sql, cancellationToken);
         var roots = (_database.Version >= 13 ? await sql.QueryAsync(query, cancellationToken) : [])
             .Where(row => _config.IsRead(new TableName(row[2]!, row[3]!)))
             .Select(row => new TableName(row[0]!, row[1]!))
