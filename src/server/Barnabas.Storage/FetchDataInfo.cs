@@ -52,10 +52,10 @@ public sealed class FetchDataInfo : IDisposable
     public LogOffsetMetadata FetchOffsetMetadata { get; }
 
     /// <summary>Whole batches, the first of which contains the fetch offset. Empty if there is nothing to read.</summary>
-    public ReadOnlyMemory<byte> Records { get; }
+    public ReadOnlyMemory<byte> Records { get; private set; }
 
     /// <summary>The offset after the last returned batch, or the fetch offset if the result is empty.</summary>
-    public long NextOffset { get; }
+    public long NextOffset { get; private set; }
 
     /// <summary>Whether the first batch was omitted because it exceeds the size limit and the caller did not require at least one batch.</summary>
     public bool FirstEntryIncomplete { get; }
@@ -65,6 +65,18 @@ public sealed class FetchDataInfo : IDisposable
 
     /// <summary>The aborted transactions in the returned range. Null unless the read used <see cref="FetchIsolation.TransactionCommitted"/>.</summary>
     public IReadOnlyList<AbortedTransaction>? AbortedTransactions { get; internal set; }
+
+    /// <summary>Drops the batches that exceed a size limit. Returns false, and changes nothing, if none would be left.</summary>
+    internal bool TryTrim(int maxBytes, bool minOneMessage)
+    {
+        if (Records.Length <= maxBytes)
+            return true;
+        var limit = minOneMessage ? Math.Max(maxBytes, new BatchHeader(Records.Span).SizeInBytes) : maxBytes;
+        if (LogSegment.WholeBatches(Records.Span[..limit], long.MaxValue) is not (> 0 and var length, var nextOffset))
+            return false;
+        (Records, NextOffset) = (Records[..length], nextOffset);
+        return true;
+    }
 
     /// <summary>If the records were copied to a pooled buffer, counts it against the fetch memory limit until disposal.</summary>
     internal void CountIn(FetchMemory memory)

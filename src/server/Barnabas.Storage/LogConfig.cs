@@ -78,6 +78,18 @@ public sealed record LogConfig
     /// <summary><c>preallocate</c>: whether new segment files are preallocated to their full size.</summary>
     public bool Preallocate { get; init; }
 
+    /// <summary>Null unless the topic has <c>remote.storage.enable=true</c> and the broker has remote storage.</summary>
+    internal TieredLogConfig? Tiering { get; init; }
+
+    /// <summary><c>remote.log.delete.on.disable</c>.</summary>
+    internal bool DeletesRemoteLogOnDisable { get; init; }
+
     /// <summary><see cref="FileDeleteDelayMs"/>, capped at the maximum timer delay.</summary>
     internal TimeSpan FileDeleteDelay => TimeSpan.FromMilliseconds(Math.Min(FileDeleteDelayMs, int.MaxValue));
 }
+
+/// <summary>The settings of a log that uses tiered storage (KIP-405).</summary>
+/// <param name="LocalRetentionMs">The effective <c>local.retention.ms</c>; negative for no limit.</param>
+/// <param name="LocalRetentionBytes">The effective <c>local.retention.bytes</c>; negative for no limit.</param>
+/// <param name="IsCopyDisabled">Whether new segments stay local.</param>
+internal sealed record TieredLogConfig(long LocalRetentionMs, long LocalRetentionBytes, bool IsCopyDisabled);

@@ -22,12 +22,7 @@ public sealed class LogDirectory : IDisposable
         Path = path;
         State = new LogDirectoryState(path, services.Logger);
         RecoveryPoints = Checkpoint(LogFileNames.RecoveryPointCheckpoint, static log => log.RecoveryPoint, static _ => true);
-        // A log start offset at the start of a segment is evident from the files.
-        LogStartOffsets = Checkpoint(
-            LogFileNames.LogStartOffsetCheckpoint,
-            static log => log.LogStartOffset,
-            static log => log.LogStartOffset > log.FirstSegmentBaseOffset
-        );
+        LogStartOffsets = Checkpoint(LogFileNames.LogStartOffsetCheckpoint, static log => log.LogStartOffset, static log => log.NeedsStartOffsetCheckpoint);
         HighWatermarks = Checkpoint(LogFileNames.ReplicationOffsetCheckpoint, static log => log.HighWatermark, static _ => true);
         CleanerOffsets = Checkpoint(LogFileNames.CleanerOffsetCheckpoint, static log => log.CleanerOffset, static log => log.CleanerOffset > 0);
         CleanShutdown = new CleanShutdownFile(services.Disk, path);

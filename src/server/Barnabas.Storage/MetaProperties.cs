@@ -15,6 +15,8 @@ namespace Barnabas.Storage;
 /// <param name="DirectoryId">The directory id, or null if the file has none.</param>
 public sealed partial record MetaProperties(int Version, string? ClusterId, int? NodeId, Uuid? DirectoryId)
 {
+    private const string Comment = "#Formatted by Barnabas";
+
     /// <summary>Reads a log directory's <c>meta.properties</c>. Returns null if the file does not exist.</summary>
     /// <exception cref="InvalidDataException">The file is damaged or of an unknown version.</exception>
     public static MetaProperties? Read(IDisk disk, string logDirectory)
@@ -73,7 +75,7 @@ public sealed partial record MetaProperties(int Version, string? ClusterId, int?
         ArgumentNullException.ThrowIfNull(time);
         var path = Path.Combine(logDirectory, LogFileNames.MetaProperties);
         var isFirstRelease = IsFromFirstRelease(disk, logDirectory);
-        var text = new StringBuilder(isFirstRelease ? "#\n#" : "#Formatted by Barnabas\n#");
+        var text = new StringBuilder(isFirstRelease ? "#\n#" : Comment + "\n#");
         text.Append(time.GetUtcNow().ToString("ddd MMM dd HH:mm:ss 'UTC' yyyy", CultureInfo.InvariantCulture)).Append('\n');
         if (ClusterId is not null)
             text.Append("cluster.id=").Append(ClusterId).Append('\n');
@@ -91,6 +93,12 @@ public sealed partial record MetaProperties(int Version, string? ClusterId, int?
     /// </summary>
     internal static bool IsFromFirstRelease(IDisk disk, string logDirectory) =>
         Path.Combine(logDirectory, LogFileNames.MetaProperties) is var path && disk.FileExists(path) && FirstReleaseLayout().IsMatch(disk.ReadAllText(path));
+
+    /// <summary>Whether a version after 0.1.0 formatted a directory.</summary>
+    internal static bool IsFromLaterRelease(IDisk disk, string logDirectory) =>
+        Path.Combine(logDirectory, LogFileNames.MetaProperties) is var path
+        && disk.FileExists(path)
+        && disk.ReadAllText(path).StartsWith(Comment, StringComparison.Ordinal);
 
     [GeneratedRegex(@"\A#\r?\n#.* UTC .*\ncluster\.id=")]
     private static partial Regex FirstReleaseLayout();

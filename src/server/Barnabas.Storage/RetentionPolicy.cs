@@ -37,9 +37,10 @@ internal sealed class RetentionPolicy(LogServices services, LocalLog log)
                 WarnAboutFutureTimestamp(log.Segments[count], nowMs);
         }
 
+        var scope = config.Tiering is null ? "" : "local.";
         var reason =
-            count > beyondSize ? "retention.ms is exceeded"
-            : count > belowStart ? "retention.bytes is exceeded"
+            count > beyondSize ? scope + "retention.ms is exceeded"
+            : count > belowStart ? scope + "retention.bytes is exceeded"
             : "they are below the log start offset";
         return (count, reason);
     }

@@ -74,6 +74,34 @@ public sealed class StorageWorkers : IDisposable
         }
     }
 
+    /// <summary>Runs blocking work on a worker thread, and returns its result or exception.</summary>
+    /// <exception cref="IOException">The workers have stopped.</exception>
+    internal async Task<T> RunAsync<T>(Func<T> work)
+    {
+        var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        return Run(Complete) ? await completion.Task : throw new IOException("The node is shutting down");
+
+        void Complete()
+        {
+            try
+            {
+                completion.SetResult(work());
+            }
+            catch (Exception error)
+            {
+                completion.SetException(error);
+            }
+        }
+    }
+
+    /// <inheritdoc cref="RunAsync{T}"/>
+    internal Task RunAsync(Action work) =>
+        RunAsync(() =>
+        {
+            work();
+            return true;
+        });
+
     /// <summary>Runs work once after a delay.</summary>
     public void Schedule(TimeSpan delay, Action work)
     {
@@ -153,8 +181,8 @@ public sealed class StorageWorkers : IDisposable
         }
     }
 
-    /// <summary>Stops the timers, drains the queue and shuts down the threads.</summary>
-    public void Dispose()
+    /// <summary>Stops accepting work. The threads end when the queue is empty, and are not awaited.</summary>
+    internal void Stop()
     {
         if (_queue is null)
         {
@@ -168,7 +196,12 @@ public sealed class StorageWorkers : IDisposable
                 Monitor.PulseAll(_queue);
             }
         }
+    }
 
+    /// <summary>Stops the timers, drains the queue and shuts down the threads.</summary>
+    public void Dispose()
+    {
+        Stop();
         foreach (var timer in _timers.Keys)
             timer.Dispose();
         _timers.Clear();

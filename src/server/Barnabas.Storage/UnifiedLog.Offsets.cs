@@ -40,10 +40,10 @@ public sealed partial class UnifiedLog
     /// <summary>The ListOffsets timestamp that requests the record with the largest timestamp (KIP-734).</summary>
     public const long MaxTimestamp = -3;
 
-    /// <summary>The ListOffsets timestamp that requests the first local offset (KIP-405), which in Barnabas is the log start offset.</summary>
+    /// <summary>The ListOffsets timestamp that requests the first local offset (KIP-405).</summary>
     public const long EarliestLocalTimestamp = -4;
 
-    /// <summary>Finds the first record at or after a timestamp, or resolves a special ListOffsets timestamp. Returns null if there is no such record.</summary>
+    /// <summary>Finds the first local record at or after a timestamp, or resolves a special ListOffsets timestamp. Returns null if there is none.</summary>
     /// <exception cref="KafkaStorageException">The disk failed.</exception>
     public TimestampedOffset? FetchOffsetByTimestamp(long timestamp)
     {
@@ -53,7 +53,8 @@ public sealed partial class UnifiedLog
             return timestamp switch
             {
                 LatestTimestamp => new TimestampedOffset(-1, LogEndOffset, _epochs.LatestEpoch ?? -1),
-                EarliestTimestamp or EarliestLocalTimestamp => EarliestOffset(),
+                EarliestTimestamp => WithEpoch(LogStartOffset),
+                EarliestLocalTimestamp => WithEpoch(LocalLogStartOffset),
                 MaxTimestamp => ReadStable(OffsetOfMaxTimestamp),
                 < 0 => null,
                 _ => ReadStable(() => FirstAtOrAfter(timestamp)),
@@ -108,11 +109,8 @@ public sealed partial class UnifiedLog
             _producers.RemoveExpired(_services.NowMs);
     }
 
-    private TimestampedOffset EarliestOffset()
-    {
-        var start = LogStartOffset;
-        return new TimestampedOffset(-1, start, _epochs.EpochForOffset(start) ?? -1);
-    }
+    /// <summary>Returns an offset with its leader epoch, as the result of a lookup that has no timestamp.</summary>
+    internal TimestampedOffset WithEpoch(long offset) => new(-1, offset, _epochs.EpochForOffset(offset) ?? -1);
 
     private TimestampedOffset? OffsetOfMaxTimestamp()
     {

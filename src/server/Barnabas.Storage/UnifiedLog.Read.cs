@@ -25,7 +25,7 @@ public sealed partial class UnifiedLog
     /// if unsent responses hold too much memory.
     /// </param>
     /// <returns>The batches, or an empty result at the end of the log. The caller must dispose it.</returns>
-    /// <exception cref="KafkaException">OFFSET_OUT_OF_RANGE; CORRUPT_MESSAGE; KAFKA_STORAGE_ERROR.</exception>
+    /// <exception cref="KafkaException">OFFSET_OUT_OF_RANGE; OFFSET_MOVED_TO_TIERED_STORAGE; CORRUPT_MESSAGE; KAFKA_STORAGE_ERROR.</exception>
     public FetchDataInfo Read(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, bool mayBeInFile = false) =>
         TryRead(offset, maxBytes, isolation, minOneMessage, mayBeInFile, mayBlock: true)!;
 
@@ -76,6 +76,8 @@ public sealed partial class UnifiedLog
                 return Empty(offset, isolation);
             }
 
+            if (offset < Volatile.Read(ref _localStartOffset))
+                throw new KafkaException(ErrorCode.OffsetMovedToTieredStorage, $"Offset {offset} of {TopicPartition} is only in remote storage");
             try
             {
                 var avoidsCopy = mayBeInFile && IsFetchMemoryExhausted;

@@ -57,9 +57,13 @@ public sealed partial class UnifiedLog
             return false;
         lock (_appendLock)
         {
-            var (count, reason) = _retention.CountExpired(Config, _logStartOffset, _highWatermark, applyLimits);
+            var config = Config;
+            if (config.Tiering is { } tiering)
+                return ExpireLocalSegments(config, tiering, applyLimits);
+            DropRemoteLogIfDisabled();
+            var (count, reason) = _retention.CountExpired(config, _logStartOffset, _highWatermark, applyLimits);
             // On a full disk, the other segments must be deleted before there is space for a new one.
-            if (count == Segments.Length && !_local.OnDisk("rolling", () => _local.WriteUnlessDiskFull(() => RollUnderLock(LogEndOffset))))
+            if (count == Segments.Length && !TryRollExpired())
                 count--;
             if (count == 0)
                 return false;
@@ -70,16 +74,40 @@ public sealed partial class UnifiedLog
     }
 
     /// <summary>
-    /// Durably deletes the oldest segment if it is entirely below the log start offset. Retention deletes one segment at a time, so that a crash cannot leave a
-    /// gap in the log. Appends continue during the fsync.
+    /// Applies the local retention of a tiered log, which deletes only uploaded segments. The log start offset is moved by the leader, which knows both tiers.
+    /// </summary>
+    private bool ExpireLocalSegments(LogConfig config, TieredLogConfig tiering, bool applyLimits)
+    {
+        var limits = config with { Delete = true, RetentionMs = tiering.LocalRetentionMs, RetentionBytes = tiering.LocalRetentionBytes };
+        var (count, reason) = _retention.CountExpired(limits, LocalLogStartOffset, _highWatermark, applyLimits);
+        var deletableEnd = Math.Max(LocalLogStartOffset, UploadedEndOffset);
+        // An expired active segment is rolled, so that it can be uploaded.
+        if (count == Segments.Length && _local.Active.BaseOffset <= deletableEnd)
+            TryRollExpired();
+        count = Math.Min(count, LocalLog.IndexOfFloor(Segments, deletableEnd));
+        if (count <= 0)
+            return false;
+        StorageLogMessages.DeletingSegments(_services.Logger, TopicPartition, count, Segments[count].BaseOffset, reason);
+        Volatile.Write(ref _localStartOffset, Math.Max(_localStartOffset, Segments[count].BaseOffset));
+        SetHighWatermark(_highWatermark);
+        return true;
+    }
+
+    private bool TryRollExpired() => _local.OnDisk("rolling", () => _local.WriteUnlessDiskFull(() => RollUnderLock(LogEndOffset)));
+
+    /// <summary>
+    /// Durably deletes the oldest segment if it is entirely below the local log start offset. Retention deletes one segment at a time, so that a crash cannot
+    /// leave a gap in the log. Appends continue during the fsync.
     /// </summary>
     /// <returns>Whether a segment was deleted.</returns>
     internal bool DeleteFirstExpiredSegment()
     {
         using var maintenance = Maintenance.Enter();
         EnsureUsable();
-        if (Segments is not [var first, var next, ..] || next.BaseOffset > LogStartOffset || Maintenance.TryDeferRetention())
+        if (Segments is not [var first, var next, ..] || next.BaseOffset > LocalLogStartOffset || Maintenance.TryDeferRetention())
             return false;
+        if (next.BaseOffset > LogStartOffset)
+            PersistStateBefore(next.BaseOffset);
         lock (_flusher.FlushLock)
         {
             // The next segment and its producer snapshot must be durable first, or a crash could reset the log's offsets.

@@ -1,3 +1,4 @@
+using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage;
@@ -52,6 +53,13 @@ public sealed partial class UnifiedLog
 
     private void TruncateUnderLock(long offset)
     {
+        // The producer state at a remote offset is unknown, so the replica starts again, and restores the state from remote storage.
+        if (offset < _localStartOffset && _logStartOffset < _localStartOffset)
+        {
+            TruncateFullyUnderLock(Math.Min(offset, _logStartOffset), _logStartOffset);
+            return;
+        }
+
         if (offset < Segments[0].BaseOffset)
         {
             TruncateFullyUnderLock(offset, Math.Min(offset, _logStartOffset));
@@ -76,7 +84,7 @@ public sealed partial class UnifiedLog
         active.IsFullyFlushed = false;
         ResetLogEndOffset(active.ReadNextOffset());
         _epochs.TruncateFromEnd(LogEndOffset);
-        _producers.TruncateAndReload(Segments[0].BaseOffset, LogEndOffset);
+        _producers.TruncateAndReload(ProducerStateManager.SnapshotFloor(Segments[0].BaseOffset, Config), LogEndOffset);
         RebuildProducerState();
         _services.Disk.FlushDirectory(Directory);
         FinishTruncation();
@@ -113,6 +121,7 @@ public sealed partial class UnifiedLog
         _producers.TruncateFullyAndStartAt(newOffset);
         _services.Disk.FlushDirectory(Directory);
         Volatile.Write(ref _logStartOffset, Math.Min(logStartOffset, newOffset));
+        Volatile.Write(ref _localStartOffset, 0);
         ResetLogEndOffset(newOffset);
         FinishTruncation();
     }
@@ -122,6 +131,7 @@ public sealed partial class UnifiedLog
         _local.LogEndOffset = logEndOffset;
         _flusher.OnTruncated();
         Volatile.Write(ref _logStartOffset, Math.Min(_logStartOffset, logEndOffset));
+        Volatile.Write(ref _localStartOffset, Math.Min(_localStartOffset, logEndOffset));
         CleanerOffset = Math.Min(CleanerOffset, logEndOffset);
     }
 

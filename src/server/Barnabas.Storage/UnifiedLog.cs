@@ -50,7 +50,8 @@ public sealed partial class UnifiedLog : IDisposable
         _epochs = loaded.Epochs;
         _producers = loaded.Producers;
         _logStartOffset = loaded.LogStartOffset;
-        _highWatermark = loaded.LogStartOffset;
+        _localStartOffset = config.Tiering is null ? 0 : loaded.Segments[0].BaseOffset;
+        _highWatermark = LocalLogStartOffset;
         _tail = new TailCache(services.TailCache);
         _readGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.ReadGate);
         AppendGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.AppendGate);
@@ -126,7 +127,7 @@ public sealed partial class UnifiedLog : IDisposable
     /// <summary>The number of segments.</summary>
     public int SegmentCount => Segments.Length;
 
-    /// <summary>The first offset of the oldest segment; not above <see cref="LogStartOffset"/>.</summary>
+    /// <summary>The first offset of the oldest local segment. It is above <see cref="LogStartOffset"/> only with tiered storage.</summary>
     public long FirstSegmentBaseOffset => Segments[0].BaseOffset;
 
     /// <summary>Limits the number of threads that produce requests can block in appends to this log.</summary>
@@ -226,6 +227,9 @@ public sealed partial class UnifiedLog : IDisposable
     {
         ArgumentNullException.ThrowIfNull(config);
         Volatile.Write(ref _config, config);
+        // The remote segments may be deleted before tiering is enabled again.
+        if (config.Tiering is null)
+            _uploaded = Uploaded.Nothing;
     }
 
     /// <summary>Assigns a topic id to a log that was created without one.</summary>
@@ -296,7 +300,7 @@ public sealed partial class UnifiedLog : IDisposable
 
     private long SetHighWatermark(long offset)
     {
-        var bounded = Math.Clamp(offset, _logStartOffset, Math.Max(_logStartOffset, LogEndOffset));
+        var bounded = Math.Max(LocalLogStartOffset, Math.Min(offset, LogEndOffset));
         Volatile.Write(ref _highWatermark, bounded);
         _producers.OnHighWatermarkUpdated(bounded);
         UpdateFirstUnstableOffset();

@@ -114,6 +114,8 @@ internal sealed class FetchApi(
             if (pass.Partitions[i] is not { } partition)
                 continue;
             delayed.Watch(partition);
+            if (pass.Reads[i].Pending is { } remoteRead)
+                _ = delayed.CompleteAfterAsync(remoteRead);
             reader.RefundQuota(partition, pass.Reads[i], client);
             if (reader.HasChangedSinceRead(fetch.Targets[i], partition, pass.Reads[i], client))
                 delayed.Complete();

@@ -1,5 +1,6 @@
 // ListOffsets, versions 0-11: latest (-1), earliest (-2), max timestamp (-3, from 7), earliest local (-4, from 8), latest tiered (-5, from 9),
 // earliest pending upload (-6, from 11); without tiered storage the last two are -1. Version 0 returns a list of one offset.
+// Lookups in remote storage run concurrently, and time out separately.
 using Barnabas.Broker.Fetching;
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Requests;
@@ -37,6 +38,7 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
             : FetchIsolation.HighWatermark;
         // A follower sends this on its fetch connection, which must not be muted.
         context.IsExemptFromRequestQuota = request.ReplicaId >= 0 && context.Probe(AclOperation.ClusterAction, ResourceType.Cluster, AclBinding.ClusterName);
+        List<Task> remoteLookups = [];
         foreach (var topic in request.Topics)
         {
             var result = new ListOffsetsResponse.ListOffsetsTopicResponse { Name = topic.Name };
@@ -44,13 +46,20 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
             foreach (var partition in topic.Partitions)
             {
                 var topicPartition = new TopicPartition(topic.Name, partition.PartitionIndex);
-                result.Partitions.Add(
-                    duplicates.Contains(topicPartition) ? Failed(partition, ErrorCode.InvalidRequest)
-                    : !context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Name) ? Failed(partition, ErrorCode.TopicAuthorizationFailed)
-                    : await LookUpAsync(context, topicPartition, partition, isolation, mustLead: request.ReplicaId != DebuggingReplicaId)
-                );
+                var isDuplicate = duplicates.Contains(topicPartition);
+                var found = Failed(partition, isDuplicate ? ErrorCode.InvalidRequest : ErrorCode.TopicAuthorizationFailed);
+                result.Partitions.Add(found);
+                if (isDuplicate || !context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Name))
+                    continue;
+                var lookup = LookUpAsync(context, request, topicPartition, partition, isolation, found);
+                if (replicas.Tiering is not null && replicas.Find(topicPartition)?.Log.Config.Tiering is not null)
+                    remoteLookups.Add(lookup);
+                else
+                    await lookup;
             }
         }
+        foreach (var lookup in remoteLookups)
+            await lookup;
         return response;
     }
 
@@ -67,32 +76,32 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
         return response;
     }
 
-    private async ValueTask<ListOffsetsResponse.ListOffsetsPartitionResponse> LookUpAsync(
+    private async Task LookUpAsync(
         RequestContext context,
+        ListOffsetsRequest request,
         TopicPartition topicPartition,
         ListOffsetsRequest.ListOffsetsPartition requested,
         FetchIsolation isolation,
-        bool mustLead
+        ListOffsetsResponse.ListOffsetsPartitionResponse result
     )
     {
-        var version = context.ApiVersion;
-        if (requested.Timestamp < 0 && version < FirstVersionWith(requested.Timestamp))
-            return Failed(requested, ErrorCode.UnsupportedVersion);
+        var (version, mustLead) = (context.ApiVersion, request.ReplicaId != DebuggingReplicaId);
         var error = replicas.Find(topicPartition.Topic, topicPartition.Partition, requested.CurrentLeaderEpoch, mustLead, out var partition);
-        if (error != ErrorCode.None)
-            return Failed(requested, error);
+        result.ErrorCode = requested.Timestamp < 0 && version < FirstVersionWith(requested.Timestamp) ? ErrorCode.UnsupportedVersion : error;
+        if (result.ErrorCode != ErrorCode.None)
+            return;
         // Records committed under the previous leader may be above the new leader's initial high watermark.
         var isEndUnknown = isolation != FetchIsolation.LogEnd && !partition!.HighWatermarkReachedEpochStart;
         try
         {
-            var found = await FindAsync(partition!.Log, requested.Timestamp, isolation, context.Cancellation);
+            var found = await FindAsync(partition!, requested.Timestamp, isolation, request.TimeoutMs, context.Cancellation);
             if (isEndUnknown && (found is null || requested.Timestamp == UnifiedLog.LatestTimestamp))
-                return Failed(requested, version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable);
-            var result = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = requested.PartitionIndex };
-            if (version == 0)
             {
-                if (found is { } single)
-                    result.OldStyleOffsets.Add(single.Offset);
+                result.ErrorCode = version >= FirstVersionWithOffsetNotAvailable ? ErrorCode.OffsetNotAvailable : ErrorCode.LeaderNotAvailable;
+            }
+            else if (found is { } single && version == 0)
+            {
+                result.OldStyleOffsets.Add(single.Offset);
             }
             else if (found is { } at)
             {
@@ -101,23 +110,41 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
                 if (version >= FirstVersionWithLeaderEpoch)
                     result.LeaderEpoch = at.LeaderEpoch;
             }
-            return result;
         }
         catch (KafkaException e)
         {
-            return Failed(requested, e.ErrorCode);
+            result.ErrorCode = e.ErrorCode;
         }
     }
 
-    private static async ValueTask<TimestampedOffset?> FindAsync(UnifiedLog log, long timestamp, FetchIsolation isolation, CancellationToken cancellation)
+    private async ValueTask<TimestampedOffset?> FindAsync(
+        Partition partition,
+        long timestamp,
+        FetchIsolation isolation,
+        int timeoutMs,
+        CancellationToken cancellation
+    )
     {
+        var log = partition.Log;
         if (timestamp is LatestTiered or EarliestPendingUpload)
-            return new TimestampedOffset(-1, -1, -1);
+            return TieredOffset(partition, timestamp) is >= 0 and var offset ? log.WithEpoch(offset) : new TimestampedOffset(-1, -1, -1);
         var end = FetchReader.ReadableEndOffset(log, isolation);
         if (timestamp == UnifiedLog.LatestTimestamp)
             return new TimestampedOffset(-1, end, log.LatestEpoch ?? -1);
-        var found = await log.FetchOffsetByTimestampAsync(timestamp, cancellation);
-        return timestamp is UnifiedLog.EarliestTimestamp or UnifiedLog.EarliestLocalTimestamp || found is { } at && at.Offset < end ? found : null;
+        if (timestamp is UnifiedLog.EarliestTimestamp or UnifiedLog.EarliestLocalTimestamp)
+            return await log.FetchOffsetByTimestampAsync(timestamp, cancellation);
+        var found = await replicas.FindByTimestampAsync(partition, timestamp, timeoutMs, cancellation);
+        return found?.Offset < end ? found : null;
+    }
+
+    private long TieredOffset(Partition partition, long timestamp)
+    {
+        var log = partition.Log;
+        if (replicas.Tiering is not { } tiering || log.Config.Tiering is null)
+            return -1;
+        if (tiering.RemoteEndOffset(partition) is { } end)
+            return timestamp == LatestTiered ? end - 1 : end;
+        return timestamp == EarliestPendingUpload && log.LocalLogStartOffset == log.LogStartOffset ? log.LogStartOffset : -1;
     }
 
     private static short FirstVersionWith(long timestamp) =>

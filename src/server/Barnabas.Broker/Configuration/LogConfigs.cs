@@ -9,7 +9,7 @@ namespace Barnabas.Broker.Configuration;
 /// <summary>Builds the log configuration from a topic's configuration.</summary>
 internal static class LogConfigs
 {
-    public static LogConfig For(BrokerConfig broker, IReadOnlyDictionary<string, string> overrides)
+    public static LogConfig For(BrokerConfig broker, IReadOnlyDictionary<string, string> overrides, bool hasRemoteStorage = false)
     {
         var topic = TopicConfig.ResolveStored(broker, overrides);
         var policy = topic.GetList("cleanup.policy");
@@ -42,7 +42,23 @@ internal static class LogConfigs
             CompressionType = Codec(topic.GetString("compression.type")),
             CompressionLevel = Level(topic),
             Preallocate = topic.GetBoolean("preallocate"),
+            Tiering = hasRemoteStorage && topic.GetBoolean("remote.storage.enable") ? Tiering(topic, policy) : null,
+            DeletesRemoteLogOnDisable = topic.GetBoolean("remote.log.delete.on.disable"),
         };
+    }
+
+    // A compacted topic cannot be tiered, but a stored configuration or a broker default can combine both. Its remote segments then stay readable.
+    private static TieredLogConfig Tiering(TopicConfig topic, IReadOnlyList<string> policy)
+    {
+        var isCopyDisabled = topic.GetBoolean("remote.log.copy.disable") || policy.Contains("compact");
+        return new(LocalLimit("retention.ms"), LocalLimit("retention.bytes"), isCopyDisabled);
+
+        long LocalLimit(string key)
+        {
+            const long SameAsTotal = -2;
+            var (total, local) = (policy.Contains("delete") ? topic.GetLong(key) : -1, topic.GetLong("local." + key));
+            return isCopyDisabled || local == SameAsTotal || (total >= 0 && (local < 0 || local > total)) ? total : local;
+        }
     }
 
     private static CompressionType? Codec(string name) =>

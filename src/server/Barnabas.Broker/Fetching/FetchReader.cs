@@ -56,7 +56,7 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
                     await (
                         reader.IsReplica
                             ? ReadForFollowerAsync(partition, log, target, reader, maxBytes, minOneMessage, isReread, cancellation)
-                            : ReadLogAsync(log, target, reader.Isolation, maxBytes, minOneMessage, cancellation)
+                            : ReadForConsumerAsync(partition, log, target, reader.Isolation, maxBytes, minOneMessage, cancellation)
                     ),
                     partition
                 );
@@ -64,6 +64,12 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
             catch (KafkaStorageException) when (!ReferenceEquals(log, partition.Log))
             {
                 // The replica moved to another log directory meanwhile.
+            }
+            catch (KafkaException e) when (e.ErrorCode == ErrorCode.OffsetMovedToTieredStorage)
+            {
+                // A follower needs the log start offset to restore its state. A consumer reads again, because the segment has just left the local log.
+                if (reader.IsReplica)
+                    return (State(log, log.LogEndOffset, log.LogStartOffset) with { Error = e.ErrorCode }, partition);
             }
             catch (KafkaException e)
             {
@@ -209,6 +215,34 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
         }
         quota.Record(partition, follower.ReplicaId, read.Records.Length);
         return read;
+    }
+
+    private ValueTask<PartitionRead> ReadForConsumerAsync(
+        Partition partition,
+        UnifiedLog log,
+        FetchTarget target,
+        FetchIsolation isolation,
+        int maxBytes,
+        bool minOneMessage,
+        CancellationToken cancellation
+    )
+    {
+        if (replicas.Tiering is not { } tiering || !log.IsRemote(target.FetchOffset, ReadableEndOffset(log, isolation)))
+            return ReadLogAsync(log, target, isolation, maxBytes, minOneMessage, cancellation);
+        var (readableEndOffset, logStartOffset) = (ReadableEndOffset(log, isolation), Math.Min(log.LogStartOffset, target.FetchOffset));
+        if (target.LastFetchedEpoch >= 0 && DivergesAt(log, target) is { } diverging)
+            return new(State(log, readableEndOffset, logStartOffset) with { DivergingEpoch = diverging });
+        var (data, pending) = tiering.Reads.Poll(partition, log, target.FetchOffset, Math.Max(0, maxBytes), isolation, minOneMessage);
+        return new(
+            State(log, readableEndOffset, logStartOffset) with
+            {
+                Records = data?.Records ?? default,
+                AvailableBytes = data is null ? 0 : int.MaxValue,
+                AbortedTransactions = isolation == FetchIsolation.TransactionCommitted ? ToWire(data?.AbortedTransactions ?? []) : null,
+                Pending = pending,
+                Owner = data,
+            }
+        );
     }
 
     private static async ValueTask<PartitionRead> ReadLogAsync(

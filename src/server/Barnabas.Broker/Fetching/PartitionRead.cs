@@ -40,5 +40,8 @@ internal readonly struct PartitionRead
     /// <summary>The preferred read replica, or null to keep reading from this broker.</summary>
     public int? PreferredReplica { get; init; }
 
+    /// <summary>If the records are being read from remote storage, a task after which the fetch should read again.</summary>
+    public Task? Pending { get; init; }
+
     public IDisposable? Owner { get; init; }
 }

@@ -101,7 +101,7 @@ internal sealed class BrokerMetadataPublisher(
         _logsLoaded = true;
         logs.AssignmentOf = partition => ReplicaRedundancy.AssignmentOf(image, partition, localId);
         logs.Startup(
-            partition => LogConfigs.For(config.Current, image.Configs.ConfigsOf(ConfigResource.ForTopic(partition.Topic))),
+            partition => LogConfigs.For(config.Current, image.Configs.ConfigsOf(ConfigResource.ForTopic(partition.Topic)), replicas.Tiering is not null),
             (partition, topicId) =>
                 image.Topics.Find(topicId) is not { } topic
                 || topic.Name != partition.Topic

@@ -103,13 +103,13 @@ public sealed class BrokerNode : IAsyncDisposable
         try
         {
             await health.StartAsync(config, environment, shutdown, logger, cancellation);
-            await StartupValidation.RunAsync(config, environment, logger);
+            var remoteStorage = await StartupValidation.RunAsync(config, environment, logger);
             var clusterId = await NodeDirectories.PrepareAsync(config, environment, logger, cancellation);
             BrokerLogMessages.Starting(logger, config.NodeId, clusterId, string.Join(",", config.LogDirs));
             health.MarkStarting("loading the metadata log");
             var core = await NodeCore.OpenAsync(config, clusterId, environment, shutdown, cancellation);
             health.MarkQuorumOpened(core);
-            var broker = await new BrokerStartup(core, shutdown, health, cancellation).RunAsync();
+            var broker = await new BrokerStartup(core, remoteStorage, shutdown, health, cancellation).RunAsync();
             broker.Listeners.StartBroker();
             health.MarkServing(core, broker.Metrics, broker.Replicas);
             BrokerLogMessages.Started(logger, config.NodeId, (long)time.GetElapsedTime(startedAt).TotalMilliseconds);

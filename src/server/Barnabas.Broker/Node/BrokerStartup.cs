@@ -5,6 +5,7 @@ using Barnabas.Broker.Fetching;
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Requests;
 using Barnabas.Broker.Telemetry;
+using Barnabas.Broker.Tiering;
 using Barnabas.Broker.Topics;
 using Barnabas.Broker.Transactions;
 using Barnabas.Configuration.Brokers;
@@ -17,7 +18,13 @@ namespace Barnabas.Broker.Node;
 /// The startup sequence of a node's broker role. Each step adds its components to the shutdown stack, so the order of the steps also determines the shutdown
 /// order. An instance runs once.
 /// </summary>
-internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeHealth health, CancellationToken cancellation)
+internal sealed class BrokerStartup(
+    NodeCore core,
+    RemoteStorageOptions? remoteStorage,
+    ShutdownStack shutdown,
+    NodeHealth health,
+    CancellationToken cancellation
+)
 {
     private static readonly TimeSpan ControlledShutdownTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FencingPropagationDelay = TimeSpan.FromMilliseconds(250);
@@ -34,7 +41,9 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
     {
         var epoch = new BrokerEpoch();
         var brokers = CreateBrokerNetwork();
-        var replication = new ReplicationServices(core, epoch, brokers, shutdown);
+        var replication = new ReplicationServices(core, epoch, brokers, remoteStorage, shutdown);
+        if (replication.Replicas.Tiering is { } tiering)
+            await tiering.CheckStoreAsync(cancellation);
         var coordinators = new CoordinatorServices(core, epoch, brokers, replication.Replicas, shutdown);
         var services = CreateApiServices(brokers, replication, coordinators);
         var listeners = await BindListenersAsync(services);
@@ -172,7 +181,8 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
         health.MarkStarting("waiting for the controller quorum");
         await core.UnlessFailedAsync(RegistrationTimeout.WaitForMetadataAsync(Config, core.Quorum, Time), cancellation);
         DynamicConfigCheck.Run(core, listeners);
-        TieredStorageCheck.Run(Config, core.Environment.Disk, Loader.Image);
+        if (remoteStorage is null)
+            TieredStorageCheck.Run(Config, core.Environment.Disk, Loader.Image);
     }
 
     private async Task<BrokerLifecycle> RegisterAsync(BrokerEpoch epoch, ListenerSet listeners, BrokerMetadataPublisher publisher)
@@ -182,6 +192,8 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
         var request = NodeLogs.Registration(Config, core.Identity, listeners.BrokerEndpoints, core.Logs, core.Environment.Random);
         if (!hasAllLogs)
             request.PreviousBrokerEpoch = -1;
+        if (remoteStorage is not null)
+            request.Features.Add(new() { Name = MetadataTopicCreator.Feature, MaxSupportedVersion = 1 });
         var lifecycle = new BrokerLifecycle(request, epoch, Config, core.Controller, Loader, core.Metadata, core.Logs, publisher, Time, core.Logger);
         // Runs after the handler that cordons log directories, so that the heartbeat reports them.
         core.DynamicConfig.Changed += _ => lifecycle.Wake();
@@ -225,6 +237,10 @@ internal sealed class BrokerStartup(NodeCore core, ShutdownStack shutdown, NodeH
         shutdown.Add(replication.LogComparison.DisposeAsync);
         replication.IsrUpdates.Start();
         shutdown.Add(replication.IsrUpdates.DisposeAsync);
+        if (replication.Replicas.Tiering is not { } tiering)
+            return;
+        Loader.InstallPublisher(tiering);
+        tiering.Start();
     }
 
     private Task WaitUntilListedInMetadataAsync(ControllerRegistrationManager? controllerRegistration)

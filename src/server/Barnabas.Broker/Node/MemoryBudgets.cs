@@ -26,6 +26,8 @@ internal readonly record struct MemoryBudgets(long AvailableBytes)
 
     public long Deduplication(BrokerConfig config) => Scaled(config, "log.cleaner.dedupe.buffer.size", AvailableBytes / 8);
 
+    public long RemoteCache(BrokerConfig config) => Scaled(config, "barnabas.tiered.storage.cache.bytes", AvailableBytes / 8);
+
     private static long Scaled(BrokerConfig config, string key, long maxDefault) =>
         config.IsSet(key) ? config.GetLong(key) : Math.Min(config.GetLong(key), maxDefault);
 }

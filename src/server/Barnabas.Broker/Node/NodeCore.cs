@@ -39,6 +39,9 @@ internal sealed record NodeEnvironment(
     /// <summary>Called, possibly repeatedly, when the node has passed its local checks and its startup depends on other nodes.</summary>
     public Action? AwaitingPeers { get; init; }
 
+    /// <summary>Opens a store that is not a directory of <see cref="Disk"/>. If it is unset or returns null, only such a directory can be used.</summary>
+    public Func<Tiering.RemoteStorageOptions, Barnabas.Tiering.Stores.IRemoteStore?>? OpenRemoteStore { get; init; }
+
     /// <summary>Creates a separate random number generator for one component.</summary>
     public Random NewRandom() => new(Random.Next());
 }

@@ -1,22 +1,28 @@
 using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Quotas;
 using Barnabas.Broker.Replication;
+using Barnabas.Broker.Tiering;
 
 namespace Barnabas.Broker.Node;
 
 /// <summary>Creates and connects a broker's replication components. <see cref="BrokerStartup"/> starts their loops after the broker has registered.</summary>
 internal sealed class ReplicationServices
 {
-    public ReplicationServices(NodeCore core, BrokerEpoch epoch, BrokerNetwork brokers, ShutdownStack shutdown)
+    public ReplicationServices(NodeCore core, BrokerEpoch epoch, BrokerNetwork brokers, RemoteStorageOptions? remoteStorage, ShutdownStack shutdown)
     {
         var (nodeId, logs, metadata, config) = (core.Config.NodeId, core.Logs, core.Metadata, core.DynamicConfig);
         var (time, logger) = (core.Environment.Time, core.Logger);
         var context = new ReplicationContext(nodeId, metadata, config, time);
         Assignments = new AssignmentsManager(nodeId, epoch, logs, core.Controller, metadata, time, logger);
         Replicas = new ReplicaManager(context, logs, Assignments, metadata, config, logger);
+        if (remoteStorage is not null)
+        {
+            Replicas.Tiering = new(core, remoteStorage, Replicas, brokers);
+            shutdown.Add(Replicas.Tiering.DisposeAsync);
+        }
 
         var quota = new ReplicationQuota(ThrottleSides.Follower, config, time);
-        var fetchers = new ReplicaFetchers(new ReplicaFetcherContext(nodeId, epoch, brokers, logs, quota, Replicas.SuspendTiered, config, time, logger));
+        var fetchers = new ReplicaFetchers(new(nodeId, epoch, brokers, logs, quota, Replicas.Tiering?.Restorer, Replicas.SuspendTiered, config, time, logger));
         shutdown.Add(fetchers.DisposeAsync);
 
         var reachability = new UnreachableLeaderCheck(context, Assignments, metadata, config, logger);

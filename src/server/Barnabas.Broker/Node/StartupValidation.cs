@@ -1,6 +1,7 @@
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Security;
 using Barnabas.Broker.Telemetry;
+using Barnabas.Broker.Tiering;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Authorizer;
@@ -17,15 +18,18 @@ internal static class StartupValidation
 {
     /// <summary>Runs before a node opens its log directories. Every check that needs neither the metadata log nor another node belongs here.</summary>
     /// <exception cref="ConfigException">The node cannot start with this configuration.</exception>
-    public static async Task RunAsync(BrokerConfig config, NodeEnvironment environment, ILogger logger)
+    /// <returns>The broker's remote storage, or null if it has none.</returns>
+    public static async Task<RemoteStorageOptions?> RunAsync(BrokerConfig config, NodeEnvironment environment, ILogger logger)
     {
-        if (config.IsBroker)
+        var remoteStorage = TieringActivation.Resolve(config, environment.Disk, logger);
+        if (config.IsBroker && remoteStorage is null)
             TieredStorageCheck.Run(config, environment.Disk, MetadataImage.Empty);
         await OutgoingLoginCheck.RunAsync(config, environment, logger);
         AuthorizerOptions.Read(config);
         ListenerSet.Limits(config, host => throw new ConfigException($"max.connections.per.ip.overrides names the host {host}, which cannot be resolved"));
         foreach (var endpoint in BoundListeners(config))
             new ListenerSecurity(endpoint, config, new MetadataCache(), environment.Time, NullLogger.Instance).Stop();
+        return remoteStorage;
     }
 
     /// <summary>Calls <see cref="RunAsync"/>, then tries the directories and addresses that a starting node would open.</summary>

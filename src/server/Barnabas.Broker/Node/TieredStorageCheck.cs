@@ -7,8 +7,8 @@ using Barnabas.Storage;
 namespace Barnabas.Broker.Node;
 
 /// <summary>
-/// Fails broker startup if Apache Kafka has moved segments of the broker's logs to tiered storage. Loading such a log would raise its log start offset to the
-/// first local segment, and Kafka would then delete the remote segments. A topic with <c>remote.storage.enable=true</c> is accepted if all of its data is
+/// Fails the startup of a broker without remote storage if segments of its logs have been moved there. Loading such a log would raise its log start offset to
+/// the first local segment, and the remote segments would then be deleted. A topic with <c>remote.storage.enable=true</c> is accepted if all of its data is
 /// local.
 /// </summary>
 internal static class TieredStorageCheck
@@ -37,16 +37,16 @@ internal static class TieredStorageCheck
                 continue;
             var names = string.Join(", ", logs.Take(MaxListedLogs)) + (logs.Count > MaxListedLogs ? $" and {logs.Count - MaxListedLogs} more" : "");
             throw new ConfigException(
-                $"The log directory {directory} has partitions that Apache Kafka has moved to tiered storage ({names}). "
-                    + "Barnabas does not support tiered storage, and their remote segments would be lost. No partition was changed. "
-                    + "Run this broker with Apache Kafka. "
-                    + "To migrate it, first copy the records that you need to other topics, then delete the tiered topics or "
-                    + "set remote.storage.enable=false,remote.log.delete.on.disable=true on them, and shut Apache Kafka down cleanly"
+                $"The log directory {directory} has partitions with segments in tiered storage ({names}), but this broker has no remote storage. "
+                    + "Their remote segments would be lost. No partition was changed. "
+                    + "Set barnabas.tiered.storage to the location of the segments. "
+                    + "To stop using tiered storage, first delete the tiered topics or "
+                    + "set remote.storage.enable=false,remote.log.delete.on.disable=true on them, and shut the broker down cleanly"
             );
         }
     }
 
-    private static T? IfReadable<T>(Func<T> read)
+    public static T? IfReadable<T>(Func<T> read)
     {
         try
         {

@@ -59,6 +59,13 @@ internal sealed class DelayedFetch : IThreadPoolWorkItem, IDisposable
         partition.Watch(this);
     }
 
+    /// <summary>Completes the wait when a read from remote storage ends.</summary>
+    public async Task CompleteAfterAsync(Task read)
+    {
+        await read;
+        Complete();
+    }
+
     /// <summary>Completes the wait immediately, so that the fetch reads again.</summary>
     public void Complete() => _completion.TrySetResult();
 

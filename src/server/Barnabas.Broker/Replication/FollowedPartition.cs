@@ -20,6 +20,9 @@ internal sealed class FollowedPartition(Partition partition)
 
     public long FailedAt { get; set; }
 
+    /// <summary>The latest attempt to restore the replica's state from remote storage. The partition is not fetched until it ends.</summary>
+    public Task Restore { get; set; } = Task.CompletedTask;
+
     /// <summary>
     /// Whether the log must be truncated to its high watermark, because it has uncommitted records but no leader epochs. Without epochs, the leader cannot
     /// detect that the follower's log has diverged.

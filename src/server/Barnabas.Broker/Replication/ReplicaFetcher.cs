@@ -209,6 +209,8 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         // A fetch at the log end offset would bring a replica that cannot be written back into the ISR.
         if (partition.LacksDiskSpace || partition.Log.LogDirectory.IsOffline)
             return UnwritablePause;
+        if (!followed.Restore.IsCompleted)
+            return ThrottledPause;
         // The flush of a previous fetcher.
         if (!partition.FollowerFlush.IsCompleted)
             return FirstBackoff;
@@ -252,8 +254,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
                 await ProcessPartitionDataAsync(target, data);
                 if (data.Records is { Length: > 0 } && !target.Partition.FollowerFlush.IsCompletedSuccessfully)
                     unflushed.Add(target.Followed);
-                // A log start offset at the start of the first segment is evident from the files.
-                if (target.Partition.Log is var log && log.LogStartOffset > Math.Max(target.LogStartOffset, log.FirstSegmentBaseOffset))
+                if (target.Partition.Log is var log && log.LogStartOffset > target.LogStartOffset && log.NeedsStartOffsetCheckpoint)
                     purged.Add(log);
             }
         }
@@ -307,6 +308,9 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
                 case ErrorCode.OffsetOutOfRange:
                     await HandleOffsetOutOfRangeAsync(target);
                     break;
+                case ErrorCode.OffsetMovedToTieredStorage when _context.Restorer is { } restorer:
+                    await BeginRestoreAsync(restorer, target, data.LogStartOffset);
+                    return;
                 case ErrorCode.OffsetMovedToTieredStorage:
                     _context.OnTiered(target.Partition);
                     break;
@@ -320,6 +324,16 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         {
             OnFailed(target.Followed, e);
         }
+    }
+
+    /// <summary>Restores the replica in the background, so that a slow store delays no other partition. Throws the failure of the previous attempt.</summary>
+    private async Task BeginRestoreAsync(Tiering.ReplicaRestorer restorer, ReplicaFetchTarget target, long logStartOffset)
+    {
+        var previous = target.Followed.Restore;
+        target.Followed.Restore = Task.CompletedTask;
+        await previous;
+        var leaderStartOffset = Math.Max(logStartOffset, target.LogStartOffset);
+        target.Followed.Restore = restorer.RestoreAsync(target, _leaderId, leaderStartOffset, restore => Truncate(target, restore), _stopping.Token);
     }
 
     private async Task AwaitFlushAsync(FollowedPartition followed)

@@ -13,7 +13,8 @@ namespace Barnabas.Broker.Replication;
 /// <param name="Network">The connections to other brokers.</param>
 /// <param name="Logs">The local logs.</param>
 /// <param name="Quota">The follower-side throttle.</param>
-/// <param name="OnTiered">Called, under no lock, with a replica whose missing records are in tiered storage.</param>
+/// <param name="Restorer">Restores a replica whose missing records are in remote storage; null if this broker has none.</param>
+/// <param name="OnTiered">Called instead, under no lock, with such a replica.</param>
 /// <param name="Config">The broker's settings.</param>
 /// <param name="Time">The clock.</param>
 /// <param name="Logger">The log.</param>
@@ -23,6 +24,7 @@ internal sealed record ReplicaFetcherContext(
     BrokerNetwork Network,
     LogManager Logs,
     ReplicationQuota Quota,
+    Tiering.ReplicaRestorer? Restorer,
     Action<Partition> OnTiered,
     DynamicBrokerConfig Config,
     TimeProvider Time,

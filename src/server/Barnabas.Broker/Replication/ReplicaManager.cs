@@ -49,6 +49,9 @@ internal sealed partial class ReplicaManager(
 
     public ReplicationContext Context => context;
 
+    /// <summary>Null if the broker has no remote storage. Set before the first replica is opened.</summary>
+    public Tiering.RemoteLogManager? Tiering { get; set; }
+
     /// <summary>Replicas that could not be opened, were taken offline, or are in a failed log directory.</summary>
     public int OfflineCount => _offline.Count + _partitions.Count(entry => entry.Value.Log.LogDirectory.IsOffline);
 
@@ -117,6 +120,12 @@ internal sealed partial class ReplicaManager(
         var error = FindLeader(topicPartition.Topic, topicPartition.Partition, requestedEpoch, out var partition);
         return error == ErrorCode.None ? partition! : throw new KafkaException(error);
     }
+
+    /// <inheritdoc cref="Broker.Tiering.RemoteReads.FindAsync"/>
+    public async ValueTask<TimestampedOffset?> FindByTimestampAsync(Partition partition, long timestamp, int timeoutMs, CancellationToken cancellation) =>
+        Tiering is { } tiering && partition.Log.Config.Tiering is not null
+            ? await tiering.Reads.FindAsync(partition, timestamp, timeoutMs, cancellation)
+            : await partition.Log.FetchOffsetByTimestampAsync(timestamp, cancellation);
 
     private ErrorCode ErrorOfMissing(TopicPartition topicPartition)
     {
@@ -187,7 +196,7 @@ internal sealed partial class ReplicaManager(
 
     private IEnumerable<NewLog> NewLogs(IEnumerable<TopicDelta> changed, MetadataImage image)
     {
-        foreach (var topic in changed.Where(topic => !TieredTopics.IsTiered(image, topic.Name)))
+        foreach (var topic in changed.Where(topic => !LacksRemoteStorage(image, topic.Name)))
         {
             var settings = SettingsOf(topic.Name, image);
             foreach (var (index, registration) in topic.PartitionChanges)
@@ -199,7 +208,10 @@ internal sealed partial class ReplicaManager(
         }
     }
 
-    private Lazy<ReplicaSettings> SettingsOf(string topic, MetadataImage image) => new(() => new ReplicaSettings(image, topic, config.Current));
+    private Lazy<ReplicaSettings> SettingsOf(string topic, MetadataImage image) =>
+        new(() => new ReplicaSettings(image, topic, config.Current, Tiering is not null));
+
+    private bool LacksRemoteStorage(MetadataImage image, string topic) => Tiering is null && TieredTopics.IsTiered(image, topic);
 
     private Uuid? DirectoryOf(PartitionRegistration registration) => ReplicaDirectories.ChooseDirectory(registration, context.LocalId, logs);
 
@@ -212,7 +224,7 @@ internal sealed partial class ReplicaManager(
             return;
         try
         {
-            if (TieredTopics.IsTiered(image, topicPartition.Topic))
+            if (LacksRemoteStorage(image, topicPartition.Topic))
                 SuspendTiered(topicPartition, topicId);
             else if (Find(topicPartition) is { } partition)
                 Update(partition, registration);
@@ -309,7 +321,7 @@ internal sealed partial class ReplicaManager(
     private void Reconfigure(TopicImage topic, MetadataImage image)
     {
         var settings = SettingsOf(topic.Name, image);
-        var isTiered = TieredTopics.IsTiered(image, topic.Name);
+        var isTiered = LacksRemoteStorage(image, topic.Name);
         foreach (var (index, _) in topic.Partitions)
         {
             var topicPartition = new TopicPartition(topic.Name, index);

@@ -23,10 +23,10 @@ internal sealed class ReplicaSettings
     private readonly HashSet<int> _leaderThrottled;
     private readonly HashSet<int> _followerThrottled;
 
-    public ReplicaSettings(MetadataImage image, string topic, BrokerConfig broker)
+    public ReplicaSettings(MetadataImage image, string topic, BrokerConfig broker, bool hasRemoteStorage)
     {
         var overrides = image.Configs.ConfigsOf(ConfigResource.ForTopic(topic));
-        Log = LogConfigs.For(broker, overrides);
+        Log = LogConfigs.For(broker, overrides, hasRemoteStorage);
         MinInSync = MinInSyncReplicas.Of(image, topic, broker);
         _leaderThrottled = ThrottledPartitions(overrides.GetValueOrDefault("leader.replication.throttled.replicas", ""), broker.NodeId);
         _followerThrottled = ThrottledPartitions(overrides.GetValueOrDefault("follower.replication.throttled.replicas", ""), broker.NodeId);

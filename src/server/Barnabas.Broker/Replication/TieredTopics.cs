@@ -1,14 +1,12 @@
 using Barnabas.Metadata.Image;
+using Barnabas.Tiering.Metadata;
 
 namespace Barnabas.Broker.Replication;
 
-/// <summary>Recognizes the topics whose segments Apache Kafka brokers of this cluster move to tiered storage (KIP-405).</summary>
+/// <summary>Recognizes the topics whose segments the brokers of this cluster move to tiered storage (KIP-405).</summary>
 internal static class TieredTopics
 {
-    /// <summary>Created by Apache Kafka's default remote log metadata manager, and never by Barnabas.</summary>
-    private const string RemoteLogMetadataTopic = "__remote_log_metadata";
-
-    public static bool HasTieredStorage(MetadataImage image) => image.Topics.Find(RemoteLogMetadataTopic) is not null;
+    public static bool HasTieredStorage(MetadataImage image) => image.Topics.Find(RemoteLogRecords.Topic) is not null;
 
     /// <summary>
     /// Whether a topic uses tiered storage. In a cluster without tiered storage, remote.storage.enable has no effect and all data stays local.

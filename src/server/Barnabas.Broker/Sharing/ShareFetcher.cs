@@ -1,3 +1,4 @@
+using Barnabas.Broker.Fetching;
 using Barnabas.Broker.Purgatory;
 using Barnabas.Broker.Requests;
 using Barnabas.Protocol;
@@ -161,17 +162,17 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     /// <summary>Reads one partition. If the fetch offset has been deleted, reads from the log start offset instead.</summary>
-    private static (long FetchOffset, ShareRead? Data) Read(SharePartition share, long fetchOffset, ShareReadSize size, FetchIsolation isolation)
+    private (long FetchOffset, ShareRead? Data) Read(SharePartition share, long fetchOffset, ShareReadSize size, FetchIsolation isolation)
     {
         ShareRead? data;
         try
         {
-            data = ShareRead.Of(share.Partition.Log, fetchOffset, size, isolation);
+            data = ReadEitherTier(share, fetchOffset, size, isolation);
         }
         catch (KafkaException e) when (e.ErrorCode == ErrorCode.OffsetOutOfRange)
         {
             var next = share.MoveStart(share.Partition.Log.LogStartOffset);
-            (fetchOffset, data) = next > fetchOffset ? (next, ShareRead.Of(share.Partition.Log, next, size, isolation)) : (fetchOffset, null);
+            (fetchOffset, data) = next > fetchOffset ? (next, ReadEitherTier(share, next, size, isolation)) : (fetchOffset, null);
         }
 
         // A waiting fetch can outlive the leadership. The log may then hold records that the new leader has already delivered.
@@ -179,6 +180,28 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
             return (fetchOffset, data);
         data?.Dispose();
         throw new KafkaException(ErrorCode.NotLeaderOrFollower, ErrorCodes.Message(ErrorCode.NotLeaderOrFollower));
+    }
+
+    /// <returns>Null if the records are being read from remote storage. The share partition's fetches are woken afterwards.</returns>
+    private ShareRead? ReadEitherTier(SharePartition share, long offset, ShareReadSize size, FetchIsolation isolation)
+    {
+        var log = share.Partition.Log;
+        while (manager.RemoteReads is null || !log.IsRemote(offset, FetchReader.ReadableEndOffset(log, isolation)))
+        {
+            try
+            {
+                return ShareRead.Of(log, offset, size, isolation);
+            }
+            catch (KafkaException e) when (e.ErrorCode == ErrorCode.OffsetMovedToTieredStorage)
+            {
+                // The segment has just left the local log.
+            }
+        }
+
+        var (data, pending) = manager.RemoteReads.Poll(share.Partition, log, offset, ShareRead.SizesOf(log, size).Expected, isolation, minOneMessage: true);
+        if (pending is not null)
+            _ = share.WakeAfterAsync(pending);
+        return data is null ? null : ShareRead.Of(data);
     }
 
     /// <summary>A requested partition, and the result of its initialization.</summary>

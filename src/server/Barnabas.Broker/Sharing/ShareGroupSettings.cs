@@ -1,6 +1,7 @@
 using System.Globalization;
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Configuration;
+using Barnabas.Broker.Replication;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Groups;
 using Barnabas.Metadata.Image;
@@ -31,8 +32,9 @@ internal sealed class ShareGroupSettings(MetadataCache metadata, DynamicBrokerCo
 
     /// <summary>Returns the group's initial offset for a partition according to share.auto.offset.reset: latest, earliest or by duration.</summary>
     /// <exception cref="KafkaException">OFFSET_NOT_AVAILABLE: no record is within the duration.</exception>
-    public long ResetOffset(string groupId, UnifiedLog log, DateTimeOffset now)
+    public async Task<long> ResetOffsetAsync(string groupId, Partition partition, ReplicaManager replicas, DateTimeOffset now)
     {
+        var log = partition.Log;
         var strategy = GroupOverrides(groupId).GetValueOrDefault("share.auto.offset.reset", "latest").Trim();
         if (strategy.Equals("earliest", StringComparison.OrdinalIgnoreCase))
             return log.LogStartOffset;
@@ -40,7 +42,7 @@ internal sealed class ShareGroupSettings(MetadataCache metadata, DynamicBrokerCo
         if (!strategy.StartsWith(byDuration, StringComparison.OrdinalIgnoreCase))
             return log.HighWatermark;
         var since = now - System.Xml.XmlConvert.ToTimeSpan(strategy[byDuration.Length..]);
-        return log.FetchOffsetByTimestamp(since.ToUnixTimeMilliseconds())?.Offset
+        return (await replicas.FindByTimestampAsync(partition, since.ToUnixTimeMilliseconds(), timeoutMs: 0, CancellationToken.None))?.Offset
             ?? throw new KafkaException(
                 ErrorCode.OffsetNotAvailable,
                 $"Offset for timestamp {since.ToUnixTimeMilliseconds()} not found for topic partition: {log.TopicPartition}"

@@ -2,13 +2,12 @@ using Barnabas.Coordination.Runtime;
 using Barnabas.Coordination.Sharing;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
-using Barnabas.Storage;
 
 namespace Barnabas.Broker.Sharing;
 
 internal sealed partial class SharePartition
 {
-    private async Task<KafkaException?> ReadStateAsync(Func<UnifiedLog, long> resetOffset)
+    private async Task<KafkaException?> ReadStateAsync(Func<Task<long>> resetOffset)
     {
         KafkaException? error = null;
         try
@@ -23,7 +22,7 @@ internal sealed partial class SharePartition
             var result = response.Results[0].Partitions[0];
             if (result.ErrorCode != ErrorCode.None)
                 throw ToClientError(result.ErrorCode, result.ErrorMessage);
-            var startOffset = result.StartOffset == -1 ? resetOffset(Partition.Log) : result.StartOffset;
+            var startOffset = result.StartOffset == -1 ? await resetOffset() : result.StartOffset;
             var state = new SharePartitionState(
                 startOffset,
                 result.StateBatches.ConvertAll(batch => new ShareStateBatch(batch.FirstOffset, batch.LastOffset, batch.DeliveryState, batch.DeliveryCount))

@@ -3,7 +3,6 @@ using Barnabas.Broker.Replication;
 using Barnabas.Coordination.Sharing;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
-using Barnabas.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Sharing;
@@ -70,7 +69,7 @@ internal sealed partial class SharePartition : IDisposable
     /// <summary>Starts loading the state on the first call.</summary>
     /// <param name="resetOffset">Returns the start offset if the group has never read the partition.</param>
     /// <returns>Null when the partition is ready, or the error.</returns>
-    public Task<KafkaException?> InitializeAsync(Func<UnifiedLog, long> resetOffset)
+    public Task<KafkaException?> InitializeAsync(Func<Task<long>> resetOffset)
     {
         lock (_lock)
             return _initialization ??= ReadStateAsync(resetOffset);
@@ -87,6 +86,13 @@ internal sealed partial class SharePartition : IDisposable
     {
         lock (_waiting)
             _waiting.Remove(fetch);
+    }
+
+    /// <summary>Wakes the waiting fetches when a read from remote storage ends.</summary>
+    public async Task WakeAfterAsync(Task read)
+    {
+        await read;
+        WakeFetches();
     }
 
     /// <summary>Starts a fetch if records can be acquired and no other fetch is in progress. A competing fetch is woken when the current one ends.</summary>

@@ -63,10 +63,13 @@ internal sealed class SharePartitionManager(
         return ErrorCode.None;
     }
 
+    /// <summary>Null if the broker has no remote storage.</summary>
+    public Tiering.RemoteReads? RemoteReads => replicas.Tiering?.Reads;
+
     /// <summary>Waits until the share partition is initialized. On failure, removes it so that the next request retries.</summary>
     public async Task<KafkaException?> InitializeAsync(SharePartition partition)
     {
-        var error = await partition.InitializeAsync(log => settings.ResetOffset(partition.Key.GroupId, log, time.GetUtcNow()));
+        var error = await partition.InitializeAsync(() => settings.ResetOffsetAsync(partition.Key.GroupId, partition.Partition, replicas, time.GetUtcNow()));
         if (error is not null)
             Remove(partition);
         return error;

@@ -57,8 +57,7 @@ internal sealed class ShareRead : IDisposable
 
     public static ShareRead Of(UnifiedLog log, long offset, ShareReadSize size, FetchIsolation isolation)
     {
-        var limit = Math.Min(size.MaxBytes, log.IsFetchMemoryExhausted ? MaxBytesWithoutMemory : MaxBytes);
-        var expected = size.BytesPerRecord == 0 ? limit : Estimate(size.Records, size.BytesPerRecord, limit);
+        var (expected, limit) = SizesOf(log, size);
         var first = log.Read(offset, expected, isolation, minOneMessage: true);
         var endOffset = Math.Min(offset + size.Records, FetchReader.ReadableEndOffset(log, isolation));
         var read =
@@ -68,6 +67,16 @@ internal sealed class ShareRead : IDisposable
         read._countedIn = log.FetchMemory;
         read._countedIn.Add(read.HeldBytes);
         return read;
+    }
+
+    /// <summary>Wraps the result of a read from remote storage, which counts its own memory.</summary>
+    public static ShareRead Of(FetchDataInfo remote) => new(remote);
+
+    /// <summary>Returns the number of bytes that the records are expected to have, and the limit for the read.</summary>
+    public static (int Expected, int Limit) SizesOf(UnifiedLog log, ShareReadSize size)
+    {
+        var limit = Math.Min(size.MaxBytes, log.IsFetchMemoryExhausted ? MaxBytesWithoutMemory : MaxBytes);
+        return (size.BytesPerRecord == 0 ? limit : Estimate(size.Records, size.BytesPerRecord, limit), limit);
     }
 
     /// <inheritdoc/>

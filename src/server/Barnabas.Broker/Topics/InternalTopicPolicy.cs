@@ -1,6 +1,7 @@
 using Barnabas.Broker.Cache;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Image;
+using Barnabas.Tiering.Metadata;
 
 namespace Barnabas.Broker.Topics;
 
@@ -16,7 +17,8 @@ internal sealed record InternalTopicPolicy(string Topic, string Prefix, bool Has
     public static readonly InternalTopicPolicy Offsets = new(TopicNames.ConsumerOffsets, "offsets.topic", HasMinIsr: false);
     public static readonly InternalTopicPolicy Transactions = new(TopicNames.TransactionState, "transaction.state.log", HasMinIsr: true);
     public static readonly InternalTopicPolicy Shares = new(TopicNames.ShareGroupState, "share.coordinator.state.topic", HasMinIsr: true);
-    public static readonly IReadOnlyList<InternalTopicPolicy> All = [Offsets, Transactions, Shares];
+    public static readonly InternalTopicPolicy RemoteLog = new(RemoteLogRecords.Topic, "rlmm.config.remote.log.metadata.topic", HasMinIsr: true);
+    public static readonly IReadOnlyList<InternalTopicPolicy> All = [Offsets, Transactions, Shares, RemoteLog];
 
     public string FactorKey => Prefix + ".replication.factor";
 

@@ -15,6 +15,7 @@ internal static class InternalTopics
             TopicNames.ConsumerOffsets => Offsets(config, image),
             TopicNames.TransactionState => TransactionState(config, image),
             TopicNames.ShareGroupState => ShareGroupState(config, image),
+            Barnabas.Tiering.Metadata.RemoteLogRecords.Topic => RemoteLogMetadata(config, image),
             // Use the controller's defaults for settings that this broker does not set explicitly.
             _ => new()
             {
@@ -23,6 +24,22 @@ internal static class InternalTopics
                 ReplicationFactor = config.IsSet("default.replication.factor") ? (short)config.DefaultReplicationFactor : (short)-1,
             },
         };
+
+    /// <summary>Defines the remote log metadata topic. Each record is flushed, because it allows the deletion of a local segment.</summary>
+    public static CreateTopicsRequest.CreatableTopic RemoteLogMetadata(BrokerConfig config, MetadataImage image) =>
+        Internal(
+            InternalTopicPolicy.RemoteLog,
+            config,
+            image,
+            config.GetInt("rlmm.config.remote.log.metadata.topic.num.partitions"),
+            config.GetInt("offsets.topic.segment.bytes"),
+            ("cleanup.policy", "delete"),
+            ("retention.ms", config.GetText("rlmm.config.remote.log.metadata.topic.retention.ms")!),
+            ("retention.bytes", "-1"),
+            ("flush.messages", "1"),
+            ("remote.storage.enable", "false"),
+            ("unclean.leader.election.enable", "false")
+        );
 
     private static CreateTopicsRequest.CreatableTopic Offsets(BrokerConfig config, MetadataImage image) =>
         Internal(

@@ -172,10 +172,11 @@ internal static class ResourceConfigValidation
             }
             return;
         }
-        if (!node.GetBoolean(RemoteStorageSystem))
+        if (!node.GetBoolean(RemoteStorageSystem) && node.GetString("barnabas.tiered.storage").Length == 0)
         {
             throw new ConfigException("Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.");
         }
+        TieredTopicRules.Check(TopicConfig.Resolve(node, configs));
 
         static bool IsTrue(IReadOnlyDictionary<string, string> values) =>
             values.TryGetValue(RemoteStorage, out var text) && bool.TryParse(text, out var value) && value;

@@ -8,22 +8,24 @@ internal static class CheckpointFile
 {
     private const string Version = "0";
 
-    public static void Write(IDisk disk, string path, IReadOnlyCollection<string> entries)
+    public static void Write(IDisk disk, string path, IReadOnlyCollection<string> entries) => disk.WriteAtomically(path, Format(entries));
+
+    public static string Format(IReadOnlyCollection<string> entries)
     {
         var text = new StringBuilder();
         text.Append(Version).Append('\n').Append(entries.Count.ToString(CultureInfo.InvariantCulture)).Append('\n');
         foreach (var entry in entries)
             text.Append(entry).Append('\n');
-        disk.WriteAtomically(path, text.ToString());
+        return text.ToString();
     }
 
     /// <summary>The entries; empty when there is no file.</summary>
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
-    public static string[] Read(IDisk disk, string path)
+    public static string[] Read(IDisk disk, string path) => disk.FileExists(path) ? Parse(disk.ReadAllText(path), path) : [];
+
+    /// <exception cref="InvalidDataException">The text is damaged.</exception>
+    public static string[] Parse(string text, string path)
     {
-        if (!disk.FileExists(path))
-            return [];
-        var text = disk.ReadAllText(path);
         // Kafka creates its checkpoints empty.
         if (text.Length == 0)
             return [];

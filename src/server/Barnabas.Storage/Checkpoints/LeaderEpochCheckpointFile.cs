@@ -11,21 +11,21 @@ internal sealed class LeaderEpochCheckpointFile(IDisk disk, string path)
     /// <summary>Returns an accessor for the file in a renamed directory.</summary>
     public LeaderEpochCheckpointFile In(string directory) => new(disk, System.IO.Path.Combine(directory, LogFileNames.LeaderEpochCheckpoint));
 
-    public void Write(IReadOnlyList<EpochEntry> entries)
-    {
-        var lines = new List<string>(entries.Count);
-        foreach (var entry in entries)
-            lines.Add(string.Create(CultureInfo.InvariantCulture, $"{entry.Epoch} {entry.StartOffset}"));
-        CheckpointFile.Write(disk, path, lines);
-    }
+    public void Write(IReadOnlyList<EpochEntry> entries) => disk.WriteAtomically(path, Format(entries));
 
     public bool Exists => disk.FileExists(path);
 
     /// <exception cref="InvalidDataException">The file is damaged.</exception>
-    public List<EpochEntry> Read()
+    public List<EpochEntry> Read() => Exists ? Parse(disk.ReadAllText(path), path) : [];
+
+    public static string Format(IEnumerable<EpochEntry> entries) =>
+        CheckpointFile.Format([.. entries.Select(static entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Epoch} {entry.StartOffset}"))]);
+
+    /// <exception cref="InvalidDataException">The text is damaged.</exception>
+    public static List<EpochEntry> Parse(string text, string path)
     {
         var entries = new List<EpochEntry>();
-        foreach (var line in CheckpointFile.Read(disk, path))
+        foreach (var line in CheckpointFile.Parse(text, path))
         {
             var fields = line.Split(' ');
             if (

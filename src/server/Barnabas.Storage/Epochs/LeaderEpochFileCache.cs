@@ -128,6 +128,18 @@ internal sealed class LeaderEpochFileCache
         }
     }
 
+    /// <summary>Inserts the entries that start before the first one and do not have a later epoch. The change is persisted by the next flush.</summary>
+    public void Prepend(IReadOnlyList<EpochEntry> earlier)
+    {
+        lock (_lock)
+        {
+            EpochEntry[] known = [.. _entries];
+            _entries.Clear();
+            foreach (var entry in earlier.Concat(known))
+                AssignUnderLock(entry.Epoch, entry.StartOffset);
+        }
+    }
+
     public void Clear()
     {
         lock (_lock)

@@ -161,12 +161,19 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
     {
         if (_entries is null || _written == _entries.Count)
             return;
-        var bytes = new byte[(_entries.Count - _written) * EntrySize];
-        for (var i = _written; i < _entries.Count; i++)
-            Encode(bytes.AsSpan((i - _written) * EntrySize), _entries[i]);
+        var bytes = Encode(_entries[_written..]);
         using var file = disk.Open(Path, DiskFileMode.OpenOrCreate);
         file.Write(bytes, (long)_written * EntrySize);
         _written = _entries.Count;
+    }
+
+    /// <summary>Returns the content of an index file.</summary>
+    public static byte[] Encode(IReadOnlyList<AbortedTransaction> entries)
+    {
+        var bytes = new byte[entries.Count * EntrySize];
+        for (var i = 0; i < entries.Count; i++)
+            Encode(bytes.AsSpan(i * EntrySize), entries[i]);
+        return bytes;
     }
 
     private static void Encode(Span<byte> bytes, AbortedTransaction entry)
@@ -183,15 +190,21 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
         if (_entries is not null)
             return _entries;
         ObjectDisposedException.ThrowIf(_isMoving, this);
-        if (!disk.FileExists(Path))
-            return _entries = [];
-        var bytes = disk.ReadAllBytes(Path);
+        _entries = disk.FileExists(Path) ? Decode(disk.ReadAllBytes(Path), baseOffset, Path) : [];
+        _written = _entries.Count;
+        return _entries;
+    }
+
+    /// <summary>Parses the content of an index file.</summary>
+    /// <exception cref="CorruptIndexException">An entry is invalid.</exception>
+    public static List<AbortedTransaction> Decode(ReadOnlySpan<byte> bytes, long baseOffset, string path)
+    {
         if (bytes.Length % EntrySize != 0)
-            throw new CorruptIndexException($"Transaction index {Path} has {bytes.Length} bytes, not a multiple of {EntrySize}");
+            throw new CorruptIndexException($"Transaction index {path} has {bytes.Length} bytes, not a multiple of {EntrySize}");
         var entries = new List<AbortedTransaction>(bytes.Length / EntrySize);
         for (var at = 0; at < bytes.Length; at += EntrySize)
         {
-            var span = bytes.AsSpan(at);
+            var span = bytes[at..];
             var version = BinaryPrimitives.ReadInt16BigEndian(span);
             var entry = new AbortedTransaction(
                 BinaryPrimitives.ReadInt64BigEndian(span[2..]),
@@ -201,14 +214,13 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
             );
             if (version != CurrentVersion || entry.LastOffset < baseOffset || entry.FirstOffset >= entry.LastOffset)
                 throw new CorruptIndexException(
-                    $"Last offset of aborted transaction {entry} in index {Path} is less than start offset {baseOffset} or of unknown version {version}"
+                    $"Last offset of aborted transaction {entry} in index {path} is less than start offset {baseOffset} or of unknown version {version}"
                 );
             if (entries.Count > 0 && entries[^1].LastOffset >= entry.LastOffset)
-                throw new CorruptIndexException($"Aborted transaction {entry} in index {Path} is out of order");
+                throw new CorruptIndexException($"Aborted transaction {entry} in index {path} is out of order");
             entries.Add(entry);
         }
 
-        _written = entries.Count;
-        return _entries = entries;
+        return entries;
     }
 }

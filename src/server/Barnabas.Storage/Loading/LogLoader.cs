@@ -55,7 +55,10 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         var end = DropSegmentsBeforeStart(Recover(recovery));
         if (_segments.Count == 0)
             AddEmptySegment(_options.LogStartOffset);
-        var start = Math.Max(_options.LogStartOffset, _segments[0].BaseOffset);
+        if (config.Tiering is not null)
+            DropLeadingEmptySegments();
+        // If the checkpoint of a tiered log is too low, the leader corrects it from the remote log metadata.
+        var start = config.Tiering is null ? Math.Max(_options.LogStartOffset, _segments[0].BaseOffset) : _options.LogStartOffset;
         var active = _segments[^1];
         active.Offsets.BecomeActive(config.SegmentIndexBytes);
         active.Times.BecomeActive(config.SegmentIndexBytes);
@@ -319,6 +322,17 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         return _options.LogStartOffset;
     }
 
+    // An interrupted truncation can leave an empty segment below the others. Its offsets would seem to be local, and reads would skip them.
+    private void DropLeadingEmptySegments()
+    {
+        while (_segments is [{ Size: 0 } first, _, ..])
+        {
+            first.Delete();
+            _segments.RemoveAt(0);
+            _disk.FlushDirectory(directory);
+        }
+    }
+
     // Delete durably in reverse order, so that a crash cannot leave a gap in the log.
     private void DeleteFrom(int index)
     {
@@ -344,8 +358,9 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     {
         // Rebuild the epochs if they were lost, or were truncated to a log start offset that a crash reverted.
         var lost = _epochsLost && _checkedFrom > _segments[0].BaseOffset;
-        if (lost || (!_options.HadCleanShutdown && start < end && !(_epochs.EarliestEntry?.StartOffset <= start)))
-            RebuildEpochs(start);
+        var localStart = Math.Max(start, _segments[0].BaseOffset);
+        if (lost || (!_options.HadCleanShutdown && localStart < end && !(_epochs.EarliestEntry?.StartOffset <= localStart)))
+            RebuildEpochs(localStart);
         _epochs.TruncateFromEnd(end);
         _epochs.TruncateFromStart(start);
     }
@@ -367,7 +382,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     private void LoadProducers(long end)
     {
         // Use the first segment's base offset instead of the log start offset, which a crash may revert.
-        _producers.TruncateAndReload(_segments[0].BaseOffset, end);
+        _producers.TruncateAndReload(ProducerStateManager.SnapshotFloor(_segments[0].BaseOffset, config), end);
         for (var i = 0; i < _segments.Count; i++)
         {
             var segment = _segments[i];

@@ -49,6 +49,10 @@ internal sealed partial class ProducerStateManager
 
     public ProducerStateEntry? Find(long producerId) => _producers?.GetValueOrDefault(producerId);
 
+    /// <summary>The offset at and below which a log needs no snapshot. A tiered log keeps the one at the start of its first segment.</summary>
+    public static long SnapshotFloor(long firstSegmentBaseOffset, LogConfig config) =>
+        config.Tiering is null ? firstSegmentBaseOffset : Math.Max(0, firstSegmentBaseOffset - 1);
+
     /// <summary>Loads the latest valid snapshot at or below the log end offset. The caller then replays the log from <see cref="MapEndOffset"/>.</summary>
     public void TruncateAndReload(long logStartOffset, long logEndOffset)
     {
@@ -61,6 +65,20 @@ internal sealed partial class ProducerStateManager
         else
         {
             OnLogStartOffsetIncremented(logStartOffset);
+        }
+    }
+
+    /// <summary>Adds the entries of a snapshot that have not expired.</summary>
+    public void Restore(List<ProducerStateEntry> entries)
+    {
+        var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var entry in entries)
+        {
+            if (IsExpired(entry, nowMs))
+                continue;
+            (_producers ??= [])[entry.ProducerId] = entry;
+            if (entry.CurrentTransactionFirstOffset >= 0)
+                (_ongoing ??= [])[entry.CurrentTransactionFirstOffset] = entry.ProducerId;
         }
     }
 
@@ -149,20 +167,11 @@ internal sealed partial class ProducerStateManager
 
     private void LoadFromSnapshot(long logStartOffset)
     {
-        var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
         while (_snapshots.LatestOffset is { } latest)
         {
             if (_snapshots.TryRead(latest) is { } entries)
             {
-                foreach (var entry in entries)
-                {
-                    if (IsExpired(entry, nowMs))
-                        continue;
-                    (_producers ??= [])[entry.ProducerId] = entry;
-                    if (entry.CurrentTransactionFirstOffset >= 0)
-                        (_ongoing ??= [])[entry.CurrentTransactionFirstOffset] = entry.ProducerId;
-                }
-
+                Restore(entries);
                 _lastSnapshotOffset = MapEndOffset = latest;
                 return;
             }

@@ -1,0 +1,56 @@
+using Barnabas.Broker.Topics;
+using Barnabas.Configuration;
+using Barnabas.Metadata.Controller;
+using Barnabas.Metadata.Image;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
+using Barnabas.Transport;
+
+namespace Barnabas.Broker.Tiering;
+
+/// <summary>
+/// Creates <c>__remote_log_metadata</c> once a topic needs it. A broker without remote storage takes its tiered replicas offline when that topic exists, so
+/// during a rolling restart that enables tiering, the creation waits for the last broker.
+/// </summary>
+internal sealed class MetadataTopicCreator(TieringContext context)
+{
+    /// <summary>The feature with which a broker registers if it has remote storage. It is never finalized.</summary>
+    public const string Feature = "barnabas.tiered.storage";
+
+    private readonly LogLimiter<bool> _warnings = new(context.Time, maxPerMinute: 2);
+
+    public async Task TryCreateAsync(MetadataImage image, CancellationToken cancellation)
+    {
+        var lacking = image
+            .Cluster.Brokers.Values.Where(static broker =>
+                !broker.Fenced && LeaderNomination.IsSupportedBy(broker) && !broker.SupportedFeatures.ContainsKey(Feature)
+            )
+            .Select(static broker => broker.Id)
+            .ToList();
+        if (lacking.Count > 0)
+        {
+            if (_warnings.TryAcquire(true))
+                TieringLogMessages.WaitingForBrokers(context.Logger, string.Join(", ", lacking));
+            return;
+        }
+
+        try
+        {
+            var request = new CreateTopicsRequest { TimeoutMs = 5000, Topics = [InternalTopics.RemoteLogMetadata(context.Config.Current, image)] };
+            if (
+                (await context.Controller.SendAsync(request, cancellation)).Topics[0] is
+                { ErrorCode: not (ErrorCode.None or ErrorCode.TopicAlreadyExists) } result
+            )
+            {
+                var hint =
+                    result.ErrorCode == ErrorCode.InvalidReplicationFactor ? Hints.ReplicationFactorAboveBrokers(InternalTopicPolicy.RemoteLog.FactorKey) : "";
+                throw new KafkaException(result.ErrorCode, $"{result.ErrorMessage} {hint}".TrimEnd(' ', '.'));
+            }
+        }
+        catch (KafkaException error)
+        {
+            if (_warnings.TryAcquire(false))
+                TieringLogMessages.MetadataTopicNotCreated(context.Logger, error.Message);
+        }
+    }
+}

@@ -1,0 +1,244 @@
+using Barnabas.Broker.Cluster;
+using Barnabas.Broker.Node;
+using Barnabas.Broker.Quotas;
+using Barnabas.Broker.Replication;
+using Barnabas.Configuration;
+using Barnabas.Configuration.Brokers;
+using Barnabas.Metadata.Image;
+using Barnabas.Metadata.Publishing;
+using Barnabas.Protocol.Threading;
+using Barnabas.Storage;
+using Barnabas.Tiering.Metadata;
+using Barnabas.Tiering.Reading;
+using Barnabas.Tiering.Stores;
+
+namespace Barnabas.Broker.Tiering;
+
+/// <summary>The tiered storage of a broker (KIP-405). Owns the store, and runs a <see cref="TieredReplica"/> for each replica that needs one.</summary>
+internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
+{
+    // Threads start on demand. Separate pools keep a hung store from occupying the threads that local retention needs.
+    private const int LocalThreads = 16;
+    private const int StoreThreads = 64;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly NodeCore _core;
+    private readonly RemoteStorageOptions _options;
+    private readonly ReplicaManager _replicas;
+    private readonly StorageWorkers _storeWorkers;
+    private readonly BlockCache _cache;
+    private readonly CopyLimits _copyLimits;
+    private readonly SegmentDeleter _deleter;
+    private readonly DeletedTopicCleaner _cleaner;
+    private readonly Signal _wake;
+    private readonly CancellationTokenSource _stopping = new();
+
+    // Guards itself and the tasks. Taken after the replica manager's lock.
+    private readonly Dictionary<Partition, TieredReplica> _tiered = [];
+    private readonly List<Task> _tasks = [];
+    private bool _isStarted;
+    private volatile bool _needsScan = true;
+
+    /// <exception cref="ConfigException">The store's settings are invalid.</exception>
+    public RemoteLogManager(NodeCore core, RemoteStorageOptions options, ReplicaManager replicas, BrokerNetwork brokers)
+    {
+        (_core, _options, _replicas) = (core, options, replicas);
+        var (time, logger) = (core.Environment.Time, core.Environment.Loggers.CreateLogger("Barnabas.TieredStorage"));
+        var workers = new StorageWorkers(time, logger, LocalThreads);
+        _storeWorkers = new(time, logger, StoreThreads);
+        var store = core.Environment.OpenRemoteStore?.Invoke(options)
+            ?? (
+                options.Directory is { } directory
+                    ? new DirectoryStore(core.Environment.Disk, directory, _storeWorkers)
+                    : throw new ConfigException($"{options.Location} cannot be used: S3 is available only in the barnabas executable. Use a directory")
+            );
+        Context = new()
+        {
+            LocalId = core.Config.NodeId,
+            Layout = options.CreateLayout(store),
+            Segments = new(core.Metadata, new(replicas, brokers, workers, time), time, logger),
+            Metadata = core.Metadata,
+            Controller = core.Controller,
+            Config = core.DynamicConfig,
+            Workers = workers,
+            Random = core.Environment.NewRandom(),
+            Time = time,
+            Logger = logger,
+        };
+        _cache = new(MemoryBudgets.OfProcess.RemoteCache(core.Config), time);
+        var segments = new SegmentReader(new(Context.Layout, _cache, _stopping.Token));
+        Reads = new(Context, segments, QuotaOf(core.Config, "fetch", time), MemoryBudgets.OfProcess.FetchResponses / 2);
+        Restorer = new(Context, segments, brokers);
+        _copyLimits = new(new(() => core.DynamicConfig.Current.GetInt("remote.log.manager.copier.thread.pool.size")), QuotaOf(core.Config, "copy", time));
+        _deleter = new(Context);
+        _cleaner = new(Context, _deleter);
+        _wake = new(time);
+        Context.Segments.Loaded += RequestScan;
+        replicas.RoleChanged += Update;
+        replicas.ReplicaStopped += Remove;
+    }
+
+    public TieringContext Context { get; }
+
+    public RemoteReads Reads { get; }
+
+    public ReplicaRestorer Restorer { get; }
+
+    /// <summary>The replicas that are tiered or still have remote segments.</summary>
+    public List<TieredReplica> Replicas
+    {
+        get
+        {
+            lock (_tiered)
+                return [.. _tiered.Values];
+        }
+    }
+
+    /// <inheritdoc cref="RemoteStoreCheck.RunAsync"/>
+    public Task CheckStoreAsync(CancellationToken cancellation) =>
+        new RemoteStoreCheck(_options, Context.Layout.Store, Context.LocalId, Context.Time, Context.Logger).RunAsync(
+            _core.Environment.Disk,
+            TieringActivation.MarkerPath(_core.Config),
+            cancellation
+        );
+
+    /// <summary>Starts the tasks. Call after the logs are loaded.</summary>
+    public void Start()
+    {
+        lock (_tiered)
+            _isStarted = true;
+        Run("remote log metadata replay", Context.Segments.RunAsync);
+        Run("cleanup of deleted tiered topics", _cleaner.RunAsync);
+        Run("tiered storage", SuperviseAsync);
+
+        void Run(string name, Func<CancellationToken, Task> loop)
+        {
+            var task = BackgroundLoop.RunAsync(name, () => loop(_stopping.Token), Context.Time, Context.Logger, _stopping.Token);
+            lock (_tiered)
+                _tasks.Add(task);
+        }
+    }
+
+    /// <summary>Returns the offset after a replica's last record in remote storage, or null if none is there or the metadata is loading.</summary>
+    public long? RemoteEndOffset(Partition partition)
+    {
+        var log = partition.Log;
+        var end = Context.Segments.Find(partition.Id)?.CoveredUntil(log.LocalLogStartOffset, Lineage.Of(log));
+        return log.Config.Tiering is not null && end > log.LogStartOffset ? end : null;
+    }
+
+    public void OnMetadataUpdate(MetadataDelta delta, MetadataImage image)
+    {
+        var topicId = image.Topics.Find(RemoteLogRecords.Topic)?.Id;
+        if (topicId is { } id && delta.Topics?.ChangedTopics.ContainsKey(id) == true)
+            Context.Segments.Wake();
+        if (topicId is null && delta.Cluster is not null)
+            _wake.Set();
+        foreach (var resource in delta.Configs?.Changes.Keys ?? [])
+        {
+            if (resource.Type == ConfigResourceType.Broker)
+                RequestScan();
+            else if (resource.Type == ConfigResourceType.Topic && image.Topics.Find(resource.Name) is { } topic)
+                UpdateAll(topic.Partitions.Select(entry => _replicas.Find(new(topic.Name, entry.Key))).OfType<Partition>());
+        }
+        foreach (var topic in delta.Topics?.DeletedTopics.Values ?? [])
+        {
+            foreach (var (index, registration) in topic.Partitions)
+            {
+                if (registration.Leader == Context.LocalId && Context.Segments.Find(new(topic.Id, topic.Name, index)) is { Usage.Count: > 0 } remote)
+                    _cleaner.OnDeleted(remote.Id);
+            }
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelLaterAsync();
+        Task stopped;
+        lock (_tiered)
+        {
+            _isStarted = false;
+            stopped = Task.WhenAll([.. _tasks, .. _tiered.Values.Select(replica => replica.StopAsync(_stopping.Token))]);
+        }
+        // A call to a hung network file system cannot be cancelled. Its thread is left behind.
+        await stopped.WaitAsync(StopTimeout, Context.Time).Ended();
+        Context.Layout.Store.Dispose();
+        _storeWorkers.Stop();
+        Context.Workers.Stop();
+    }
+
+    private static ByteRateLimiter QuotaOf(BrokerConfig config, string kind, TimeProvider time) =>
+        new(
+            new(config.GetInt($"remote.log.manager.{kind}.quota.window.num"), config.GetInterval($"remote.log.manager.{kind}.quota.window.size.seconds")),
+            time
+        );
+
+    private void RequestScan()
+    {
+        _needsScan = true;
+        _wake.Set();
+    }
+
+    private async Task SuperviseAsync(CancellationToken stopping)
+    {
+        var creator = new MetadataTopicCreator(Context);
+        while (!stopping.IsCancellationRequested)
+        {
+            if (_needsScan)
+            {
+                _needsScan = false;
+                UpdateAll(_replicas.Partitions);
+            }
+            var replicas = Replicas;
+            foreach (var replica in replicas.Where(replica => !NeedsTasks(replica.Partition)))
+                Remove(replica.Partition, unlessNeeded: true);
+            if (!Context.Segments.HasTopic && replicas.Count > 0)
+                await creator.TryCreateAsync(Context.Metadata.Image, stopping);
+            Reads.DropExpired();
+            _cache.EvictUnused(CacheLifetime);
+            Context.Traffic.Retain(topicId => Context.Metadata.Image.Topics.Find(topicId) is not null);
+            await _wake.PauseAsync(Context.TaskInterval < Tick ? Context.TaskInterval : Tick, stopping);
+        }
+    }
+
+    private bool NeedsTasks(Partition partition) =>
+        partition.Log is var log
+        && (log.Config.Tiering is not null || log.LocalLogStartOffset > log.LogStartOffset || Context.Segments.Find(partition.Id) is { Usage.Count: > 0 });
+
+    private void UpdateAll(IEnumerable<Partition> partitions)
+    {
+        foreach (var partition in partitions)
+            Update(partition);
+    }
+
+    private void Update(Partition partition)
+    {
+        lock (_tiered)
+        {
+            if (_tiered.TryGetValue(partition, out var replica))
+                replica.Wake();
+            else if (_isStarted && _replicas.Find(partition.TopicPartition) == partition && NeedsTasks(partition))
+                _tiered[partition] = new(partition, Context, _copyLimits, _deleter, _core.Logs);
+            else
+                return;
+        }
+        if (!Context.Segments.HasTopic)
+            _wake.Set();
+    }
+
+    private void Remove(Partition partition) => Remove(partition, unlessNeeded: false);
+
+    private void Remove(Partition partition, bool unlessNeeded)
+    {
+        lock (_tiered)
+        {
+            if ((unlessNeeded && NeedsTasks(partition)) || !_tiered.Remove(partition, out var replica))
+                return;
+            _tasks.RemoveAll(static task => task.IsCompleted);
+            _tasks.Add(replica.StopAsync(_stopping.Token));
+        }
+    }
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using Barnabas.Configuration;
+using Barnabas.Protocol.Threading;
+using Barnabas.Storage;
+using Barnabas.Tiering.Stores;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Broker.Tiering;
+
+/// <summary>
+/// Writes, reads and deletes a test object at startup. A wrong setting fails the start of a node that has never used the location. Once it has, a failure is
+/// only logged, so that an expired credential or an outage of the store cannot keep the local partitions offline.
+/// </summary>
+internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStore store, int nodeId, TimeProvider time, ILogger logger)
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
+
+    /// <exception cref="ConfigException">The location is new, and the store rejects the settings.</exception>
+    public async Task RunAsync(IDisk disk, string markerPath, CancellationToken cancellation)
+    {
+        var used = disk.FileExists(markerPath) ? disk.ReadAllText(markerPath).TrimEnd('\n') : null;
+        if (used == options.Location)
+        {
+            _ = ReportAsync(ProbeAsync(cancellation));
+            return;
+        }
+
+        if (options.Directory is { } directory)
+            Create(disk, directory);
+        var probe = ProbeAsync(cancellation);
+        await probe.Joined().WaitAsync(MaxWait, time, cancellation).Ended();
+        if (probe.Exception?.InnerException is RemoteStoreSetupException setup)
+            throw new ConfigException($"Tiered storage cannot use {options.Location}. {setup.Message}");
+        if (used is { Length: > 0 })
+            TieringLogMessages.LocationChanged(logger, used, options.Location);
+        // Without a location, the marker only records that tiered storage is active.
+        if (used is null || probe.IsCompletedSuccessfully)
+            disk.WriteAtomically(markerPath, probe.IsCompletedSuccessfully ? options.Location + "\n" : "");
+        _ = ReportAsync(probe);
+    }
+
+    private static void Create(IDisk disk, string directory)
+    {
+        try
+        {
+            disk.CreateDurableDirectory(directory);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            throw new ConfigException($"Tiered storage cannot create the directory {directory}: {error.Message}. Create it, and give this user write access");
+        }
+    }
+
+    private async Task ProbeAsync(CancellationToken cancellation)
+    {
+        var key = string.Create(CultureInfo.InvariantCulture, $"{options.KeyPrefix}.barnabas-check-{nodeId}");
+        await store.WriteAsync(key, new MemoryStream([1]), cancellation);
+        if (await store.ReadAsync(key, 0, new byte[1], cancellation) != 1)
+            throw new IOException($"{store.NameOf(key)} was written but cannot be read");
+        await store.DeleteAsync(key, cancellation);
+        // Without the permission to list, S3 reports a missing object as a denied request.
+        await store.SizeAsync(key, cancellation);
+    }
+
+    private async Task ReportAsync(Task probe)
+    {
+        await probe.Ended();
+        if (probe.IsCompletedSuccessfully)
+            TieringLogMessages.StoreReady(logger, options.Location);
+        else if (probe.Exception?.InnerException is { } error)
+            TieringLogMessages.StoreNotReady(logger, options.Location, error.Message);
+    }
+}

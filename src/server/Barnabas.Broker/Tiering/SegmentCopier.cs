@@ -1,0 +1,182 @@
+using Barnabas.Broker.Quotas;
+using Barnabas.Broker.Replication;
+using Barnabas.Protocol;
+using Barnabas.Storage;
+using Barnabas.Storage.Tiered;
+using Barnabas.Tiering.Metadata;
+using Barnabas.Tiering.Stores;
+
+namespace Barnabas.Broker.Tiering;
+
+/// <summary>The limits that all uploads of a broker share.</summary>
+internal sealed record CopyLimits(AsyncLimiter Concurrency, ByteRateLimiter Rate);
+
+/// <summary>
+/// Determines which of a replica's segments are in remote storage, so that local retention may delete them, and on the leader uploads the next one. A segment
+/// counts only if its copy is recorded as finished and this broker has found its objects. Runs in one loop.
+/// </summary>
+internal sealed class SegmentCopier(Partition partition, TieringContext context, CopyLimits limits)
+{
+    private static readonly TimeSpan ThrottledPause = TimeSpan.FromMilliseconds(100);
+
+    // A failed upload is retried with the same ID, so that an outage of the store adds no metadata.
+    private Attempt? _attempt;
+    private RemoteSegment? _reported;
+
+    /// <returns>Whether there may be more to do at once.</returns>
+    public async Task<bool> RunOnceAsync(CancellationToken cancellation)
+    {
+        var log = partition.Log;
+        if (context.Segments.Find(partition.Id) is not { } remote || (log.Config.Tiering is null && _attempt is null))
+            return false;
+        var state = await context.Workers.RunAsync(log.Describe);
+        var uploaded = await VerifyAsync(remote, log, state, cancellation);
+        var next = state.Segments.SkipLast(1).FirstOrDefault(segment => segment.NextOffset > uploaded);
+        var isDue = partition.IsLeader && log.Config.Tiering is { IsCopyDisabled: false } && next != default && next.NextOffset <= state.LastStableOffset;
+        if (_attempt is { } attempt && !(isDue && attempt.Continues(log, state, next) && IsStillCopying(remote, attempt)))
+        {
+            await AbandonAsync(cancellation);
+            return true;
+        }
+
+        if (!isDue || !context.Segments.HasTopic)
+            return false;
+        var rate = context.Config.Current.GetLong("remote.log.manager.copy.max.bytes.per.second");
+        while (limits.Rate.IsExceeded(rate))
+        {
+            await Task.Delay(ThrottledPause, context.Time, cancellation);
+            rate = context.Config.Current.GetLong("remote.log.manager.copy.max.bytes.per.second");
+        }
+        limits.Rate.Record(next.Size, rate);
+        await limits.Concurrency.RunAsync(() => partition.IsLeader ? CopyAsync(log, state, next, cancellation) : Task.CompletedTask, cancellation);
+        return true;
+    }
+
+    /// <summary>
+    /// Gives up the unfinished upload. Its objects are deleted here unless its end may have been recorded, because the leader's cleanup can precede a write.
+    /// </summary>
+    public async Task AbandonAsync(CancellationToken cancellation)
+    {
+        if (_attempt is not { Segment: var segment } attempt)
+            return;
+        var recorded = context.Segments.Find(partition.Id)?.Find(segment.Id)?.State;
+        if (
+            attempt.IsStartRecorded
+            && (!attempt.IsWritten || recorded is null or RemoteSegmentState.DeleteStarted)
+            && context.Segments.Find(partition.Id) is not null
+        )
+            await context.Layout.DeleteAsync(segment, cancellation);
+        _attempt = null;
+    }
+
+    private static bool IsStillCopying(RemotePartition remote, Attempt attempt) =>
+        !attempt.IsStartRecorded || remote.Find(attempt.Segment.Id)?.State == RemoteSegmentState.CopyStarted;
+
+    /// <returns>The offset up to which the local records are in remote storage.</returns>
+    private async Task<long> VerifyAsync(RemotePartition remote, UnifiedLog log, LocalLogState state, CancellationToken cancellation)
+    {
+        var offset = state.LocalLogStartOffset;
+        try
+        {
+            while (remote.Find(offset, Lineage.Of(state)) is { Segment: var segment } range)
+            {
+                var wasMissing = segment.IsPresent == false;
+                if (segment.IsPresent == true || await TryVerifyAsync(segment, cancellation))
+                    offset = range.EndOffset;
+                else if (wasMissing)
+                    break;
+            }
+            return offset;
+        }
+        finally
+        {
+            log.SetUploadedEndOffset(offset, state);
+        }
+    }
+
+    private async Task<bool> TryVerifyAsync(RemoteSegment segment, CancellationToken cancellation)
+    {
+        try
+        {
+            await context.Layout.VerifyAsync(segment, cancellation);
+            segment.IsPresent = true;
+        }
+        catch (Exception error) when (error is MissingObjectException or InvalidDataException)
+        {
+            if (_reported != segment && segment.State == RemoteSegmentState.CopyFinished)
+                TieringLogMessages.SegmentNotVerified(context.Logger, _reported = segment, error.Message);
+            segment.IsPresent = false;
+        }
+        return segment.IsPresent == true;
+    }
+
+    private async Task CopyAsync(UnifiedLog log, LocalLogState state, LocalSegment local, CancellationToken cancellation)
+    {
+        var startedAt = context.Time.GetTimestamp();
+        context.Traffic.Add(partition.TopicId, RemoteCounter.CopyRequests);
+        try
+        {
+            var attempt = _attempt ??= await PrepareAsync(log, state, local, cancellation);
+            var segment = attempt.Segment;
+            if (!attempt.IsStartRecorded)
+            {
+                await context.Segments.AppendAsync(partition.Id, [RemoteLogRecords.CopyStarted(segment, context.LocalId, context.NowMs)], cancellation);
+                attempt.IsStartRecorded = true;
+            }
+            if (!attempt.IsWritten)
+            {
+                await context.Layout.WriteAsync(segment, attempt.Upload, context.LocalId, context.NowMs, cancellation);
+                await context.Layout.VerifyAsync(segment, cancellation);
+                attempt.IsWritten = true;
+            }
+            var finished = RemoteLogRecords.StateChanged(segment, RemoteSegmentState.CopyFinished, context.LocalId, context.NowMs);
+            await context.Segments.AppendAsync(partition.Id, [finished], cancellation);
+            // Otherwise, another leader has deleted the copy meanwhile, and the next run abandons it.
+            if (context.Segments.Find(partition.Id)?.Find(segment.Id) is not { State: RemoteSegmentState.CopyFinished } recorded)
+                return;
+            (recorded.IsPresent, _attempt) = (true, null);
+            context.Traffic.Add(partition.TopicId, RemoteCounter.CopyBytes, segment.Size);
+            TieringLogMessages.Uploaded(context.Logger, segment, segment.Size, (long)context.Time.GetElapsedTime(startedAt).TotalMilliseconds);
+        }
+        catch (Exception error) when (TieringContext.IsExpected(error))
+        {
+            context.Traffic.Add(partition.TopicId, RemoteCounter.CopyErrors);
+            throw;
+        }
+    }
+
+    private async Task<Attempt> PrepareAsync(UnifiedLog log, LocalLogState state, LocalSegment local, CancellationToken cancellation)
+    {
+        var epochs = Lineage.Of(state).Slice(local.BaseOffset, local.NextOffset);
+        // Such a segment could never count as uploaded.
+        if (epochs.Length == 0 || epochs[0].StartOffset > Math.Max(local.BaseOffset, state.LocalLogStartOffset))
+            throw new InvalidDataException($"the segment at offset {local.BaseOffset} has records without a leader epoch");
+        var upload = await context.Workers.RunAsync(() => log.PrepareUpload(local, state, cancellation));
+        var segment = new RemoteSegment
+        {
+            Partition = partition.Id,
+            Id = context.NewSegmentId(),
+            StartOffset = local.BaseOffset,
+            NextOffset = local.NextOffset,
+            MaxTimestamp = local.LargestTimestamp,
+            Size = local.Size,
+            Epochs = epochs,
+            HasAbortedTransactions = upload.Indexes[(int)IndexKind.Transaction].Length > 0,
+        };
+        return new(log, state.TruncationCount, local, segment, upload);
+    }
+
+    private sealed class Attempt(UnifiedLog source, int truncationCount, LocalSegment local, RemoteSegment segment, SegmentUpload upload)
+    {
+        public RemoteSegment Segment => segment;
+
+        public SegmentUpload Upload => upload;
+
+        public bool IsStartRecorded { get; set; }
+
+        public bool IsWritten { get; set; }
+
+        public bool Continues(UnifiedLog log, LocalLogState state, LocalSegment next) =>
+            log == source && state.TruncationCount == truncationCount && next == local;
+    }
+}

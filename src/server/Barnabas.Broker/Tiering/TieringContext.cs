@@ -1,0 +1,59 @@
+using Barnabas.Broker.Cache;
+using Barnabas.Broker.Cluster;
+using Barnabas.Broker.Configuration;
+using Barnabas.Protocol;
+using Barnabas.Storage;
+using Barnabas.Tiering.Layouts;
+using Barnabas.Transport;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Broker.Tiering;
+
+/// <summary>The dependencies that the tiered storage components of a broker share.</summary>
+internal sealed class TieringContext
+{
+    private LogLimiter<(string, TopicPartition)> Failures => field ??= new(Time, maxPerMinute: 20);
+
+    public required int LocalId { get; init; }
+
+    public required SegmentLayout Layout { get; init; }
+
+    public required RemoteLogMetadata Segments { get; init; }
+
+    public required MetadataCache Metadata { get; init; }
+
+    public required ControllerChannel Controller { get; init; }
+
+    public required DynamicBrokerConfig Config { get; init; }
+
+    /// <summary>The threads for calls that may block on a local disk.</summary>
+    public required StorageWorkers Workers { get; init; }
+
+    public required Random Random { get; init; }
+
+    public required TimeProvider Time { get; init; }
+
+    public required ILogger Logger { get; init; }
+
+    public TieringTraffic Traffic { get; } = new();
+
+    public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public TimeSpan TaskInterval => Config.Current.GetInterval("remote.log.manager.task.interval.ms");
+
+    /// <summary>Whether an exception is a failure of the store, the metadata topic or a local log, as opposed to a bug.</summary>
+    public static bool IsExpected(Exception error) => error is IOException or InvalidDataException or KafkaException;
+
+    public Uuid NewSegmentId()
+    {
+        lock (Random)
+            return Uuid.Random(Random);
+    }
+
+    /// <summary>Logs the failure of a task that is retried, at a limited rate.</summary>
+    public void ReportFailure(string action, TopicPartition partition, Exception error)
+    {
+        if (Failures.TryAcquire((action, partition)))
+            TieringLogMessages.TaskFailed(Logger, action, partition, error.Message.TrimEnd('.'));
+    }
+}

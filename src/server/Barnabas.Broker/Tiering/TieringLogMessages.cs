@@ -1,0 +1,74 @@
+using Barnabas.Protocol;
+using Barnabas.Tiering.Metadata;
+using Microsoft.Extensions.Logging;
+
+namespace Barnabas.Broker.Tiering;
+
+internal static partial class TieringLogMessages
+{
+    [LoggerMessage(
+        2400,
+        LogLevel.Warning,
+        "Tiered storage is off, because {Setting} is not supported. All data stays on local disks. To use the built-in tiered storage, set "
+            + "barnabas.tiered.storage to s3://BUCKET/PREFIX or to a directory."
+    )]
+    public static partial void ManagerNotSupported(ILogger logger, string setting);
+
+    [LoggerMessage(
+        2401,
+        LogLevel.Warning,
+        "Tiered storage is off, because this node may have run version 0.1.0, in which remote.log.storage.system.enable had no effect. To start tiering "
+            + "the topics that have remote.storage.enable=true, set barnabas.tiered.storage=rsm.config on every broker."
+    )]
+    public static partial void NotActivated(ILogger logger);
+
+    [LoggerMessage(2402, LogLevel.Information, "Tiered storage uses {Location}.")]
+    public static partial void StoreReady(ILogger logger, string location);
+
+    [LoggerMessage(2403, LogLevel.Error, "Tiered storage cannot use {Location}. {Reason}. Segments stay on local disks until uploads succeed.")]
+    public static partial void StoreNotReady(ILogger logger, string location, string reason);
+
+    [LoggerMessage(
+        2404,
+        LogLevel.Warning,
+        "The location of tiered storage has changed from {Previous} to {Location}. Its objects must have been copied there."
+    )]
+    public static partial void LocationChanged(ILogger logger, string previous, string location);
+
+    [LoggerMessage(2405, LogLevel.Warning, "Tiering has not started, because brokers {Brokers} have no remote storage. Set barnabas.tiered.storage on them.")]
+    public static partial void WaitingForBrokers(ILogger logger, string brokers);
+
+    [LoggerMessage(2406, LogLevel.Warning, "Failed to create __remote_log_metadata: {Reason}. Retrying. Nothing is uploaded until it exists.")]
+    public static partial void MetadataTopicNotCreated(ILogger logger, string reason);
+
+    [LoggerMessage(2407, LogLevel.Warning, "Failed to read __remote_log_metadata from broker {Leader}: {Reason}. Retrying.")]
+    public static partial void MetadataNotRead(ILogger logger, int leader, string reason);
+
+    [LoggerMessage(2408, LogLevel.Warning, "Skipped the record at offset {Offset} of __remote_log_metadata-{Partition}: {Reason}.")]
+    public static partial void RecordSkipped(ILogger logger, long offset, int partition, string reason);
+
+    [LoggerMessage(2409, LogLevel.Information, "Uploaded the remote segment {Segment}, which has {Bytes} bytes, in {ElapsedMs} ms.")]
+    public static partial void Uploaded(ILogger logger, RemoteSegment segment, int bytes, long elapsedMs);
+
+    [LoggerMessage(2410, LogLevel.Warning, "Failed to {Action} {Partition}: {Reason}. Retrying.")]
+    public static partial void TaskFailed(ILogger logger, string action, TopicPartition partition, string reason);
+
+    [LoggerMessage(
+        2411,
+        LogLevel.Error,
+        "The remote segment {Segment} is not usable: {Reason}. This replica keeps its local copy. Check that all brokers have the same remote storage."
+    )]
+    public static partial void SegmentNotVerified(ILogger logger, RemoteSegment segment, string reason);
+
+    [LoggerMessage(2412, LogLevel.Information, "Deleted {Count} remote segments of {Partition}.")]
+    public static partial void Deleted(ILogger logger, int count, TopicPartition partition);
+
+    [LoggerMessage(2413, LogLevel.Error, "Failed to read {Partition} from remote storage: {Reason}. The client receives {Error}.")]
+    public static partial void ReadFailed(ILogger logger, TopicPartition partition, string reason, string error);
+
+    [LoggerMessage(2414, LogLevel.Warning, "Offsets {From} to {To} of {Partition} are in neither tier. Moving the log start offset past them.")]
+    public static partial void OffsetsSkipped(ILogger logger, long from, long to, TopicPartition partition);
+
+    [LoggerMessage(2415, LogLevel.Information, "Restored the state of {Partition} from remote storage. Replication continues at offset {Offset}.")]
+    public static partial void ReplicaRestored(ILogger logger, TopicPartition partition, long offset);
+}

@@ -1,0 +1,172 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Text.Json;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Compression;
+using Barnabas.Storage.Tiered;
+using Barnabas.Tiering.Metadata;
+
+namespace Barnabas.Tiering.Layouts;
+
+/// <summary>Reads and writes version 1 of the <c>.rsm-manifest</c> of Aiven's plugin.</summary>
+internal static class AivenManifest
+{
+    private const int MaxChunkTableBytes = 8 * 1024 * 1024;
+
+    // By IndexKind.
+    private static readonly string[] IndexNames = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"];
+
+    public static byte[] Write(RemoteSegment segment, IReadOnlyList<byte[]> indexes, int chunkBytes, int brokerId, long nowMs)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(buffer))
+        {
+            json.WriteStartObject();
+            json.WriteString("version", "1");
+            json.WriteStartObject("chunkIndex");
+            json.WriteString("type", "fixed");
+            json.WriteNumber("originalChunkSize", chunkBytes);
+            json.WriteNumber("originalFileSize", segment.Size);
+            json.WriteNumber("transformedChunkSize", chunkBytes);
+            json.WriteNumber("finalTransformedChunkSize", segment.Size == 0 ? 0 : ((segment.Size - 1) % chunkBytes) + 1);
+            json.WriteEndObject();
+            WriteIndexes(json, indexes);
+            json.WriteBoolean("compression", false);
+            WriteSegment(json, segment, brokerId, nowMs);
+            json.WriteEndObject();
+        }
+        return buffer.WrittenSpan.ToArray();
+    }
+
+    /// <param name="manifest">The JSON text.</param>
+    /// <param name="stem">The key of the segment's objects without their suffix.</param>
+    /// <param name="segmentBytes">The size of the segment according to its metadata.</param>
+    /// <param name="name">The manifest's name, for messages.</param>
+    /// <exception cref="InvalidDataException">The manifest is corrupt, or describes an encrypted segment.</exception>
+    public static SegmentObjects ReadObjects(ReadOnlyMemory<byte> manifest, string stem, int segmentBytes, string name) =>
+        Parse<SegmentObjects>(manifest, name, root =>
+        {
+            if (root.TryGetProperty("encryption", out var encryption) && encryption.ValueKind != JsonValueKind.Null)
+                throw new InvalidDataException($"The manifest {name} describes an encrypted segment, which only Apache Kafka with Aiven's plugin can read");
+            var (chunks, indexes) = (root.GetProperty("chunkIndex"), root.GetProperty("segmentIndexes"));
+            if (chunks.GetProperty("originalFileSize").GetInt32() != segmentBytes)
+                throw new FormatException($"the segment should have {segmentBytes} bytes");
+            return new(
+                stem + AivenLayout.LogSuffix,
+                [.. Enum.GetValues<IndexKind>().Select(kind => ReadIndex(indexes, kind, stem + AivenLayout.IndexesSuffix))],
+                root.GetProperty("compression").GetBoolean() ? ReadChunks(chunks, segmentBytes) : null
+            );
+        });
+
+    /// <summary>Parses a manifest, and reports any unexpected content as an <see cref="InvalidDataException"/> that names it.</summary>
+    public static T Parse<T>(ReadOnlyMemory<byte> manifest, string name, Func<JsonElement, T> read)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(manifest);
+            return document.RootElement.GetProperty("version").GetString() is not "1" and var version
+                ? throw new InvalidDataException($"The manifest {name} has the unsupported version {version}")
+                : read(document.RootElement);
+        }
+        catch (Exception error)
+            when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentException or KafkaException)
+        {
+            throw new InvalidDataException($"The manifest {name} is corrupt: {error.Message}", error);
+        }
+    }
+
+    private static void WriteIndexes(Utf8JsonWriter json, IReadOnlyList<byte[]> indexes)
+    {
+        json.WriteStartObject("segmentIndexes");
+        for (int kind = 0, position = 0; kind < indexes.Count; position += indexes[kind++].Length)
+        {
+            if (kind == (int)IndexKind.Transaction && indexes[kind].Length == 0)
+            {
+                json.WriteNull(IndexNames[kind]);
+                continue;
+            }
+            json.WriteStartObject(IndexNames[kind]);
+            json.WriteNumber("position", position);
+            json.WriteNumber("size", indexes[kind].Length);
+            json.WriteEndObject();
+        }
+        json.WriteEndObject();
+    }
+
+    private static void WriteSegment(Utf8JsonWriter json, RemoteSegment segment, int brokerId, long nowMs)
+    {
+        json.WriteStartObject("remoteLogSegmentMetadata");
+        json.WriteStartObject("remoteLogSegmentId");
+        json.WriteStartObject("topicIdPartition");
+        json.WriteString("topicId", segment.Partition.TopicId.ToString());
+        json.WriteStartObject("topicPartition");
+        json.WriteString("topic", segment.Partition.Topic);
+        json.WriteNumber("partition", segment.Partition.Partition);
+        json.WriteEndObject();
+        json.WriteEndObject();
+        json.WriteString("id", segment.Id.ToString());
+        json.WriteEndObject();
+        json.WriteNumber("startOffset", segment.StartOffset);
+        json.WriteNumber("endOffset", segment.NextOffset - 1);
+        json.WriteNumber("maxTimestampMs", segment.MaxTimestamp);
+        json.WriteNumber("brokerId", brokerId);
+        json.WriteNumber("eventTimestampMs", nowMs);
+        json.WriteStartObject("segmentLeaderEpochs");
+        foreach (var (epoch, startOffset) in segment.Epochs)
+            json.WriteNumber(epoch.ToString(CultureInfo.InvariantCulture), startOffset);
+        json.WriteEndObject();
+        json.WriteBoolean("txnIdxEmpty", !segment.HasAbortedTransactions);
+        json.WriteEndObject();
+    }
+
+    private static ObjectRange ReadIndex(JsonElement indexes, IndexKind kind, string key)
+    {
+        if (kind == IndexKind.Transaction && (!indexes.TryGetProperty(IndexNames[(int)kind], out var optional) || optional.ValueKind == JsonValueKind.Null))
+            return new(key, 0, 0);
+        var index = indexes.GetProperty(IndexNames[(int)kind]);
+        return
+            (index.GetProperty("position").GetInt32(), index.GetProperty("size").GetInt32())
+                is (>= 0 and var position, >= 0 and <= SegmentLayout.MaxPartBytes and var size)
+            ? new(key, position, size)
+            : throw new FormatException($"the position or size of the index {IndexNames[(int)kind]} is out of range");
+    }
+
+    private static CompressedChunks ReadChunks(JsonElement index, int segmentBytes)
+    {
+        var chunkBytes = index.GetProperty("originalChunkSize").GetInt32();
+        // A chunk size of 0 means that the segment is a single chunk.
+        chunkBytes = chunkBytes == 0 || chunkBytes > segmentBytes ? Math.Max(1, segmentBytes) : chunkBytes;
+        if (chunkBytes is < 0 or > SegmentLayout.MaxPartBytes)
+            throw new FormatException($"chunks of {chunkBytes} bytes are not supported");
+        var count = (int)(((long)segmentBytes + chunkBytes - 1) / chunkBytes);
+        if (count == 0)
+            return new(chunkBytes, [0]);
+        using var table = new PooledBuffer(BufferPool.Shared, 1024, MaxChunkTableBytes);
+        CompressionCodecs.Get(CompressionType.Zstd).Decompress(index.GetProperty("transformedChunks").GetBytesFromBase64(), table);
+        return new(chunkBytes, ReadPositions(table.WrittenSpan, count));
+    }
+
+    // The count; for several chunks a base, a width and each size but the last minus the base; and the last size. All numbers are big-endian.
+    private static long[] ReadPositions(ReadOnlySpan<byte> table, int count)
+    {
+        var width = count > 1 && table.Length > 8 ? table[8] : 0;
+        if (
+            BinaryPrimitives.ReadInt32BigEndian(table) != count
+            || table.Length != (count > 1 ? 13 + ((count - 1L) * width) : 8)
+            || (count > 1 && width is 0 or > 4)
+        )
+            throw new FormatException($"the chunk index should describe {count} chunks");
+        var positions = new long[count + 1];
+        for (var i = 0; i < count; i++)
+        {
+            long size = 0;
+            foreach (var digit in i < count - 1 ? table.Slice(9 + (i * width), width) : table[^4..])
+                size = (size << 8) | digit;
+            size += i < count - 1 ? BinaryPrimitives.ReadInt32BigEndian(table[4..]) : 0;
+            positions[i + 1] =
+                positions[i] + (size is > 0 and <= 2L * SegmentLayout.MaxPartBytes ? size : throw new FormatException("a chunk size is out of range"));
+        }
+        return positions;
+    }
+}

@@ -1,0 +1,49 @@
+using Barnabas.Protocol;
+using Barnabas.Storage.Epochs;
+
+namespace Barnabas.Tiering.Metadata;
+
+/// <summary>The states of a remote segment, with their values in <c>__remote_log_metadata</c>.</summary>
+internal enum RemoteSegmentState : sbyte
+{
+    CopyStarted,
+    CopyFinished,
+    DeleteStarted,
+    DeleteFinished,
+}
+
+/// <summary>One upload of a segment. Replicas roll at different offsets, so the remote segments of a partition can overlap.</summary>
+internal sealed class RemoteSegment
+{
+    public required TopicIdPartition Partition { get; init; }
+
+    public required Uuid Id { get; init; }
+
+    public required long StartOffset { get; init; }
+
+    /// <summary>The offset after the segment. Kafka's records and manifests have the last offset instead.</summary>
+    public required long NextOffset { get; init; }
+
+    public required long MaxTimestamp { get; init; }
+
+    public required int Size { get; init; }
+
+    /// <summary>The leader epochs of the records, in ascending order; never empty.</summary>
+    public required EpochEntry[] Epochs { get; init; }
+
+    /// <summary>False if the segment is known to have no transaction index.</summary>
+    public bool HasAbortedTransactions { get; init; }
+
+    /// <summary>Changed only by <see cref="RemotePartition"/>, under its lock.</summary>
+    public RemoteSegmentState State { get; set; }
+
+    /// <summary>The data that the uploader's layout has recorded, or null.</summary>
+    public byte[]? CustomMetadata { get; set; }
+
+    /// <summary>Whether this broker has found the objects in its own store; null if it has not checked.</summary>
+    public bool? IsPresent { get; set; }
+
+    public int LastEpoch => Epochs[^1].Epoch;
+
+    public override string ToString() => $"{Id} (offsets {StartOffset} to {NextOffset - 1} of {Partition.TopicPartition})";
+}

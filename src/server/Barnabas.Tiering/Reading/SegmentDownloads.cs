@@ -1,0 +1,170 @@
+using Barnabas.Protocol;
+using Barnabas.Protocol.Buffers;
+using Barnabas.Protocol.Compression;
+using Barnabas.Storage.Tiered;
+using Barnabas.Tiering.Layouts;
+using Barnabas.Tiering.Metadata;
+using Barnabas.Tiering.Stores;
+
+namespace Barnabas.Tiering.Reading;
+
+/// <summary>
+/// Reads the bytes of remote segments through the cache. A download is cancelled only at shutdown, so a read that is slower than a fetch still makes progress.
+/// The methods throw the exceptions of <see cref="SegmentLayout.OpenAsync"/>. Thread-safe.
+/// </summary>
+internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, CancellationToken stopping)
+{
+    public const int BlockBytes = 1024 * 1024;
+
+    private const int MaxSegmentsAhead = 32;
+
+    private readonly RecentItems<Uuid, Task<SegmentObjects>> _objects = new(1024);
+
+    public int MaxReadAheadBytes => layout.Store.ReadAheadBytes;
+
+    /// <summary>Returns the name of the object with a segment's batches, or with one of its indexes.</summary>
+    public async ValueTask<string> NameOfAsync(RemoteSegment segment, IndexKind? kind = null) =>
+        await OpenAsync(segment) is var objects ? layout.Store.NameOf(kind is { } index ? objects.Indexes[(int)index].Key : objects.LogKey) : "";
+
+    /// <summary>Fills a buffer with the segment's bytes at a position.</summary>
+    public async ValueTask CopyAsync(RemoteSegment segment, int position, Memory<byte> buffer)
+    {
+        var objects = await OpenAsync(segment);
+        var blockBytes = BlockBytesOf(objects);
+        while (!buffer.IsEmpty)
+        {
+            var (number, start) = Math.DivRem(position, blockBytes);
+            using var block = await cache.GetAsync(new(segment.Id, number), SizeOf(segment, objects, number), bytes =>
+                DownloadAsync(segment, objects, number, bytes)
+            );
+            var count = Math.Min(buffer.Length, block.Bytes.Length - start);
+            block.Bytes.Slice(start, count).CopyTo(buffer);
+            buffer = buffer[count..];
+            position += count;
+        }
+    }
+
+    /// <summary>Interprets an index. The callback must not keep the memory, and reports corrupt content with an <see cref="InvalidDataException"/>.</summary>
+    public async ValueTask<T> ReadIndexAsync<T>(RemoteSegment segment, IndexKind kind, Func<ReadOnlyMemory<byte>, T> read)
+    {
+        var range = (await OpenAsync(segment)).Indexes[(int)kind];
+        using var block = await cache.GetAsync(new(segment.Id, -1 - (int)kind), range.Size, bytes =>
+            ReadExactlyAsync(segment, range.Key, range.Position, bytes)
+        );
+        try
+        {
+            return read(block.Bytes);
+        }
+        catch (Exception error) when (error is InvalidDataException or Storage.Indexes.CorruptIndexException)
+        {
+            throw new InvalidDataException($"The {kind} index in {layout.Store.NameOf(range.Key)} is corrupt: {error.Message}", error);
+        }
+    }
+
+    /// <summary>Starts the downloads that follow a position, and continues with the following segments.</summary>
+    public void ReadAhead(RemoteSegment segment, int position, long bytes, IEnumerable<RemoteSegment> following)
+    {
+        foreach (var next in following.Prepend(segment).Take(MaxSegmentsAhead))
+        {
+            // If the segment's manifest has not arrived yet, a later read starts its downloads.
+            if (OpenAsync(next) is { IsCompletedSuccessfully: true, Result: var objects })
+            {
+                var blockBytes = BlockBytesOf(objects);
+                for (var number = position / blockBytes; (long)number * blockBytes < Math.Min(next.Size, position + bytes); number++)
+                {
+                    var block = number;
+                    if (!cache.TryPrefetch(new(next.Id, block), SizeOf(next, objects, block), buffer => DownloadAsync(next, objects, block, buffer)))
+                        return;
+                }
+            }
+
+            (bytes, position) = (bytes - (next.Size - position), 0);
+            if (bytes <= 0)
+                return;
+        }
+    }
+
+    /// <summary>Offers the blocks between two positions for eviction.</summary>
+    public void MarkPassed(RemoteSegment segment, int from, int to)
+    {
+        if (OpenAsync(segment) is not { IsCompletedSuccessfully: true, Result: var objects })
+            return;
+        var blockBytes = BlockBytesOf(objects);
+        for (var number = from / blockBytes; (long)number * blockBytes < to && Math.Min(segment.Size, (number + 1L) * blockBytes) <= to; number++)
+            cache.MarkPassed(new(segment.Id, number));
+    }
+
+    /// <summary>Forgets what has been downloaded of a corrupt segment, so that a repair of its objects takes effect.</summary>
+    public void Discard(RemoteSegment segment)
+    {
+        _objects.Remove(segment.Id);
+        cache.Discard(segment.Id);
+    }
+
+    private static int BlockBytesOf(SegmentObjects objects) => objects.Chunks?.OriginalBytes ?? BlockBytes;
+
+    private static int SizeOf(RemoteSegment segment, SegmentObjects objects, int number) =>
+        BlockBytesOf(objects) is var blockBytes ? Math.Min(blockBytes, segment.Size - (number * blockBytes)) : 0;
+
+    private Task<SegmentObjects> OpenAsync(RemoteSegment segment)
+    {
+        if (!_objects.TryGet(segment.Id, out var objects) || objects is { IsCompleted: true, IsCompletedSuccessfully: false })
+            _objects.Set(segment.Id, objects = LocateAsync());
+        return objects;
+
+        async Task<SegmentObjects> LocateAsync()
+        {
+            try
+            {
+                return await layout.OpenAsync(segment, stopping);
+            }
+            catch (MissingObjectException)
+            {
+                segment.IsPresent = false;
+                throw;
+            }
+        }
+    }
+
+    private async Task DownloadAsync(RemoteSegment segment, SegmentObjects objects, int number, Memory<byte> buffer)
+    {
+        if (objects.Chunks is not { Positions: var positions })
+        {
+            await ReadExactlyAsync(segment, objects.LogKey, (long)number * BlockBytes, buffer);
+            return;
+        }
+
+        var size = (int)(positions[number + 1] - positions[number]);
+        var compressed = ByteArrayPool.Instance.Rent(size);
+        try
+        {
+            await ReadExactlyAsync(segment, objects.LogKey, positions[number], compressed.AsMemory(0, size));
+            using var original = new PooledBuffer(BufferPool.Shared, buffer.Length, buffer.Length);
+            CompressionCodecs.Get(CompressionType.Zstd).Decompress(compressed.AsSpan(0, size), original);
+            if (original.WrittenBytes != buffer.Length)
+                throw new KafkaException(ErrorCode.CorruptMessage, $"it has {original.WrittenBytes} bytes instead of {buffer.Length}");
+            original.WrittenMemory.CopyTo(buffer);
+        }
+        catch (KafkaException error)
+        {
+            throw new InvalidDataException($"Chunk {number} of {layout.Store.NameOf(objects.LogKey)} is corrupt: {error.Message}", error);
+        }
+        finally
+        {
+            ByteArrayPool.Instance.Return(compressed);
+        }
+    }
+
+    private async Task ReadExactlyAsync(RemoteSegment segment, string key, long position, Memory<byte> buffer)
+    {
+        if (buffer.IsEmpty)
+            return;
+        var count = await layout.Store.ReadAsync(key, position, buffer, stopping);
+        if (count == buffer.Length)
+            return;
+        segment.IsPresent = false;
+        throw count is null
+            ? new MissingObjectException(layout.Store.NameOf(key))
+            : new InvalidDataException($"The object {layout.Store.NameOf(key)} is truncated: it should have at least {position + buffer.Length} bytes");
+    }
+}

@@ -1,0 +1,172 @@
+using System.Buffers.Binary;
+using System.Text;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Buffers;
+using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Records;
+using Barnabas.Storage;
+using Barnabas.Storage.Checkpoints;
+using Barnabas.Storage.Indexes;
+using Barnabas.Storage.Producers;
+using Barnabas.Storage.Segments;
+using Barnabas.Storage.Tiered;
+using Barnabas.Tiering.Metadata;
+
+namespace Barnabas.Tiering.Reading;
+
+/// <summary>Interprets the batches and indexes of one remote segment at a time. Throws the exceptions of <see cref="SegmentDownloads"/>. Thread-safe.</summary>
+internal sealed class SegmentReader(SegmentDownloads downloads)
+{
+    private const int MinWindowBytes = 16 * 1024;
+
+    // Where sequential readers continue, which saves the index lookup and grows their read-ahead.
+    private readonly RecentItems<(Uuid TopicId, int Partition, long Offset), Hint> _hints = new(4096);
+
+    /// <summary>Reads whole batches of a range, starting with the one that contains its start offset. The first can exceed the size limit.</summary>
+    /// <param name="range">The segment and offsets.</param>
+    /// <param name="maxBytes">The size limit.</param>
+    /// <param name="following">The segments that a sequential reader needs next.</param>
+    /// <returns>Null if the range has no batch, as in a topic that was compacted.</returns>
+    public async ValueTask<(FetchDataInfo Data, bool HasTransactions)?> ReadAsync(RemoteRange range, int maxBytes, IEnumerable<RemoteSegment> following)
+    {
+        var (segment, offset, _) = range;
+        var isSequential = _hints.TryGet((segment.Partition.TopicId, segment.Partition.Partition, offset), out var hint);
+        var cursor = isSequential && hint.SegmentId == segment.Id ? new BatchCursor(hint.Position, offset) : await SeekAsync(segment, offset);
+        var readAhead = isSequential ? (int)Math.Clamp(4L * hint.ReadAheadBytes, SegmentDownloads.BlockBytes, downloads.MaxReadAheadBytes) : 0;
+        for (var required = 1; required > 0 && cursor.Position < segment.Size; )
+        {
+            var length = Math.Min(Math.Max(required, Math.Max(maxBytes, MinWindowBytes)), segment.Size - cursor.Position);
+            var buffer = ByteArrayPool.Instance.Rent(length);
+            try
+            {
+                downloads.ReadAhead(segment, cursor.Position, (long)length + readAhead, readAhead > 0 ? following : []);
+                await downloads.CopyAsync(segment, cursor.Position, buffer.AsMemory(0, length));
+                var window = BatchWindow.Scan(buffer.AsSpan(0, length), segment, cursor, offset, range.EndOffset, maxBytes);
+                downloads.MarkPassed(segment, cursor.Position, window.Next.Position);
+                (cursor, required) = (window.Next, window.RequiredBytes);
+                if (window.Length == 0 && required < 0)
+                    throw new InvalidDataException($"The object {await downloads.NameOfAsync(segment)} has no valid batch at position {cursor.Position}");
+                if (window.Length == 0)
+                    continue;
+                if (window.SkippedBytes > 0)
+                    buffer.AsSpan(window.SkippedBytes, window.Length).CopyTo(buffer);
+                var nextOffset = cursor.ExpectedOffset!.Value;
+                _hints.Set((segment.Partition.TopicId, segment.Partition.Partition, nextOffset), new(segment.Id, cursor.Position, readAhead));
+                var data = new FetchDataInfo(new(new BatchHeader(buffer).BaseOffset), nextOffset, buffer, window.Length, firstEntryIncomplete: false);
+                buffer = null;
+                return (data, window.HasTransactions);
+            }
+            finally
+            {
+                if (buffer is not null)
+                    ByteArrayPool.Instance.Return(buffer);
+            }
+        }
+        return null;
+    }
+
+    /// <summary>Finds the first record of a range whose timestamp is at least the given one.</summary>
+    public async ValueTask<TimestampedOffset?> FindAsync(RemoteRange range, long timestamp, BufferPool decompression)
+    {
+        // An entry has the largest timestamp up to its offset, so the record follows the last entry with a lower timestamp.
+        var indexed = await downloads.ReadIndexAsync(range.Segment, IndexKind.Timestamp, index =>
+            Floor(index.Span, TimeIndex.EntrySize, entry => BinaryPrimitives.ReadInt64BigEndian(entry) < timestamp) is [_, ..] entry
+                ? BinaryPrimitives.ReadInt32BigEndian(entry[8..])
+                : 0
+        );
+        var offset = Math.Max(range.StartOffset, range.Segment.StartOffset + indexed);
+        while (offset < range.EndOffset && await ReadAsync(range with { StartOffset = offset }, 256 * 1024, []) is var (data, _))
+        {
+            using (data)
+            {
+                if (FindIn(data.Records) is { } found)
+                    return found;
+                offset = data.NextOffset;
+            }
+        }
+        return null;
+
+        TimestampedOffset? FindIn(ReadOnlyMemory<byte> batches)
+        {
+            foreach (var batch in RecordBatches.Enumerate(batches))
+            {
+                if (batch.MaxTimestamp < timestamp)
+                    continue;
+                foreach (ref readonly var record in batch.Records(decompression))
+                {
+                    if (record.Timestamp >= timestamp && record.Offset >= range.StartOffset)
+                        return new(record.Timestamp, record.Offset, batch.PartitionLeaderEpoch);
+                }
+            }
+            return null;
+        }
+    }
+
+    /// <summary>Returns the aborted transactions whose markers are in a segment.</summary>
+    public ValueTask<List<AbortedTransaction>> ReadAbortedAsync(RemoteSegment segment) =>
+        downloads.ReadIndexAsync(segment, IndexKind.Transaction, index => TransactionIndex.Decode(index.Span, segment.StartOffset, segment.Id.ToString()));
+
+    /// <summary>Returns the first offset of the earliest transaction that is open at the end of a segment, or the segment's next offset.</summary>
+    public ValueTask<long> ReadLastStableOffsetAsync(RemoteSegment segment) =>
+        downloads.ReadIndexAsync(segment, IndexKind.ProducerSnapshot, snapshot =>
+            ProducerSnapshotFile
+                .Decode(snapshot)
+                .Select(static producer => producer.CurrentTransactionFirstOffset)
+                .Where(static offset => offset >= 0)
+                .Append(segment.NextOffset)
+                .Min()
+        );
+
+    /// <summary>Returns the state with which a replica continues its log after a segment.</summary>
+    public async Task<RemotePrefix> ReadPrefixAsync(RemoteSegment segment, long logStartOffset)
+    {
+        var epochs = await downloads.ReadIndexAsync(segment, IndexKind.LeaderEpoch, index =>
+            LeaderEpochCheckpointFile.Parse(Encoding.UTF8.GetString(index.Span), segment.Id.ToString()).FindAll(entry => entry.StartOffset < segment.NextOffset)
+                is [.., var last] entries
+            && last.Epoch == segment.LastEpoch
+                ? entries
+                : throw new InvalidDataException($"its last epoch is not {segment.LastEpoch}")
+        );
+        var snapshot = await downloads.ReadIndexAsync(segment, IndexKind.ProducerSnapshot, static bytes =>
+        {
+            ProducerSnapshotFile.Decode(bytes);
+            return bytes.ToArray();
+        });
+        return new(logStartOffset, segment.NextOffset, epochs, snapshot);
+    }
+
+    /// <inheritdoc cref="SegmentDownloads.Discard"/>
+    public void Discard(RemoteSegment segment) => downloads.Discard(segment);
+
+    private async ValueTask<BatchCursor> SeekAsync(RemoteSegment segment, long offset)
+    {
+        var position = offset == segment.StartOffset ? 0 : await downloads.ReadIndexAsync(segment, IndexKind.Offset, Lookup);
+        return new(position, position == 0 ? segment.StartOffset : null);
+
+        // Starts at a batch before the requested one, whose base offset it confirms.
+        int Lookup(ReadOnlyMemory<byte> index) =>
+            Floor(index.Span, OffsetIndex.EntrySize, entry => segment.StartOffset + BinaryPrimitives.ReadInt32BigEndian(entry) < offset) switch
+            {
+                [] => 0,
+                var entry when BinaryPrimitives.ReadInt32BigEndian(entry[4..]) is >= 0 and var found && found < segment.Size => found,
+                _ => throw new InvalidDataException("an entry is outside the segment"),
+            };
+    }
+
+    /// <summary>Returns the last entry of a sorted index that satisfies a condition, or an empty span.</summary>
+    private static ReadOnlySpan<byte> Floor(ReadOnlySpan<byte> index, int entrySize, Func<ReadOnlySpan<byte>, bool> isBelow)
+    {
+        var (low, high) = (0, index.Length / entrySize);
+        while (low < high)
+        {
+            var middle = (low + high) >>> 1;
+            if (isBelow(index.Slice(middle * entrySize, entrySize)))
+                low = middle + 1;
+            else
+                high = middle;
+        }
+        return low == 0 ? [] : index.Slice((low - 1) * entrySize, entrySize);
+    }
+
+    private readonly record struct Hint(Uuid SegmentId, int Position, int ReadAheadBytes);
+}

@@ -1,0 +1,107 @@
+using Barnabas.Storage;
+using Barnabas.Storage.Epochs;
+using Barnabas.Storage.Tiered;
+using Barnabas.Tiering.Metadata;
+
+namespace Barnabas.Tiering;
+
+/// <summary>Decides where a tiered log starts and which remote segments to delete. Performs no I/O. The partition's metadata must be loaded.</summary>
+internal static class RemoteRetention
+{
+    /// <summary>Applies <c>retention.ms</c> and <c>retention.bytes</c> to both tiers. A record that is in both counts once.</summary>
+    /// <returns>The new log start offset.</returns>
+    public static long ExpiredUntil(RemotePartition remote, LocalLogState log, LogConfig config, long nowMs)
+    {
+        var start = log.LogStartOffset;
+        if (!config.Delete || (config.RetentionMs < 0 && config.RetentionBytes < 0))
+            return start;
+        var excess = config.RetentionBytes < 0 ? -1 : Spans().Sum(static span => span.Bytes) - config.RetentionBytes;
+        foreach (var (end, bytes, maxTimestamp) in Spans())
+        {
+            if (end > log.HighWatermark || !(excess >= bytes || (config.RetentionMs >= 0 && nowMs - maxTimestamp > config.RetentionMs)))
+                break;
+            (start, excess) = (Math.Max(start, end), excess - bytes);
+        }
+        return start;
+
+        IEnumerable<(long EndOffset, long Bytes, long MaxTimestamp)> Spans()
+        {
+            foreach (var (segment, from, to) in remote.Ranges(log.LogStartOffset, log.LocalLogStartOffset, Lineage.Of(log)))
+                yield return (to, (long)((Int128)segment.Size * (to - from) / (segment.NextOffset - segment.StartOffset)), segment.MaxTimestamp);
+            foreach (var segment in log.Segments)
+                yield return (segment.NextOffset, segment.Size, segment.LargestTimestamp);
+        }
+    }
+
+    /// <summary>
+    /// Corrects a log start offset that is too low, because a crash reverted it or an earlier leader's retention did not reach this replica. Skips the offsets
+    /// before the first remote segment, and gaps that a deletion explains. Any other gap remains an error.
+    /// </summary>
+    /// <returns>The new log start offset.</returns>
+    public static long SkipDeleted(RemotePartition remote, LocalLogState log)
+    {
+        var (start, localStart) = (log.LogStartOffset, log.LocalLogStartOffset);
+        if (start == localStart)
+            return start;
+        if (remote.Readable(start, start + 1).Count == 0)
+            start = remote.Readable(start, localStart) is [var first, ..] ? first.StartOffset : localStart;
+        var next = start;
+        foreach (var range in remote.Ranges(start, localStart, Lineage.Of(log)))
+        {
+            if (next >= remote.DeletedEndOffset)
+                break;
+            if (range.StartOffset > next)
+                start = range.StartOffset;
+            next = range.EndOffset;
+        }
+        return next < Math.Min(localStart, remote.DeletedEndOffset) ? localStart : start;
+    }
+
+    /// <summary>Finds the leader epochs of remote records that precede a replica's first epoch, for example after its checkpoint file was lost.</summary>
+    public static List<EpochEntry> MissingEpochs(RemotePartition remote, LocalLogState log)
+    {
+        List<EpochEntry> missing = [];
+        var first = log.Epochs is [var known, ..] ? known : new(int.MaxValue, log.LogEndOffset);
+        while (first.StartOffset > log.LogStartOffset && log.LogStartOffset < log.LocalLogStartOffset)
+        {
+            // If several lineages have the previous offset, the latest one was the basis of the records after it.
+            var earlier = remote
+                .Readable(first.StartOffset - 1, first.StartOffset)
+                .Select(segment => new Lineage(segment.Epochs, segment.NextOffset).Slice(segment.StartOffset, first.StartOffset))
+                .Where(epochs => epochs is [.., var last] && last.Epoch <= first.Epoch)
+                .MaxBy(static epochs => epochs[^1].Epoch);
+            if (earlier is null)
+                break;
+            missing.AddRange(Enumerable.Reverse(earlier));
+            first = earlier[0];
+        }
+        missing.Reverse();
+        return missing;
+    }
+
+    /// <summary>
+    /// Selects the segments that the leader deletes, oldest first. The metadata topic has no conditional writes, so each rule must also be safe for a former
+    /// leader with an outdated view:
+    /// <list type="bullet">
+    /// <item>Segments with records of a later leader epoch are kept.</item>
+    /// <item>An unfinished copy may finish before its deletion is recorded, so it is deleted only once other segments have all of its offsets.</item>
+    /// <item>A segment of another lineage is kept until it is below the log start offset, because another unclean election can make it valid again.</item>
+    /// </list>
+    /// </summary>
+    public static List<RemoteSegment> Deletable(RemotePartition remote, LocalLogState log, LogConfig config, int leaderEpoch)
+    {
+        var end = config is { Tiering: null, DeletesRemoteLogOnDisable: true } ? long.MaxValue : log.LogStartOffset;
+        var unfinished = remote
+            .Unreadable()
+            .FindAll(segment => segment.State == RemoteSegmentState.DeleteStarted || IsObsolete(segment) || IsRedundant(segment));
+        return [.. remote.Readable(to: end).Where(IsObsolete), .. unfinished];
+
+        bool IsObsolete(RemoteSegment segment) => segment.LastEpoch <= leaderEpoch && segment.NextOffset <= end;
+
+        // Reads the state again: if the copy has finished meanwhile, the segment may be its own cover.
+        bool IsRedundant(RemoteSegment segment) =>
+            segment.LastEpoch <= leaderEpoch
+            && remote.CoveredUntil(Math.Max(segment.StartOffset, log.LogStartOffset), Lineage.Of(log), segment.NextOffset) >= segment.NextOffset
+            && segment.State == RemoteSegmentState.CopyStarted;
+    }
+}
