@@ -23,6 +23,8 @@ link_peers() {
     for entry in "$supplied"/*; do
       if [ -e "$entry" ] && [ "${entry##*/}" != kafka ]; then ln -s "$entry" "$view/"; fi
     done
+    entry=$supplied/../data/tiered/aiven.tar.gz
+    if [ -f "$entry" ]; then export BARNABAS_AIVEN_SAMPLE=${BARNABAS_AIVEN_SAMPLE:-$entry}; fi
     if [ -d "$supplied/sensors" ]; then export BARNABAS_SENSORS=${BARNABAS_SENSORS:-$supplied/sensors}; fi
   fi
   export BARNABAS_PEERS=$view

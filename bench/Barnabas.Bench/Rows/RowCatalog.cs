@@ -45,6 +45,10 @@ internal static class RowCatalog
         yield return new WorkloadRow("share-group", "record");
         yield return new WorkloadRow("metadata-changes", "change");
         yield return new CompactionRow();
+        yield return new TieredProduceRow();
+        yield return new TieredDirectoryReadRow();
+        yield return new TieredS3ReadRow();
+        yield return new TieredStartupRow();
         yield return new TlsRow();
         yield return new GroupRow(50);
         foreach (var size in Sizes)

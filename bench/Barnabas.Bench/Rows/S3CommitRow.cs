@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Barnabas.Bench.Load;
 using Barnabas.Bench.Systems;
-using Barnabas.Tests.Support;
 
 namespace Barnabas.Bench.Rows;
 
@@ -23,22 +22,9 @@ internal sealed class S3CommitRow : IRow
 
     public async Task RunAsync(RowContext context)
     {
-        var (cancellation, port) = (context.Cancellation, FreePorts.Next());
+        var cancellation = context.Cancellation;
         using var scratch = new ScratchDirectory(context.Options.WorkFolder, "s3");
-        var bucket = Directory.CreateDirectory(scratch.PathOf("data/lake"));
-        string[] environment =
-        [
-            "MINIO_ROOT_USER=testkey",
-            "MINIO_ROOT_PASSWORD=testsecret",
-            "MINIO_UPDATE=off",
-            "MINIO_BROWSER=off",
-            "MINIO_CALLHOME_ENABLE=off",
-        ];
-        await using var minio = ProcessGroup.Start(
-            scratch.PathOf("minio.log"),
-            ["env", .. environment, DataTools.Minio, "server", "--certs-dir", scratch.PathOf("certs"), "--address", $"127.0.0.1:{port}", scratch.PathOf("data")]
-        );
-        await using var proxy = new LatencyProxy(port, TimeSpan.FromMilliseconds(100));
+        await using var minio = new MinioServer(scratch, TimeSpan.FromMilliseconds(100));
         var topic = await Topics.CreateAsync(context.Broker, Partitions, cancellation);
         await using var worker = await ConnectWorkerProcess.StartAsync(
             context.BarnabasTools,
@@ -50,10 +36,10 @@ internal sealed class S3CommitRow : IRow
         [
             ("connector.class", "io.confluent.connect.s3.S3SinkConnector"),
             ("topics", topic),
-            ("store.url", $"http://{proxy.Address}"),
-            ("s3.bucket.name", bucket.Name),
-            ("aws.access.key.id", "testkey"),
-            ("aws.secret.access.key", "testsecret"),
+            ("store.url", minio.Url),
+            ("s3.bucket.name", MinioServer.Bucket),
+            ("aws.access.key.id", MinioServer.AccessKey),
+            ("aws.secret.access.key", MinioServer.SecretKey),
             ("format.class", "io.confluent.connect.s3.format.json.JsonFormat"),
             ("flush.size", $"{FlushSize}"),
             .. SensorReadings.ConverterConfigs,
@@ -70,13 +56,12 @@ internal sealed class S3CommitRow : IRow
         {
             var start = Stopwatch.GetTimestamp();
             await SensorReadings.ProduceAsync(context.Broker, topic, Partitions, Enumerable.Repeat("""{"t":24.5}""", Partitions * FlushSize), cancellation);
-            await minio.AwaitAsync("the files to appear", () => Task.FromResult(CountFiles() == Partitions * round), Timeout, cancellation);
+            await minio.Process.AwaitAsync("the files to appear", () => Task.FromResult(CountFiles() == Partitions * round), Timeout, cancellation);
             return Stopwatch.GetElapsedTime(start).TotalSeconds;
         }
 
-        // MinIO stores each object as a directory.
         int CountFiles() =>
-            Path.Combine(bucket.FullName, "topics", topic) is var data && Directory.Exists(data)
+            Path.Combine(minio.BucketDirectory, "topics", topic) is var data && Directory.Exists(data)
                 ? Directory.GetDirectories(data, "*.json", SearchOption.AllDirectories).Length
                 : 0;
     }

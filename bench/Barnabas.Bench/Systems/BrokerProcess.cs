@@ -47,6 +47,9 @@ internal sealed class BrokerProcess : IBrokers
     /// <summary>The <c>KAFKA_HEAP_OPTS</c> for the next start, or null for the default of the start script.</summary>
     public string? HeapOptions { get; set; }
 
+    /// <summary>Additional jars for the next start of Apache Kafka.</summary>
+    public string? ClassPath { get; set; }
+
     public bool IsRunning => _process is not null;
 
     public int ProcessId => _process?.Id ?? throw new BenchException($"{System.Name} is not running");
@@ -134,6 +137,8 @@ internal sealed class BrokerProcess : IBrokers
     {
         var begin = Stopwatch.GetTimestamp();
         string[] environment = HeapOptions is null ? [] : ["env", $"KAFKA_HEAP_OPTS={HeapOptions}"];
+        if (ClassPath is not null && System.Side == Side.Kafka)
+            environment = ["env", $"CLASSPATH={ClassPath}", .. environment];
         _process = ProcessGroup.Start(Path.Combine(Folder, "server.log"), [.. environment, System.Tool("kafka-server-start"), _properties], Folder);
         while (!await FirstReply.ProbeAsync(Port, cancellationToken))
         {

@@ -154,7 +154,7 @@ public sealed class StoredSettingsTests
         await using var broker = await Brokers.StartAsync(
             loggers,
             Map(
-                "remote.log.reader.threads=987 num.io.threads=987 "
+                "remote.log.metadata.manager.impl.prefix=987 num.io.threads=987 "
                     + "remote.log.storage.system.enable=false listener.name.plaintext.max.connections=987 listener.name.plaintext.log.retention.ms=987"
             )
         );
@@ -163,7 +163,7 @@ public sealed class StoredSettingsTests
             loggers.Lines.Where(line => line.Text.StartsWith("The setting ", StringComparison.Ordinal)),
             line => AssertLine(line, LogLevel.Warning, "listener.name.plaintext.log.retention.ms in the configuration file has no effect"),
             line => AssertLine(line, LogLevel.Information, "num.io.threads in the configuration file is not applicable to Barnabas: the number of"),
-            line => AssertLine(line, LogLevel.Warning, "remote.log.reader.threads in the configuration file is not supported")
+            line => AssertLine(line, LogLevel.Warning, "remote.log.metadata.manager.impl.prefix in the configuration file is not supported")
         );
     }
 

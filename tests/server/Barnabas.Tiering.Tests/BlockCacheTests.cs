@@ -1,0 +1,76 @@
+using Barnabas.Tiering.Reading;
+
+namespace Barnabas.Tiering.Tests;
+
+public sealed class BlockCacheTests
+{
+    private const int Size = 4096;
+    private const int Blocks = 8;
+
+    private readonly BlockCache _cache = new(Blocks * Size, TimeProvider.System);
+    private int _downloads;
+
+    [Fact]
+    public async Task Concurrent_readers_get_their_own_blocks_and_stay_within_the_memory_limit()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(seed => Task.Run(() => ReadAsync(new Random(seed)))));
+
+        _cache.EvictUnused(TimeSpan.Zero);
+        Assert.Equal(0, _cache.Bytes);
+
+        async Task ReadAsync(Random random)
+        {
+            for (var i = 0; i < 200; i++)
+            {
+                var number = random.Next(30);
+                using var block = await _cache.GetAsync(Key(number), Size, async buffer =>
+                {
+                    await Task.Yield();
+                    buffer.Span.Fill((byte)number);
+                });
+                await Task.Yield();
+                Assert.False(block.Bytes.Span.ContainsAnyExcept((byte)number));
+                Assert.InRange(_cache.Bytes, Size, Blocks * Size);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Readers_share_a_download_and_its_failure_is_not_cached()
+    {
+        var download = new TaskCompletionSource();
+        var readers = Enumerable
+            .Range(0, 2)
+            .Select(_ => _cache.GetAsync(Key(0), Size, buffer => Task.WhenAll(CountAsync(buffer), download.Task)).AsTask())
+            .ToList();
+
+        download.SetException(new IOException("down"));
+
+        foreach (var reader in readers)
+            await Assert.ThrowsAsync<IOException>(() => reader);
+        Assert.Equal((1, 0), (_downloads, _cache.Bytes));
+        using var retried = await _cache.GetAsync(Key(0), Size, CountAsync);
+        Assert.Equal(2, _downloads);
+    }
+
+    [Fact]
+    public async Task Read_ahead_takes_a_quarter_of_the_memory_and_evicts_only_blocks_that_their_readers_have_passed()
+    {
+        for (var number = 0; number < Blocks; number++)
+            (await _cache.GetAsync(Key(number), Size, CountAsync)).Dispose();
+        Assert.False(_cache.TryPrefetch(Key(100), Size, CountAsync));
+
+        for (var number = 0; number < Blocks; number++)
+            _cache.MarkPassed(Key(number));
+
+        Assert.Equal([true, true, false], Enumerable.Range(100, 3).Select(number => _cache.TryPrefetch(Key(number), Size, CountAsync)));
+    }
+
+    private static BlockKey Key(int number) => new(new(1, 1), number);
+
+    private Task CountAsync(Memory<byte> buffer)
+    {
+        _downloads++;
+        return Task.CompletedTask;
+    }
+}
