@@ -3,7 +3,7 @@ using Barnabas.Bench.Systems;
 
 namespace Barnabas.Bench.Rows;
 
-/// <summary>Produces to six partitions while their segments are uploaded to a directory at up to 50 MB/s. The baseline is the same load without tiering.</summary>
+/// <summary>Produces to six partitions while their segments are uploaded to a directory at up to 50 MB/s. The baseline has no tiering.</summary>
 internal sealed class TieredProduceRow : IRow
 {
     private const int Partitions = 6;

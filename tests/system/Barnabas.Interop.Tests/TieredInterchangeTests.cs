@@ -109,7 +109,7 @@ public sealed class TieredInterchangeTests : IDisposable
             {
                 BootstrapServers = bootstrap.Split(','),
                 TransactionalId = topic,
-                BatchSize = 16384,
+                BatchSizeBytes = 16384,
             }
         );
         await producer.InitTransactionsAsync();

@@ -11,7 +11,7 @@ namespace Barnabas.Broker.Configuration;
 /// Logs the settings that have no effect: those of the configuration file at startup, and dynamic broker, topic and group settings at startup
 /// and when they are set. Runs on the metadata loader's thread.
 /// </summary>
-internal sealed class IneffectiveSettingsReporter(BrokerConfig config, ILogger logger) : IMetadataPublisher
+internal sealed class IneffectiveSettingsReporter(BrokerConfig config, ILogger logger, bool hasRemoteStorage = false) : IMetadataPublisher
 {
     private const int MaxListedResources = 3;
 
@@ -50,6 +50,9 @@ internal sealed class IneffectiveSettingsReporter(BrokerConfig config, ILogger l
             return null;
         return resource.Type switch
         {
+            ConfigResourceType.Topic when name == "remote.storage.enable" && !hasRemoteStorage && bool.TryParse(value, out var isEnabled) && isEnabled => new(
+                "has no effect on this broker, which has no remote storage. Set barnabas.tiered.storage"
+            ),
             ConfigResourceType.Topic => IneffectiveSetting.OfOverride(ConfigDefinitions.Topic, name, value),
             ConfigResourceType.Group => IneffectiveSetting.OfOverride(ConfigDefinitions.Group, name, value),
             _ when resource == ConfigResource.DefaultBroker => IneffectiveSetting.OfDynamic(config, name, value, isClusterDefault: true),

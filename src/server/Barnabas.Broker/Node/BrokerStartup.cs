@@ -155,7 +155,7 @@ internal sealed class BrokerStartup(
     {
         Loader.InstallPublisher(core.Quotas);
         Loader.InstallPublisher(services.ClientTelemetry);
-        Loader.InstallPublisher(new IneffectiveSettingsReporter(Config, core.Logger));
+        Loader.InstallPublisher(new IneffectiveSettingsReporter(Config, core.Logger, hasRemoteStorage: remoteStorage is not null));
         var cachePublisher = new MetadataCachePublisher(core);
         Loader.InstallPublisher(cachePublisher);
         return cachePublisher;

@@ -43,8 +43,8 @@ internal static partial class ReplicationLogMessages
     [LoggerMessage(
         3503,
         LogLevel.Error,
-        "Took the replica of {Partition} offline: Apache Kafka moves segments of this topic to tiered storage, which Barnabas does not support. "
-            + "Its local data is kept. Reassign the replica to an Apache Kafka broker, or disable remote.storage.enable for the topic."
+        "Took the replica of {Partition} offline: the topic uses tiered storage, but this broker has no remote storage. Its local data is kept. "
+            + "Set barnabas.tiered.storage on this broker, reassign the replica, or disable remote.storage.enable for the topic."
     )]
     public static partial void ReplicaTiered(ILogger logger, TopicPartition partition);
 

@@ -175,16 +175,16 @@ public sealed class StoredSettingsTests
             (ConfigResource.DefaultBroker, "log.retention.mss=987 log.retention.ms=987 super.users=User:987 listener.name.other.max.connections=987"),
             (ConfigResource.ForBroker(2), "remote.fetch.max.wait.ms=987"),
             (ConfigResource.ForTopic("old"), "segment.bytes=987 message.format.version=987 retention.ms=987"),
-            .. "abcde".Select(name => (ConfigResource.ForTopic($"{name}"), "local.retention.ms=987")),
+            .. "abcde".Select(name => (ConfigResource.ForTopic($"{name}"), "remote.storage.enable=true")),
         ]);
 
         new IneffectiveSettingsReporter(Started, loggers).OnMetadataUpdate(delta, image);
 
         Assert.Collection(
             loggers.Lines,
-            line => AssertLine(line, LogLevel.Warning, "local.retention.ms of topics a, b, c and 2 more is not supported"),
             line => AssertLine(line, LogLevel.Warning, "log.retention.mss in the dynamic broker configuration is unknown and has no effect (did you mean"),
             line => AssertLine(line, LogLevel.Warning, "message.format.version of topic old is unknown"),
+            line => AssertLine(line, LogLevel.Warning, "remote.storage.enable of topics a, b, c and 2 more has no effect on this broker"),
             line => AssertLine(line, LogLevel.Warning, "segment.bytes of topic old is invalid"),
             line => AssertLine(line, LogLevel.Warning, "super.users in the dynamic broker configuration has no effect")
         );
