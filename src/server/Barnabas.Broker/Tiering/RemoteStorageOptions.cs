@@ -108,7 +108,11 @@ internal sealed class RemoteStorageOptions
         var settings = config
             .StaticProperties.Where(pair => pair.Key.StartsWith(prefix, StringComparison.Ordinal))
             .ToDictionary(pair => pair.Key[prefix.Length..], pair => pair.Value.Trim());
-        return new(location, settings, prefix, config.GetOptionalString(ManagerKey) == LocalManager);
+        var hasLocalLayout = config.GetOptionalString(ManagerKey) == LocalManager;
+        // Apache Kafka uses a new temporary directory at each start, which loses the segments.
+        if (hasLocalLayout)
+            settings.TryAdd("dir", Path.TrimEndingDirectorySeparator(Path.GetFullPath(config.LogDirs[0])) + "-remote");
+        return new(location, settings, prefix, hasLocalLayout);
     }
 
     /// <summary>Returns a setting of the storage manager, or null if it is unset or empty.</summary>
