@@ -43,13 +43,15 @@ internal sealed class OffsetCommitApi(MetadataCache metadata, GroupCoordinatorSe
         OffsetCommitResponse committed;
         try
         {
-            committed = await groups.WriteAsync(request.GroupId, shard => shard.Offsets.Commit(context.ApiVersion, request));
+            committed = await groups.WriteInlineAsync(request.GroupId, shard => shard.Offsets.Commit(context.ApiVersion, request));
         }
         catch (KafkaException e)
         {
             committed = ErrorResponse(context, request, e);
         }
 
+        if (response.Topics.Count == 0 && committed.Topics.Count == 1)
+            return committed;
         Merge(response, committed);
         return response;
     }

@@ -81,12 +81,15 @@ internal sealed partial class CoordinatorContext<TShard>
             self._wakeUp.Dispose();
         });
 
-    public Task<T> WriteAsync<T>(Func<TShard, CoordinatorResult<T>> operation)
+    /// <param name="operation">The operation.</param>
+    /// <param name="mayRunInline">Whether an idle shard may run the operation and its append before this method returns.</param>
+    public Task<T> WriteAsync<T>(Func<TShard, CoordinatorResult<T>> operation, bool mayRunInline = false)
     {
         var reply = new ParkedReply<T>().FailWhen(Abandoned);
-        PostRequest(self =>
-            self.Execute(operation, reply, (parts, result) => self.Write(parts, result, new DeferredReply<T>(result.OnCommitted, result.Response, reply)))
-        );
+        Action<CoordinatorContext<TShard>> request = self =>
+            self.Execute(operation, reply, (parts, result) => self.Write(parts, result, new DeferredReply<T>(result.OnCommitted, result.Response, reply)));
+        if (!(mayRunInline && State == CoordinatorContextState.Active && _mailbox.TryRun(() => Guard(request))))
+            PostRequest(request);
         return reply.Task;
     }
 

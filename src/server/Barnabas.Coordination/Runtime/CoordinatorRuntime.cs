@@ -63,13 +63,14 @@ public sealed partial class CoordinatorRuntime<TShard> : IDisposable
     /// The task faults with the operation's exception, NOT_COORDINATOR, COORDINATOR_LOAD_IN_PROGRESS, REQUEST_TIMED_OUT if the commit times out, or a log
     /// error.
     /// </exception>
-    public Task<T> WriteAsync<T>(TopicPartition topicPartition, Func<TShard, CoordinatorResult<T>> operation)
-    {
-        if (!_contexts.TryGetValue(topicPartition, out var context))
-            return Task.FromException<T>(new KafkaException(ErrorCode.NotCoordinator));
+    public Task<T> WriteAsync<T>(TopicPartition topicPartition, Func<TShard, CoordinatorResult<T>> operation) =>
+        StartWriteAsync(topicPartition, operation, mayRunInline: false);
 
-        return context.WriteAsync(operation);
-    }
+    /// <inheritdoc cref="CoordinatorContext{TShard}.WriteAsync"/>
+    internal Task<T> StartWriteAsync<T>(TopicPartition topicPartition, Func<TShard, CoordinatorResult<T>> operation, bool mayRunInline) =>
+        _contexts.TryGetValue(topicPartition, out var context)
+            ? context.WriteAsync(operation, mayRunInline)
+            : Task.FromException<T>(new KafkaException(ErrorCode.NotCoordinator));
 
     /// <summary>Runs a read operation. The response is deferred until the state that it read is committed.</summary>
     /// <exception cref="KafkaException">The task faults as for <see cref="WriteAsync"/>.</exception>

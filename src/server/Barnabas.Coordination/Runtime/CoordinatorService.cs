@@ -106,6 +106,16 @@ public abstract class CoordinatorService<TShard> : IDisposable
     /// <exception cref="KafkaException">The operation failed or could not be committed. The error is mapped to a client error.</exception>
     public Task<T> WriteAsync<T>(string key, Func<TShard, CoordinatorResult<T>> operation) => ResumeAsync(Runtime.WriteAsync(ShardOf(key), operation));
 
+    /// <summary>
+    /// As <see cref="WriteAsync"/>, but an idle shard runs the operation and its append on the calling thread. The caller must hold no lock, and must be
+    /// allowed to block on the disk.
+    /// </summary>
+    internal Task<T> WriteInlineAsync<T>(string key, Func<TShard, CoordinatorResult<T>> operation)
+    {
+        var writing = Runtime.StartWriteAsync(ShardOf(key), operation, mayRunInline: true);
+        return writing.IsCompletedSuccessfully ? writing : ResumeAsync(writing);
+    }
+
     /// <summary>Runs an operation that only reads on the shard of <paramref name="key"/>.</summary>
     /// <exception cref="KafkaException">As <see cref="WriteAsync"/>.</exception>
     public Task<T> ReadAsync<T>(string key, Func<TShard, T> operation) => ResumeAsync(Runtime.ReadAsync(ShardOf(key), operation));

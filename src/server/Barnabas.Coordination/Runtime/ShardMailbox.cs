@@ -25,6 +25,16 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause)
         Wake(isRequest ? TaskCreationOptions.None : TaskCreationOptions.PreferFairness);
     }
 
+    /// <summary>Runs an event on the calling thread, unless the shard is running or has earlier events.</summary>
+    /// <returns>Whether the event has run.</returns>
+    public bool TryRun(Action shardEvent)
+    {
+        if (!_events.IsEmpty || Interlocked.Exchange(ref _isRunning, 1) != 0)
+            return false;
+        RunEvents(shardEvent);
+        return true;
+    }
+
     // A scheduled run does not own the mailbox until it starts, because its thread may block first.
     private void Wake(TaskCreationOptions options)
     {
@@ -36,10 +46,15 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause)
 
     private void Run()
     {
-        if (_events.IsEmpty || Interlocked.Exchange(ref _isRunning, 1) != 0)
-            return;
+        if (!_events.IsEmpty && Interlocked.Exchange(ref _isRunning, 1) == 0)
+            RunEvents(first: null);
+    }
+
+    private void RunEvents(Action? first)
+    {
         try
         {
+            first?.Invoke();
             for (var i = 0; i < MaxEventsPerRun && _events.TryDequeue(out var shardEvent); i++)
                 shardEvent();
             onPause();

@@ -178,14 +178,18 @@ public sealed class HungDirectoryTests
             while (await CommitAsync(raw, group) != ErrorCode.None)
                 await Task.Delay(TimeSpan.FromMilliseconds(20), Token);
         }
-        var clients = await node.ConnectAsync(2);
+        var clients = await node.ConnectAsync(4);
         node.Disk.Hang((_, path) => path.StartsWith("/slow/__consumer_offsets", StringComparison.Ordinal));
-        var waiting = Task.WhenAll(CommitAsync(clients[0].Raw, "a"), CommitAsync(clients[1].Raw, "b"));
+        var blocked = Task.WhenAll(CommitAsync(clients[0].Raw, "a"), CommitAsync(clients[1].Raw, "b"));
         await node.Disk.WaitUntilBlockedAsync();
+        var queued = Task.WhenAll(CommitAsync(clients[2].Raw, "a"), CommitAsync(clients[3].Raw, "b"));
 
         await node.Disk.TimeOutAsync();
-        Assert.Equal([ErrorCode.None, ErrorCode.NotCoordinator], (await waiting).Order());
+        Assert.Equal([ErrorCode.None, ErrorCode.NotCoordinator], (await queued).Order());
         Assert.Single((await raw.CallAsync(new ListGroupsRequest(), 4)).Groups);
+        // Only the request that is inside the write has to wait for the disk.
+        node.Disk.Resume();
+        Assert.Equal([ErrorCode.None, ErrorCode.NotCoordinator], (await blocked).Order());
 
         static async Task<ErrorCode> CommitAsync(RawClient client, string group)
         {

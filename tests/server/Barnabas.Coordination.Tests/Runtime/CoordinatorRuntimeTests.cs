@@ -33,6 +33,53 @@ public sealed class CoordinatorRuntimeTests
         Assert.Equal("a", write.Result());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_inline_write_is_appended_without_the_scheduler_and_completes_when_it_is_committed(bool waitsForFollowers)
+    {
+        var runtime = Loaded();
+        _logs.HoldsHighWatermark = waitsForFollowers;
+
+        var write = runtime.StartWriteAsync(Tp, shard => shard.Add("a"), mayRunInline: true);
+
+        Assert.Equal((1, !waitsForFollowers), (_logs.AppendCount, write.IsCompleted));
+        _logs.Commit();
+        Assert.Equal("a", Run(write));
+    }
+
+    [Fact]
+    public void An_inline_write_does_not_overtake_a_queued_write()
+    {
+        var runtime = Loaded();
+        runtime.WriteAsync(Tp, shard => shard.Add("a"));
+
+        var write = runtime.StartWriteAsync(Tp, shard => shard.Add("b"), mayRunInline: true);
+
+        Assert.Equal(0, _logs.AppendCount);
+        Assert.Equal(("b", 1L), (Run(write), _shards[0].OffsetOf("b")));
+    }
+
+    [Fact]
+    public void An_inline_write_is_queued_while_the_shard_is_running()
+    {
+        var runtime = Loaded();
+        Task<string>? inner = null;
+
+        var outer = runtime.StartWriteAsync(
+            Tp,
+            shard =>
+            {
+                inner = runtime.StartWriteAsync(Tp, same => same.Add("b"), mayRunInline: true);
+                return shard.Add("a");
+            },
+            mayRunInline: true
+        );
+
+        Assert.Equal(("a", "b"), (outer.Result(), inner!.Result()));
+        Assert.Equal((1, 1L), (_logs.AppendCount, _shards[0].OffsetOf("b")));
+    }
+
     [Fact]
     public void A_read_waits_until_earlier_writes_are_committed()
     {
