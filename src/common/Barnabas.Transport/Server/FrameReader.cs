@@ -27,6 +27,7 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
     private int _start;
     private int _end;
     private int _receiveBytes = MinReceiveBytes;
+    private int _offeredBytes;
     private int _provenBytes;
     private bool _anyFrame;
     private int _reservedBytes;
@@ -75,11 +76,28 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
         return true;
     }
 
-    /// <summary>Receives at least one byte more.</summary>
-    /// <returns>False at the end of the stream.</returns>
+    /// <summary>Receives at least one byte more. The caller must pass the result to <see cref="Advance"/>.</summary>
+    /// <returns>The number of bytes, or 0 at the end of the stream.</returns>
     /// <exception cref="TransportException">The connection is broken.</exception>
+    public ValueTask<int> ReceiveAsync(CancellationToken cancellationToken) =>
+        HasPartialFrame || _receiveBytes > MinReceiveBytes
+            ? PrepareAndReceiveAsync(cancellationToken)
+            : connection.ReceiveAsync(EnsureFreeSpace(growth: 0), cancellationToken);
+
+    /// <summary>Adds received bytes to the buffered data.</summary>
+    /// <returns>False at the end of the stream.</returns>
+    public bool Advance(int received)
+    {
+        _end += received;
+        if (received == _offeredBytes)
+            _receiveBytes = Math.Min(MaxReceiveBytes, _receiveBytes * 2);
+        else if (received < _receiveBytes / 4)
+            _receiveBytes = Math.Max(MinReceiveBytes, _receiveBytes / 2);
+        return received > 0;
+    }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<bool> ReceiveAsync(CancellationToken cancellationToken)
+    private async ValueTask<int> PrepareAndReceiveAsync(CancellationToken cancellationToken)
     {
         if (_end == _start && _receiveBytes > MinReceiveBytes)
         {
@@ -96,12 +114,7 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
             Volatile.Write(ref _receivingSince, time.GetTimestamp());
         var received = await connection.ReceiveAsync(freeSpace, cancellationToken);
         Volatile.Write(ref _receivingSince, NotReserved);
-        _end += received;
-        if (received == freeSpace.Length)
-            _receiveBytes = Math.Min(MaxReceiveBytes, _receiveBytes * 2);
-        else if (received < _receiveBytes / 4)
-            _receiveBytes = Math.Max(MinReceiveBytes, _receiveBytes / 2);
-        return received > 0;
+        return received;
     }
 
     /// <summary>Releases the receive buffer. Frames already returned stay valid.</summary>
@@ -171,7 +184,8 @@ internal sealed class FrameReader(ITransportConnection connection, int maxFrameB
         }
         var freeSpace = _buffer!.Memory[_end..];
         // The next frame stays out of a reserved buffer, so that the reservation ends with its frame.
-        return _reservedBytes > 0 && TryReadLength(out var length) ? freeSpace[..Math.Min(freeSpace.Length, length - (_end - PrefixBytes))] : freeSpace;
+        _offeredBytes = _reservedBytes > 0 && TryReadLength(out var length) ? Math.Min(freeSpace.Length, length - (_end - PrefixBytes)) : freeSpace.Length;
+        return freeSpace[.._offeredBytes];
     }
 
     private void MoveTo(FrameBuffer larger)

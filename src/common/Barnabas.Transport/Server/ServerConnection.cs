@@ -238,7 +238,7 @@ public sealed class ServerConnection
             if (CloseReason is not null)
                 return;
             _isReceiving = true;
-            if (!await _reader.ReceiveAsync(Closed))
+            if (!_reader.Advance(await _reader.ReceiveAsync(Closed)))
             {
                 Close(_reader.HasPartialFrame ? "the peer closed in the middle of a frame" : "the peer closed");
                 return;
