@@ -7,17 +7,20 @@ namespace Barnabas.Transport.Tests.Sockets;
 
 public sealed class RequestThreadsTests
 {
+    private readonly SimulatedLoad _load = SimulatedLoad.Saturated();
+
     public RequestThreadsTests() => Assert.SkipUnless(RequestThreads.IsSupported, "Request threads need Linux.");
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(2)]
-    [InlineData(32)]
-    public async Task Blocked_handlers_do_not_stop_the_polling_of_other_connections(int processors)
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    [InlineData(32, false)]
+    public async Task Blocked_handlers_do_not_stop_the_polling_of_other_connections(int processors, bool coalesces)
     {
         const int Blocked = 100;
-        await using var server = await ServerFixture.StartAsync(sockets: true, threads: new RequestThreads(processors));
+        await using var server = await ServerFixture.StartAsync(sockets: true, threads: new(processors, coalesces ? _load.Policy : null));
         using var release = new ManualResetEventSlim();
         using var entered = new SemaphoreSlim(0);
         List<ITransportConnection> clients = [];
@@ -69,10 +72,65 @@ public sealed class RequestThreadsTests
         Assert.All(counts, count => Assert.InRange(count.Value, (200 / instances) - 5, (200 / instances) + 5));
     }
 
+    [Theory]
+    [InlineData(8, true)]
+    [InlineData(9, false)]
+    public void Events_are_coalesced_only_with_one_epoll_instance(int processors, bool expected) =>
+        Assert.Equal(expected, new RequestThreads(processors, _load.Policy).IsCoalescing);
+
     [Fact]
-    public async Task A_receive_and_a_send_can_wait_at_the_same_time()
+    public async Task No_request_is_lost_while_coalescing_starts_and_stops()
     {
-        await using var pair = await Pair.ConnectAsync();
+        await using var server = await ServerFixture.StartAsync(sockets: true, threads: new(2, _load.Policy));
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(RunClientAsync));
+
+        async Task RunClientAsync(int index)
+        {
+            await using var client = await server.ConnectAsync();
+            for (var i = 0; i < 300; i++)
+            {
+                if (index == 0 && i % 20 == 0)
+                    _load.Run(connections: 16, rate: 5000, idleProcessors: i % 60 == 0 ? 1 : 0);
+                // The later requests of a burst can arrive while the connection is not waiting.
+                var burst = 1 + ((i + index) % 3);
+                for (var j = 0; j < burst; j++)
+                    await ServerFixture.SendAsync(client, ServerFixture.Frame(0, (byte)i, (byte)j));
+                for (var j = 0; j < burst; j++)
+                    await ServerFixture.AssertNextAsync(client, 0, (byte)i, (byte)j);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_socket_that_stays_armed_reports_its_last_data_and_the_end_of_the_stream(bool isWaiting)
+    {
+        await using var pair = await Pair.ConnectAsync(new(2, _load.Policy));
+        var buffer = new byte[16];
+        for (var i = 0; i < 3; i++)
+        {
+            var receiving = pair.Accepted.ReceiveAsync(buffer, Token).AsTask();
+            await ServerFixture.SendAsync(pair.Client, [1]);
+            Assert.Equal(1, await receiving);
+        }
+
+        var last = isWaiting ? pair.Accepted.ReceiveAsync(buffer, Token).AsTask() : null;
+        await ServerFixture.SendAsync(pair.Client, [2]);
+        await pair.Client.DisposeAsync();
+        // Events are taken in order, so this socket's event has been taken when another socket's later event is handled.
+        await pair.AwaitEarlierEventsAsync();
+
+        Assert.Equal(1, await (last ?? pair.Accepted.ReceiveAsync(buffer, Token).AsTask()).WaitAsync(ServerFixture.WaitTimeout, Token));
+        Assert.Equal(0, await pair.Accepted.ReceiveAsync(buffer, Token).AsTask().WaitAsync(ServerFixture.WaitTimeout, Token));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_receive_and_a_send_can_wait_at_the_same_time(bool coalesces)
+    {
+        await using var pair = await Pair.ConnectAsync(coalesces ? new(2, _load.Policy) : null);
         var bytes = new byte[8 << 20];
         new Random(1).NextBytes(bytes);
         // More segments than one write takes, some of them empty.
@@ -163,13 +221,22 @@ public sealed class RequestThreadsTests
         return bytes;
     }
 
-    private sealed record Pair(ITransportConnection Client, ITransportConnection Accepted) : IAsyncDisposable
+    private sealed record Pair(ITransportConnection Client, ITransportConnection Accepted, RequestThreads Threads) : IAsyncDisposable
     {
-        public static async Task<Pair> ConnectAsync()
+        public static async Task<Pair> ConnectAsync(RequestThreads? threads = null)
         {
-            var transport = new SocketTransport(new SocketOptions { SendBufferBytes = 64 * 1024 }.WithRequestThreads());
+            threads ??= RequestThreads.Shared;
+            var transport = new SocketTransport(new SocketOptions { SendBufferBytes = 64 * 1024, RequestThreads = threads });
             await using var listener = await transport.ListenAsync("127.0.0.1", 0);
-            return new(await transport.ConnectAsync("127.0.0.1", listener.LocalEndPoint.Port, Token), await listener.AcceptAsync(Token));
+            return new(await transport.ConnectAsync("127.0.0.1", listener.LocalEndPoint.Port, Token), await listener.AcceptAsync(Token), threads);
+        }
+
+        public async Task AwaitEarlierEventsAsync()
+        {
+            await using var other = await ConnectAsync(Threads);
+            var receiving = other.Accepted.ReceiveAsync(new byte[1], Token).AsTask();
+            await ServerFixture.SendAsync(other.Client, [1]);
+            await receiving;
         }
 
         public async ValueTask DisposeAsync()

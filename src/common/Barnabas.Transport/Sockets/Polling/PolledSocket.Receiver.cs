@@ -8,7 +8,7 @@ internal sealed partial class PolledSocket
     private sealed class Receiver(PolledSocket socket, Func<Exception, Exception> mapError) : IValueTaskSource<int>, IThreadPoolWorkItem
     {
         // A client that waits for each response has sent nothing when the next receive starts. After one such receive, this many wait for an event without
-        // reading first. That loses no data, because arming a readable socket reports it at once.
+        // reading first. That loses no data, because data that arrived after the last read causes an event.
         private const int SkippedProbes = 15;
 
         private ManualResetValueTaskSourceCore<int> _source;
@@ -31,7 +31,7 @@ internal sealed partial class PolledSocket
                     _probesToSkip = SkippedProbes;
                 (_buffer, _cancellation) = (buffer, cancellationToken);
                 _source.Reset();
-                socket.AwaitReadable(cancellationToken);
+                socket.AwaitReadable(_isDrained, cancellationToken);
                 return new(this, _source.Version);
             }
             catch (Exception error)
@@ -48,13 +48,14 @@ internal sealed partial class PolledSocket
             {
                 if ((received = Receive(_buffer.Span, _cancellation)) == WouldBlock)
                 {
-                    socket.AwaitReadable(_cancellation);
+                    socket.AwaitReadable(_isDrained, _cancellation);
                     return;
                 }
             }
             catch (Exception error)
             {
-                _buffer = default;
+                // A cancelled receive may have consumed an event without reading its data.
+                (_buffer, _isDrained) = (default, false);
                 _source.SetException(mapError(error));
                 return;
             }

@@ -28,6 +28,10 @@ internal sealed partial class PolledSocket
     private bool _wasArmed;
     private bool _isClosed;
 
+    // Whether the socket is registered for every arrival of data, so that a receive can wait without a system call. That pays only while events are
+    // coalesced. Otherwise, data that arrives during a request would wake another thread for nothing.
+    private bool _staysArmed;
+
     // A connection passes the same token to every receive, so its registration is kept. Cancelling the token of an earlier receive only causes a retry.
     private CancellationTokenRegistration _receiveCancellation;
 
@@ -45,6 +49,9 @@ internal sealed partial class PolledSocket
     /// so it needs no lock.
     /// </summary>
     public int SlowEvents { get; set; }
+
+    /// <summary>The number that <see cref="CoalescingPolicy.CountEvent"/> gave to the last event. It is also only a hint.</summary>
+    public long LastEvent { get; set; }
 
     /// <inheritdoc cref="ITransportConnection.ReceiveAsync"/>
     public ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellationToken) => _reader.Start(buffer, cancellationToken);
@@ -103,6 +110,13 @@ internal sealed partial class PolledSocket
         SocketEvents next;
         lock (_lock)
         {
+            if (_staysArmed && (_awaited == SocketEvents.None || events.HasFlag(SocketEvents.Ended)))
+            {
+                // The event will not be repeated, but the next registration reports the socket's state again.
+                _staysArmed = false;
+                if (_awaited == SocketEvents.None)
+                    TryRearm();
+            }
             next = _awaited & events;
             if (next == (SocketEvents.Readable | SocketEvents.Writable))
                 next = SocketEvents.Writable;
@@ -117,12 +131,14 @@ internal sealed partial class PolledSocket
             _writer.Execute();
     }
 
-    private void AwaitReadable(CancellationToken cancellationToken)
+    /// <param name="isDrained">Whether the last read has emptied the socket, so that any unread data causes a new event.</param>
+    /// <param name="cancellationToken">Interrupts the wait.</param>
+    private void AwaitReadable(bool isDrained, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            Await(SocketEvents.Readable);
+            Await(SocketEvents.Readable, staysArmed: isDrained && _threads.IsCoalescing && _awaited == SocketEvents.None);
             if (_receiveCancellation.Token == cancellationToken)
                 return;
             _receiveCancellation.Unregister();
@@ -131,17 +147,19 @@ internal sealed partial class PolledSocket
     }
 
     // The caller holds the lock.
-    private void Await(SocketEvents events)
+    private void Await(SocketEvents events, bool staysArmed = false)
     {
         ObjectDisposedException.ThrowIf(_isClosed, this);
-        _epoll.Arm(_handle, _id, _awaited | events, isFirst: !_wasArmed);
-        (_wasArmed, _awaited) = (true, _awaited | events);
+        if (!(staysArmed && _staysArmed))
+            _epoll.Arm(_handle, _id, _awaited | events, isFirst: !_wasArmed, staysArmed);
+        (_wasArmed, _staysArmed, _awaited) = (true, staysArmed, _awaited | events);
     }
 
     private bool TryRearm()
     {
         try
         {
+            _staysArmed = false;
             _epoll.Arm(_handle, _id, _awaited, isFirst: false);
             return true;
         }

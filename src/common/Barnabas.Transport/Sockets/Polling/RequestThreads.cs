@@ -6,15 +6,20 @@ namespace Barnabas.Transport.Sockets.Polling;
 /// <summary>
 /// The threads that serve accepted connections (docs/threading.md). There is one epoll instance for up to eight processors, and each connection belongs to
 /// one instance. A thread that receives an event stops polling and runs that connection's code, without a thread switch. If it blocks or runs long, another
-/// thread takes its place. The instances share the spare threads and the thread limit, so blocked threads are replaced wherever they are. Thread-safe.
+/// thread takes its place. The instances share the spare threads and the thread limit, so blocked threads are replaced wherever they are. While
+/// events are coalesced (<see cref="CoalescingPolicy"/>), one thread handles them for as long as it keeps up, and naps before it polls again. Thread-safe.
 /// </summary>
-internal sealed class RequestThreads
+internal sealed partial class RequestThreads
 {
     private const int MaxProcessorsPerPoller = 8;
 
+    // The kernel adds its timer slack, by default 50 microseconds.
+    private const uint NapMicroseconds = 200;
+    private const int MaxTicksBehindWithOneThread = 4;
+
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan SpareLifetime = TimeSpan.FromSeconds(30);
-    private static readonly Lazy<RequestThreads> Instance = new(() => new(Environment.ProcessorCount));
+    private static readonly Lazy<RequestThreads> Instance = new(() => new(Environment.ProcessorCount, new(ProcessorIdleTime.Read)));
 
     // A slow disk delays only the requests that miss the page cache, so one fast event does not prove much.
     private const int EventsToForgetSlowness = 4;
@@ -25,6 +30,7 @@ internal sealed class RequestThreads
     private readonly AutoResetEvent _allBusy = new(false);
     private readonly Lock _lock = new();
     private readonly Poller[] _pollers;
+    private readonly CoalescingPolicy? _coalescing;
     private readonly int _activeThreadsPerPoller;
     private readonly int _maxThreads;
 
@@ -36,17 +42,24 @@ internal sealed class RequestThreads
     private bool _isMonitoring;
     private long _lastId;
 
-    public RequestThreads(int processors)
+    /// <param name="processors">The CPU count.</param>
+    /// <param name="coalescing">Applies only if there is one epoll instance, because its counters are not made for many CPUs.</param>
+    public RequestThreads(int processors, CoalescingPolicy? coalescing = null)
     {
         var count = (processors + MaxProcessorsPerPoller - 1) / MaxProcessorsPerPoller;
         _pollers = [.. Enumerable.Range(0, count).Select(_ => new Poller())];
         _activeThreadsPerPoller = ((processors + count - 1) / count) + 1;
+        _coalescing = count == 1 ? coalescing : null;
         _maxThreads = Math.Max(512, 16 * processors);
     }
 
     public static bool IsSupported => OperatingSystem.IsLinux();
 
     public static RequestThreads Shared => Instance.Value;
+
+    public bool IsCoalescing => _coalescing is { IsCoalescing: true };
+
+    private static TimeSpan Now => TimeProvider.System.GetElapsedTime(0);
 
     private bool IsAnyPollerBusy => Array.Exists(_pollers, static poller => Volatile.Read(ref poller.Polling.Count) == 0);
 
@@ -75,15 +88,54 @@ internal sealed class RequestThreads
         do
         {
             var poller = worker.Poller;
-            Interlocked.Increment(ref poller.Polling.Count);
-            var (id, events) = poller.Epoll.Wait();
+            if (TakeEvent(worker) is not var (id, events))
+                continue;
             worker.Sequence++;
-            if (Interlocked.Decrement(ref poller.Polling.Count) == 0 && !Volatile.Read(ref _isMonitoring) && !Interlocked.Exchange(ref _isMonitoring, true))
+            if (Volatile.Read(ref poller.Polling.Count) == 0 && !Volatile.Read(ref _isMonitoring) && !Interlocked.Exchange(ref _isMonitoring, true))
                 _allBusy.Set();
             if (_sockets.TryGetValue(id, out var socket))
                 Dispatch(worker, socket, events);
             worker.Sequence++;
         } while (worker.IsActive || WaitUntilNeeded(worker));
+    }
+
+    /// <returns>Null if the thread has become a spare, or if a signal has interrupted its wait.</returns>
+    private (long Id, SocketEvents Events)? TakeEvent(Worker worker)
+    {
+        var poller = worker.Poller;
+        if (IsCoalescing)
+        {
+            if (poller.Epoll.Wait(timeoutMs: 0) is { } waiting)
+                return waiting;
+            if (TryLeaveToOtherThread(worker))
+                return null;
+            // Clients cannot wake a thread that is not polling, so their requests accumulate.
+            _ = Sleep(NapMicroseconds);
+        }
+        else if (poller.NeedsOneThread)
+        {
+            lock (_lock)
+            {
+                poller.NeedsOneThread = false;
+                Refill();
+            }
+        }
+        Interlocked.Increment(ref poller.Polling.Count);
+        var ready = poller.Epoll.Wait(Timeout.Infinite);
+        Interlocked.Decrement(ref poller.Polling.Count);
+        return ready;
+    }
+
+    // Called when coalescing has caught up with the events.
+    private bool TryLeaveToOtherThread(Worker worker)
+    {
+        lock (_lock)
+        {
+            (worker.Poller.NeedsOneThread, worker.Poller.TicksBehind) = (true, 0);
+            if (worker.Poller.Active.Count > 1)
+                Replace(worker);
+            return !worker.IsActive;
+        }
     }
 
     private void Dispatch(Worker worker, PolledSocket socket, SocketEvents events)
@@ -94,9 +146,15 @@ internal sealed class RequestThreads
             lock (_lock)
                 Replace(worker);
         }
-        var started = TimeProvider.System.GetTimestamp();
+        var started = Now;
         socket.OnEvents(events);
-        socket.SlowEvents = TimeProvider.System.GetElapsedTime(started) > 2 * Tick ? EventsToForgetSlowness : Math.Max(0, socket.SlowEvents - 1);
+        var ended = Now;
+        socket.SlowEvents = ended - started > 2 * Tick ? EventsToForgetSlowness : Math.Max(0, socket.SlowEvents - 1);
+        if (_coalescing is { } coalescing)
+        {
+            socket.LastEvent = coalescing.CountEvent(socket.LastEvent);
+            coalescing.Update(ended);
+        }
     }
 
     /// <returns>False if the thread should exit.</returns>
@@ -150,6 +208,8 @@ internal sealed class RequestThreads
         {
             foreach (var poller in _pollers)
             {
+                if (poller.NeedsOneThread && ++poller.TicksBehind > MaxTicksBehindWithOneThread)
+                    poller.NeedsOneThread = false;
                 for (var i = poller.Active.Count - 1; i >= 0; i--)
                 {
                     var worker = poller.Active[i];
@@ -178,7 +238,7 @@ internal sealed class RequestThreads
             var poller = _pollers[0];
             foreach (var other in _pollers)
                 poller = other.Active.Count < poller.Active.Count ? other : poller;
-            if (poller.Active.Count >= _activeThreadsPerPoller || (TryResume(poller) ?? TryStart(poller)) is not { } worker)
+            if (poller.Active.Count >= (poller.NeedsOneThread ? 1 : _activeThreadsPerPoller) || (TryResume(poller) ?? TryStart(poller)) is not { } worker)
                 return;
             poller.Active.Add(worker);
         }
@@ -213,13 +273,22 @@ internal sealed class RequestThreads
         return worker;
     }
 
+    [LibraryImport("libc", EntryPoint = "usleep")]
+    private static partial int Sleep(uint microseconds);
+
     /// <summary>An epoll instance and its threads.</summary>
     private sealed class Poller
     {
         /// <summary>The number of threads that are waiting for an event.</summary>
         public PaddedCount Polling;
 
+        /// <summary>Whether events are coalesced and one thread keeps up with them. Written under the lock.</summary>
+        public volatile bool NeedsOneThread;
+
         public Epoll Epoll { get; } = new();
+
+        /// <summary>The monitor's ticks since coalescing last ran out of events. Guarded by the lock.</summary>
+        public int TicksBehind { get; set; }
 
         /// <summary>The threads that are polling, or running a handler that has not been found slow. Guarded by the lock.</summary>
         public List<Worker> Active { get; } = [];
