@@ -2,7 +2,7 @@
 # usage: ./test.sh [--all [--allow-missing]] [PROJECT...]
 #        ./test.sh --release [STAGE...]
 #   (no arguments)   Runs the tests that need only the .NET SDK, and lists what it skipped. Installs no system packages.
-#   PROJECT          Builds and runs one test project, such as Storage, or else all projects whose name contains PROJECT.
+#   PROJECT          Builds and runs one test project, such as Storage, or else all projects whose name contains PROJECT. Includes their long scenarios.
 #   --all            Installs the test dependencies, and adds analyzers, linters, packages, system tests and more simulation seeds.
 #                    A test that is skipped because a dependency is missing counts as a failure.
 #   --allow-missing  Reports such tests as skipped instead.
@@ -103,6 +103,7 @@ wait "$building" || fail_build "$work/build.log"
 step "tests"
 provide_program
 [ -z "$quick" ] || export BARNABAS_SEED_FACTOR=${BARNABAS_SEED_FACTOR:-0.1}
+export BARNABAS_LONG_SCENARIOS=$((${#patterns[@]} > 0))
 linters=()
 if [ ${#patterns[@]} = 0 ]; then linters=(csharpier ${all:+ruff mypy shellcheck}); fi
 mkdir -p TestResults && rm -f TestResults/*.xml

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the in-process randomized tests with new seeds, and ten times as many as in ./test.sh --all.
+# Runs the in-process randomized tests with new seeds, and ten times their full ranges.
 set -euo pipefail
 mapfile -t projects < <(grep -rl --include='*.cs' 'TestSeeds\.' tests/*/Barnabas.*.Tests | grep -v '^tests/system/' \
   | sed -E 's|.*/Barnabas\.([^/]*)\.Tests/.*|\1|' | sort -u)

@@ -6,8 +6,9 @@ system_projects='@(Browser|Interop|Operations|Pipeline|Shop)'
 # In these projects, only the *ProcessTests classes run bin/barnabas.
 process_projects='@(Aspire.Hosting|Connect.Cdc|Connect.Jdbc|Connect.MongoDb|Connect.Storage|Fms)'
 # Long jobs start first, so that all slots finish at about the same time. A job that waits for packages lets later ones pass.
-longest_first=(Interop Pipeline Browser Operations Connect.Cdc Connect.Storage Connect.MongoDb Connect.Jdbc Fms Shop Testing Streams Connect Broker Cli
-  Storage Client Connect.Mirror Registry WebConsole Connect.Schemas Confluent)
+# The connector projects follow the in-process ones, because starting them early means starting their servers twice.
+longest_first=(Interop Browser Operations Shop Pipeline Connect Cli Broker Testing Streams Storage Client Connect.Mirror Registry WebConsole
+  Connect.Schemas Confluent Hosting EntityFrameworkCore Connect.Cdc Connect.MongoDb Connect.Jdbc Connect.Storage)
 # macOS has no timeout command.
 if command -v timeout > /dev/null; then with_timeout=(timeout -k 10); else with_timeout=(perl -e 'alarm shift; exec @ARGV or exit 127'); fi
 
@@ -15,11 +16,20 @@ is_selected() { local name; for name in "${projects[@]}"; do [[ $name != @($1) ]
 directory() { echo tests/*/"Barnabas.$1.Tests"; }
 is_linter() { [[ $1 == [[:lower:]]* ]]; }
 
-is_ready() { # NAME
+has_program() { [ -z "$packaging" ] || [ -n "${BARNABAS_DISTRIBUTION:-}" ]; }
+
+# A job is a linter, a project, or a part of a project: NAME-late has the classes that wait for tools/package.sh, and NAME-early has the others.
+is_ready() { # JOB
   case $1 in
-    Interop) [ -z "$packaging" ] ;;
-    @($system_projects|$process_projects)) [ -z "$packaging" ] || [ -n "${BARNABAS_DISTRIBUTION:-}" ] ;;
+    Interop | Interop-late) [ -z "$packaging" ] ;;
+    Interop-early | @($system_projects|$process_projects)?(-late)) has_program ;;
   esac
+}
+can_start_early() { [[ $1 == @(Interop|$process_projects) ]] && is_ready "$1-early"; } # JOB
+
+# Prints a class filter on each line.
+late_classes() { # PROJECT
+  if [ "$1" = Interop ]; then grep -rl --include='*Tests.cs' IsolatedShell "$(directory Interop)" | sed -E 's|.*/(.*)\.cs|*.\1|'; else echo '*ProcessTests'; fi
 }
 
 # Sets slots to the job limit, plus one if the processors were idle for a quarter of the last three seconds, because many tests mostly wait.
@@ -36,15 +46,16 @@ update_slots() {
 }
 
 # Runs in the background, and is replaced by the job's process.
-exec_job() { # NAME
-  local command=(tests/runner/lint.sh "$1") niceness=0
+exec_job() { # JOB
+  local command=(tests/runner/lint.sh "$1") project=${1%-*} niceness=0 filter='' class
   if ! is_linter "$1"; then
-    command=("$(directory "$1")/bin/Release/net10.0/Barnabas.$1.Tests" -noLogo -noColor -xml "TestResults/$1.xml")
-    [ ${#patterns[@]} -gt 0 ] || command+=(-trait- Duration=long)
-    [[ -z $quick || $1 != @($process_projects) ]] || command+=(-class- '*ProcessTests')
+    command=("$(directory "$project")/bin/Release/net10.0/Barnabas.$project.Tests" -noLogo -noColor -xml "TestResults/$1.xml")
+    [ "$BARNABAS_LONG_SCENARIOS" = 1 ] || command+=(-trait- Duration=long)
+    if [[ $1 == *-late ]]; then filter=-class; elif [[ $1 == *-early || -n $quick && $1 == @($process_projects) ]]; then filter=-class-; fi
+    [ -z "$filter" ] || while read -r class; do command+=("$filter" "$class"); done < <(late_classes "$project")
   fi
   # The system tests wait for the native binary, whose compiler mostly uses one thread.
-  [ -z "$packaging" ] || [ -n "${BARNABAS_DISTRIBUTION:-}" ] || niceness=5
+  has_program || niceness=5
   exec nice -n "$niceness" "${with_timeout[@]}" "${BARNABAS_TEST_TIMEOUT:-3600}" "${command[@]}" > "$work/$1.log" 2>&1 < /dev/null
 }
 
@@ -59,10 +70,12 @@ run_jobs() { # [LINTER...]
     update_slots
     for index in "${!pending[@]}"; do
       [ ${#running[@]} -lt "$slots" ] || break
-      is_ready "${pending[index]}" || continue
-      exec_job "${pending[index]}" &
-      running[$!]=${pending[index]} started[$!]=$SECONDS
-      unset "pending[$index]"
+      name=${pending[index]}
+      if is_ready "$name"; then unset "pending[$index]"
+      elif can_start_early "$name"; then pending[index]=$name-late name=$name-early
+      else continue; fi
+      exec_job "$name" &
+      running[$!]=$name started[$!]=$SECONDS
     done
     sleep 0.5
     for pid in "${!running[@]}"; do
@@ -70,7 +83,8 @@ run_jobs() { # [LINTER...]
       wait "$pid"
       code=$? name=${running[pid]}
       step "$name" "${started[pid]} to $SECONDS"
-      if is_linter "$name"; then report_check "$name" "$code" "$work/$name.log"; else report_tests "Barnabas.$name.Tests" "$code" "$work/$name.log"; fi
+      if is_linter "$name"; then report_check "$name" "$code" "$work/$name.log"
+      else report_tests "Barnabas.${name%-*}.Tests" "$code" "$work/$name.log"; fi
       unset "running[$pid]"
     done
   done

@@ -22,6 +22,7 @@ public sealed class SameProgramTests(ConfluentKafka confluentKafka)
 
     [Theory]
     [MemberData(nameof(Names))]
+    [LongScenario]
     public async Task Output_with_Confluent_Kafka_matches_the_expected_output(string name)
     {
         await confluentKafka.FolderAsync();

@@ -36,7 +36,7 @@ public sealed class SimulationTests
         },
     };
 
-    public static TheoryData<int> Seeds => [.. TestSeeds.Range(3)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(3)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

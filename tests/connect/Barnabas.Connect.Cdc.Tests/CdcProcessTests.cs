@@ -12,7 +12,7 @@ public sealed class CdcProcessTests(Servers servers)
     [Theory]
     [InlineData("postgres", true)]
     [InlineData("mysql", false)]
-    [InlineData("mariadb", true)]
+    [LongScenarioData("mariadb", true)]
     public async Task The_sink_table_equals_the_source_after_random_changes_and_kills_of_the_worker_the_broker_and_the_database(
         string server,
         bool isExactlyOnce

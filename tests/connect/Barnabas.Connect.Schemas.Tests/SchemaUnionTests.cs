@@ -22,7 +22,7 @@ public sealed class SchemaUnionTests() : ConverterTest("AvroConverter", SchemaRe
     {
         await using var registry = await TestSchemaRegistry.StartAsync();
         string[] settings = [$"schema.registry.url={registry.Url}", "scrub.invalid.names=true"];
-        foreach (var seed in TestSeeds.Range(12))
+        foreach (var seed in TestSeeds.SlowRange(12))
         {
             TestContext.Current.TestOutputHelper?.WriteLine($"Seed {seed}");
             var (random, writer, reader) = (new Random(seed), Create(settings), Create(settings));

@@ -38,6 +38,8 @@ public sealed class ProcessTests(Servers servers)
         Datasets.AssertJson(AllTypes.Expected(isParquet: true), read[0][0]);
         Datasets.AssertJson(AllTypes.Expected(isParquet: false), read[1][0]);
         Assert.SkipUnless(Servers.IsHdfsInstalled, "All but HDFS and Spark passed; mini-hdfs or Java is not installed");
+        if (!LongScenario.IsIncluded)
+            return;
 
         var discovered = await datasets.ReadWithSparkAsync("parquet-snappy/t", "parquet-zstd/t", "parquet-gzip/t");
         Assert.All(discovered, rows => AssertEachRecordOnce(count, rows));

@@ -11,6 +11,7 @@ public sealed class JdbcRoundTripTests(PostgreSql server)
     private static readonly (string, string) Zone = ("db.timezone", "Europe/Berlin");
 
     [Fact]
+    [LongScenario]
     public async Task Every_PostgreSQL_type_round_trips_as_documented()
     {
         var (url, database) = await server.CreateDatabaseAsync();

@@ -79,6 +79,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Responses_stay_small_with_10000_topics_and_a_group_with_1000_partitions()
     {
         await using var console = await TestConsole.StartAsync(broker: new() { Disk = new MemoryDisk(TimeProvider.System) });

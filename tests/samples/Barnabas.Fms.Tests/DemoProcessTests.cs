@@ -17,6 +17,7 @@ public sealed class DemoProcessTests
     private static readonly string[] Demo = ["demo", "fms", "--port", "0", "--connect-port", "0", "--simulator-port", "0", "--console-port", "0"];
 
     [Fact]
+    [LongScenario]
     public async Task Every_store_has_each_reading_once_after_two_runs_with_fresh_brokers()
     {
         using var scratch = new DataFolder();

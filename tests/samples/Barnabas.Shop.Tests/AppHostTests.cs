@@ -11,6 +11,7 @@ public sealed class AppHostTests(ITestOutputHelper output) : IDisposable
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
+    [LongScenario]
     public async Task The_app_host_confirms_an_order_on_SQLite_and_leaves_no_process_behind_if_it_is_killed()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The test reads /proc.");

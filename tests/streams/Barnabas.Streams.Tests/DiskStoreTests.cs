@@ -35,7 +35,7 @@ public sealed class DiskStoreTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, "", 12 * Megabyte)]
+    [LongScenarioData(1, "", 12 * Megabyte)]
     [InlineData(2, "a prefix that all keys have ", Megabyte)]
     public void A_disk_store_matches_an_in_memory_store_after_restoration_and_random_writes_and_restarts(int seed, string prefix, int budget)
     {

@@ -7,7 +7,7 @@ namespace Barnabas.Streams.Tests;
 public sealed class HandOverTests
 {
     [Theory]
-    [InlineData("at_least_once", "none", "classic")]
+    [LongScenarioData("at_least_once", "none", "classic")]
     [InlineData("exactly_once_v2", "all", "streams")]
     public async Task Java_and_Barnabas_instances_resume_from_each_other_and_share_tasks(string guarantee, string optimization, string protocol)
     {

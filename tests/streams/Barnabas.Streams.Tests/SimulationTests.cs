@@ -41,10 +41,10 @@ public sealed class SimulationTests
         },
     };
 
-    // Six consecutive seeds cover each combination of group protocol and processing guarantee.
-    public static TheoryData<int> Seeds => [.. TestSeeds.Range(6)];
+    // Six consecutive seeds cover each combination of group protocol and processing guarantee. The first two use exactly-once with each protocol.
+    public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(6)];
 
-    public static TheoryData<int> DeploymentSeeds => [.. TestSeeds.Range(3)];
+    public static TheoryData<int> DeploymentSeeds => [.. TestSeeds.SlowRange(3)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

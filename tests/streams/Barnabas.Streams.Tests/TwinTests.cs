@@ -7,9 +7,9 @@ public sealed class TwinTests
     private static readonly TimeSpan JavaTimeout = TimeSpan.FromMinutes(10);
 
     // Each batch stays well within the test timeout.
-    public static TheoryData<int[]> OnDiskSeeds => [.. TestSeeds.Range(20).Chunk(100)];
+    public static TheoryData<int[]> OnDiskSeeds => [.. TestSeeds.SlowRange(20).Chunk(100)];
 
-    public static TheoryData<int[]> InMemorySeeds => [.. TestSeeds.Range(300).Chunk(500)];
+    public static TheoryData<int[]> InMemorySeeds => [.. TestSeeds.SlowRange(300).Chunk(500)];
 
     [Theory]
     [MemberData(nameof(OnDiskSeeds))]

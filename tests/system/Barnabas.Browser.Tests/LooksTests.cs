@@ -33,15 +33,10 @@ public sealed class LooksTests
         await cluster.RunAsync("kafka-console-consumer", null, "--topic", "orders", "--group", "billing", "--from-beginning", "--max-messages", "20");
         var found = new List<string>();
         // Axe checks colours and structure, which a light phone view and a dark wide view cover.
-        foreach (
-            var (width, language, isDark, withAxe) in new[]
-            {
-                (390, "en-US", false, true),
-                (820, "ko-KR", true, true),
-                (1920, "en-US", true, false),
-                (390, "ko-KR", false, false),
-            }
-        )
+        (int, string, bool, bool)[] views = [(390, "en-US", false, true), (820, "ko-KR", true, true)];
+        if (LongScenario.IsIncluded)
+            views = [.. views, (1920, "en-US", true, false), (390, "ko-KR", false, false)];
+        foreach (var (width, language, isDark, withAxe) in views)
         {
             await using var visit = await BrowserSession.StartAsync(cluster.Address, width, language, isDark);
             await visit.OpenAsync("/");

@@ -35,7 +35,7 @@ public sealed class TopicTests
 
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [LongScenarioData(true)]
     public async Task A_user_can_create_a_topic_then_produce_and_tail_and_search_records_then_delete_the_topic(bool isApacheKafka)
     {
         await using var cluster = await Cluster.StartAsync(isApacheKafka);

@@ -10,7 +10,7 @@ public sealed class ClusterTests
 
     [Theory]
     [InlineData("barnabas", "barnabas", "barnabas")]
-    [InlineData("barnabas", "kafka", "barnabas")]
+    [LongScenarioData("barnabas", "kafka", "barnabas")]
     public async Task Produce_continues_after_a_node_is_killed_and_the_node_catches_up_on_restart(params string[] kinds)
     {
         await using var cluster = await NodeCluster.StartAsync([.. kinds.Select(kind => kind == "kafka" ? Distribution.ApacheKafka() : Distribution.Barnabas)]);

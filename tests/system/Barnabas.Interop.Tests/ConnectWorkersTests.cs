@@ -16,6 +16,7 @@ public sealed class ConnectWorkersTests
     private static readonly TimeSpan MaxFailoverTime = TimeSpan.FromSeconds(6 + 3 + 40);
 
     [Fact]
+    [LongScenario]
     public async Task Tasks_fail_over_without_data_loss_when_workers_are_killed_under_load()
     {
         const int kills = 2;
@@ -59,7 +60,7 @@ public sealed class ConnectWorkersTests
     }
 
     [Theory]
-    [InlineData(false)]
+    [LongScenarioData(false)]
     [InlineData(true)]
     public async Task Java_and_Barnabas_workers_share_tasks_and_fail_over_to_each_other(bool javaLeads)
     {

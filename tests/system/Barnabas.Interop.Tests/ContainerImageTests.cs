@@ -107,6 +107,7 @@ public sealed class ContainerImageTests
         );
 
     [Fact]
+    [LongScenario]
     public async Task Edits_to_vendor_scripts_and_generated_files_take_effect() =>
         Assert.Equal(
             ["PartitionCount: 4", "orders", "SCRAM-SHA-256", "PartitionCount: 5", "PartitionCount: 6"],
@@ -178,6 +179,7 @@ public sealed class ContainerImageTests
         );
 
     [Fact]
+    [LongScenario]
     public async Task Setup_jobs_and_health_checks_that_address_ZooKeeper_work() =>
         Assert.Equal(
             ["\"command\" : \"ruok\"", "Created topic orders.", "orders", "[7]", "/brokers/ids/7", "orders", "Replace the option"],

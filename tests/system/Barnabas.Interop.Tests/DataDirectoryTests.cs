@@ -6,7 +6,7 @@ public sealed class DataDirectoryTests
     private const string Topic = "moving";
 
     [Theory]
-    [InlineData(true)]
+    [LongScenarioData(true)]
     [InlineData(false)]
     public async Task Records_and_committed_offsets_and_topic_ids_survive_migration_to_and_from_Apache_Kafka(bool barnabasFirst)
     {
@@ -87,7 +87,7 @@ public sealed class DataDirectoryTests
     }
 
     [Theory]
-    [InlineData(true)]
+    [LongScenarioData(true)]
     [InlineData(false)]
     public async Task Barnabas_and_Kafka_reject_a_log_directory_locked_by_the_other(bool barnabasFirst)
     {

@@ -148,6 +148,7 @@ public sealed class DebianPackageTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Replacing_the_package_with_an_installer_does_not_apply_defaults_to_its_data_and_survives_a_purge()
     {
         var output = await IsolatedShell.RunAsync(

@@ -64,6 +64,7 @@ public sealed partial class FmsTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task The_drill_loses_no_data_during_API_broker_and_database_outages()
     {
         AssertPostgreSql();
@@ -77,6 +78,7 @@ public sealed partial class FmsTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task The_benchmark_compares_its_results_with_the_goals()
     {
         // A small run: this checks that the benchmark works and every reading arrives, not performance.

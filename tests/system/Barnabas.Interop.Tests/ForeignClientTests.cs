@@ -59,9 +59,9 @@ public sealed class ForeignClientTests(ForeignClientTests.Node node) : IClassFix
     }
 
     [Theory]
-    [InlineData("gzip")]
-    [InlineData("snappy")]
-    [InlineData("lz4")]
+    [LongScenarioData("gzip")]
+    [LongScenarioData("snappy")]
+    [LongScenarioData("lz4")]
     [InlineData("zstd")]
     public async Task Every_codec_of_librdkafka_is_read_by_the_Java_console(string codec)
     {

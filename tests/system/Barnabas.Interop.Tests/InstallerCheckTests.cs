@@ -125,6 +125,7 @@ public sealed class InstallerCheckTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Moving_data_or_switching_to_the_package_does_not_bypass_the_checks()
     {
         var output = await IsolatedShell.RunAsync(

@@ -56,6 +56,7 @@ public sealed class InstallerRollbackTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task The_service_rejects_invalid_input_and_reports_readable_directories_and_offline_partitions()
     {
         var output = await IsolatedShell.RunAsync(
@@ -89,6 +90,7 @@ public sealed class InstallerRollbackTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Files_that_a_rollback_cannot_restore_are_checked_first_and_a_hangup_does_not_leave_the_node_stopped()
     {
         var output = await IsolatedShell.RunAsync(
@@ -123,6 +125,7 @@ public sealed class InstallerRollbackTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task The_service_handles_deleted_logs_an_unreadable_configuration_and_a_node_that_it_did_not_start()
     {
         var output = await IsolatedShell.RunAsync(

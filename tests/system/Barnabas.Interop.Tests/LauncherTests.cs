@@ -36,6 +36,7 @@ public sealed class LauncherTests : IDisposable
     }
 
     [Fact]
+    [LongScenario]
     public async Task A_server_starts_before_precompilation_which_a_later_command_resumes()
     {
         // Holding the lock keeps the first precompilation from starting, as if it had been interrupted.

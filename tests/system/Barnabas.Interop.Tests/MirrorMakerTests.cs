@@ -60,6 +60,7 @@ public sealed class MirrorMakerTests : IAsyncLifetime
     }
 
     [Fact]
+    [LongScenario]
     public async Task Java_and_Barnabas_processes_share_an_exactly_once_flow_under_either_leader()
     {
         await ProbeAsync("write 1000");

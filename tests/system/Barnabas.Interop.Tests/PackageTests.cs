@@ -5,6 +5,23 @@ public sealed class PackageTests
 {
     private const string Unpack = "tar -xzf $packages/barnabas-*-linux-x64.tar.gz; cd barnabas-*\n";
 
+    private const string RunApplicationTemplate = """
+        export HOME=$PWD NUGET_PACKAGES=$PWD/cache
+        dotnet tool install barnabas --tool-path tools --add-source $packages > installed 2>&1 || { cat installed; exit 1; }
+        export PATH=$PWD/tools:$PATH
+        port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("", 0)); print(s.getsockname()[1])')
+        console=http://127.0.0.1:$(python3 -c 'import socket; s = socket.socket(); s.bind(("", 0)); print(s.getsockname()[1])')
+        barnabas start --port $port --console-listener $console 2> said & await said stop
+        grep -o 'barnabas stop' said
+        curl -fsS --noproxy '*' --compressed --retry 5 --retry-connrefused $console/ $console/console.js > pages
+        dotnet new install $packages/Barnabas.Templates.*.nupkg > installed 2>&1 || { cat installed; exit 1; }
+        dotnet new barnabas-app -n Shop > new && cd Shop
+        dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
+        dotnet bin/Debug/net10.0/Shop.dll localhost:$port > ../orders & await ../orders 'order 3'
+        cat ../orders
+
+        """;
+
     [Fact]
     public async Task An_archive_is_unpacked_and_started_and_all_codecs_work()
     {
@@ -87,6 +104,7 @@ public sealed class PackageTests
     [InlineData("Barnabas.EntityFrameworkCore", "Barnabas.EntityFrameworkCore.OutboxOptions", "Client Hosting")]
     [InlineData("Barnabas.Testing", "Barnabas.Testing.TestCluster", "Client Hosting SchemaRegistry Streams Web")]
     [InlineData("Barnabas.Connect.Sdk", "Barnabas.Connect.Sdk.SourceConnector", "Client Web")]
+    [LongScenario]
     public async Task A_NuGet_package_restores_from_a_local_feed_that_contains_only_the_package_and_its_dependencies(
         string package,
         string type,
@@ -155,39 +173,35 @@ public sealed class PackageTests
     }
 
     [Fact]
-    public async Task The_tool_and_the_templates_install_from_a_folder_and_a_new_project_runs()
+    public async Task The_tool_and_the_application_template_install_from_a_folder_and_a_new_project_runs()
+    {
+        var output = await IsolatedShell.RunAsync(RunApplicationTemplate + "barnabas stop", withDotnet: true, withNetwork: true);
+        Assert.Equal(["barnabas stop", "anna: order 1", "anna: order 2", "anna: order 3"], output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    [Fact]
+    [LongScenario]
+    public async Task The_streams_template_and_the_first_program_of_the_client_guide_run_against_the_tool()
     {
         var output = await IsolatedShell.RunAsync(
-            """
-            export HOME=$PWD NUGET_PACKAGES=$PWD/cache
-            dotnet tool install barnabas --tool-path tools --add-source $packages > installed 2>&1 || { cat installed; exit 1; }
-            export PATH=$PWD/tools:$PATH
-            port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("", 0)); print(s.getsockname()[1])')
-            console=http://127.0.0.1:$(python3 -c 'import socket; s = socket.socket(); s.bind(("", 0)); print(s.getsockname()[1])')
-            barnabas start --port $port --console-listener $console 2> said & await said stop
-            grep -o 'barnabas stop' said
-            curl -fsS --noproxy '*' --compressed --retry 5 --retry-connrefused $console/ $console/console.js > pages
-            dotnet new install $packages/Barnabas.Templates.*.nupkg > installed 2>&1 || { cat installed; exit 1; }
-            dotnet new barnabas-app -n Shop > new && cd Shop
-            dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
-            dotnet bin/Debug/net10.0/Shop.dll localhost:$port > ../orders & await ../orders 'order 3'
-            cat ../orders
-            cd ..
-            dotnet new barnabas-streams -n Judge > new && cd Judge
-            dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
-            for topic in machines sensor-data verdicts; do barnabas topics create $topic --bootstrap-server localhost:$port > made; done
-            echo '7:press' | barnabas console-producer --bootstrap-server localhost:$port --topic machines --reader-property parse.key=true --reader-property key.separator=:
-            dotnet bin/Debug/net10.0/Judge.dll localhost:$port > said & await said 'Processing sensor readings'
-            echo '{"deviceId": 7, "sensor1": 95.5, "isFail": false}' | barnabas console-producer --bootstrap-server localhost:$port --topic sensor-data
-            barnabas console-consumer --bootstrap-server localhost:$port --topic verdicts --from-beginning --max-messages 1
-            cd ../Shop
-            # The first program of the client guide, with this node's port.
-            tar -xOzf $packages/barnabas-*-linux-x64.tar.gz --wildcards 'barnabas-*/docs/client.md' | awk '/^```/ { fences++; next } fences == 1' | sed "s/localhost:9092/localhost:$port/" > Program.cs
-            dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
-            dotnet bin/Debug/net10.0/Shop.dll
-            barnabas console-consumer --bootstrap-server localhost:$port --topic hello-kafka --from-beginning --max-messages 1
-            barnabas stop
-            """,
+            RunApplicationTemplate
+                + """
+                cd ..
+                dotnet new barnabas-streams -n Judge > new && cd Judge
+                dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
+                for topic in machines sensor-data verdicts; do barnabas topics create $topic --bootstrap-server localhost:$port > made; done
+                echo '7:press' | barnabas console-producer --bootstrap-server localhost:$port --topic machines --reader-property parse.key=true --reader-property key.separator=:
+                dotnet bin/Debug/net10.0/Judge.dll localhost:$port > said & await said 'Processing sensor readings'
+                echo '{"deviceId": 7, "sensor1": 95.5, "isFail": false}' | barnabas console-producer --bootstrap-server localhost:$port --topic sensor-data
+                barnabas console-consumer --bootstrap-server localhost:$port --topic verdicts --from-beginning --max-messages 1
+                cd ../Shop
+                # The first program of the client guide, with this node's port.
+                tar -xOzf $packages/barnabas-*-linux-x64.tar.gz --wildcards 'barnabas-*/docs/client.md' | awk '/^```/ { fences++; next } fences == 1' | sed "s/localhost:9092/localhost:$port/" > Program.cs
+                dotnet build -v q -p:RestoreAdditionalProjectSources=$packages > built || { cat built; exit 1; }
+                dotnet bin/Debug/net10.0/Shop.dll
+                barnabas console-consumer --bootstrap-server localhost:$port --topic hello-kafka --from-beginning --max-messages 1
+                barnabas stop
+                """,
             withDotnet: true,
             withNetwork: true
         );
@@ -198,6 +212,7 @@ public sealed class PackageTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task The_client_documentation_examples_run_against_Barnabas_and_Kafka()
     {
         IsolatedShell.Packages();
@@ -246,6 +261,7 @@ public sealed class PackageTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task A_Confluent_Kafka_program_runs_with_the_compatibility_package_against_Barnabas_and_Kafka()
     {
         IsolatedShell.Packages();

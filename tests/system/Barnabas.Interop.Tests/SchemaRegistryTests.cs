@@ -19,6 +19,7 @@ public sealed class SchemaRegistryTests : IDisposable
     }
 
     [Fact]
+    [LongScenario]
     public async Task Confluent_serializers_work_with_a_registry_on_Apache_Kafka()
     {
         await using var kafka = await ServerProcess.StartAsync(Distribution.ApacheKafka(), _folder);

@@ -6,7 +6,7 @@ public sealed class StreamsTests
 {
     [Theory]
     [InlineData(false)]
-    [InlineData(true)]
+    [LongScenarioData(true)]
     public async Task WordCountDemo_output_matches_the_quickstart(bool isApacheKafka)
     {
         using var folder = new DataFolder();

@@ -63,7 +63,7 @@ public sealed class MaintenanceTests
     }
 
     [Theory]
-    [InlineData(false)]
+    [LongScenarioData(false)]
     [InlineData(true)]
     public async Task A_node_is_replaced_by_a_new_one(bool isLost)
     {

@@ -7,7 +7,7 @@ public sealed class OnlyControllerTests
 {
     [Theory]
     [InlineData(true)]
-    [InlineData(false)]
+    [LongScenarioData(false)]
     public async Task The_only_controller_is_restored_from_a_broker_after_it_was_formatted_by_mistake(bool isQuorumDynamic)
     {
         await using var cluster = new Cluster();

@@ -8,10 +8,10 @@ namespace Barnabas.Operations.Tests;
 public sealed class RecoveryTests
 {
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
+    [LongScenarioData(true, true)]
+    [LongScenarioData(true, false)]
     [InlineData(false, true)]
-    [InlineData(false, false)]
+    [LongScenarioData(false, false)]
     public async Task The_only_disk_of_every_node_is_replaced_in_turn(bool isQuorumDynamic, bool formatsAutomatically)
     {
         await using var cluster = new Cluster();

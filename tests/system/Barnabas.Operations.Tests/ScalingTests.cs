@@ -6,6 +6,7 @@ namespace Barnabas.Operations.Tests;
 public sealed class ScalingTests
 {
     [Fact]
+    [LongScenario]
     public async Task A_cluster_grows_from_one_node_to_four_and_shrinks_to_three_under_load()
     {
         await using var cluster = new Cluster();

@@ -47,6 +47,7 @@ public sealed class SetupTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task A_first_node_with_only_itself_as_quorum_bootstrap_server_warns_and_can_be_reconfigured_in_a_rolling_restart()
     {
         await using var cluster = new Cluster();
@@ -78,7 +79,7 @@ public sealed class SetupTests
     }
 
     [Theory]
-    [InlineData(1)]
+    [LongScenarioData(1)]
     [InlineData(3)]
     public async Task Three_brokers_with_ZooKeeper_files_form_one_cluster(int zooKeeperServers)
     {

@@ -13,7 +13,7 @@ public sealed class SimulationTests
     [Fact]
     public async Task Consumer_that_commits_after_processing_loses_no_records_under_any_seed()
     {
-        foreach (var seed in TestSeeds.Range(6, regressions: 50))
+        foreach (var seed in TestSeeds.SlowRange(6, regressions: 50))
             await RunAsync(seed, commitsFirst: false);
     }
 

@@ -29,6 +29,7 @@ public sealed class DirectoryExchangeTests : IDisposable
     public void Dispose() => Directory.Delete(_root, recursive: true);
 
     [Fact]
+    [LongScenario]
     public async Task A_log_directory_round_trips_between_Kafka_and_Barnabas_without_data_loss()
     {
         ApacheKafka.Require(compiler: true);

@@ -37,7 +37,7 @@ public sealed class KerberosTests
 
     [Theory]
     [InlineData("apache", false)]
-    [InlineData("apache", true)]
+    [LongScenarioData("apache", true)]
     [InlineData("barnabas", false)]
     [InlineData("barnabas", true)]
     public async Task The_console_tools_authenticate_with_a_keytab_or_a_ticket_cache(string tools, bool byCache)

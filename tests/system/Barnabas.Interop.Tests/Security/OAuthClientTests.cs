@@ -79,6 +79,7 @@ public sealed class OAuthClientTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Kafka_python_authenticates_with_a_token()
     {
         var python = Environment.GetEnvironmentVariable("BARNABAS_TEST_PYTHON");
@@ -106,6 +107,7 @@ public sealed class OAuthClientTests
     }
 
     [Fact]
+    [LongScenario]
     public async Task Kafkajs_authenticates_with_a_token()
     {
         var modules = ExternalClient.Get("kafkajs").FirstArguments[0];

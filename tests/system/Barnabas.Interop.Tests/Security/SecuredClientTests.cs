@@ -105,6 +105,7 @@ public sealed class SecuredClientTests
         );
 
     [Fact]
+    [LongScenario]
     public async Task Kafka_python_works_with_every_security_protocol() =>
         await TestEachSecurityModeAsync(
             (node, protocol, mechanism, topic, value) =>
@@ -137,6 +138,7 @@ public sealed class SecuredClientTests
         );
 
     [Fact]
+    [LongScenario]
     public async Task Kafkajs_works_with_every_security_protocol()
     {
         var modules = ExternalClient.Get("kafkajs").FirstArguments[0];

@@ -29,6 +29,7 @@ public sealed partial class EnduranceTests
 
     // Replaces the default limit of four minutes. Every wait has its own timeout.
     [Fact(Timeout = int.MaxValue)]
+    [LongScenario]
     public async Task A_secured_pipeline_delivers_each_reading_once_and_its_resource_use_stays_flat()
     {
         var kafka = Distribution.ApacheKafka();

@@ -20,7 +20,7 @@ public sealed class TrialTests
     private static readonly int[] s_regressions = [52, 58, 59, 82, 137, 143, 159, 255, 415, 517, 523, 683, 713, 12626, 17849, 62194, 63773, 64103];
 
     /// <summary>The seeds, in batches small enough for each test to finish well within its timeout.</summary>
-    public static TheoryData<int[]> Seeds() => [.. TestSeeds.Range(100, s_regressions).Chunk(MaxSeedsPerTest)];
+    public static TheoryData<int[]> Seeds() => [.. TestSeeds.SlowRange(100, s_regressions).Chunk(MaxSeedsPerTest)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

@@ -39,6 +39,7 @@ public sealed class MetricsComparisonTests
     );
 
     [Fact]
+    [LongScenario]
     public async Task Metrics_have_the_values_of_Apache_Kafka_after_the_same_workload()
     {
         ApacheKafka.Require(compiler: true);

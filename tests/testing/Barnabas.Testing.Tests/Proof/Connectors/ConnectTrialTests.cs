@@ -11,7 +11,7 @@ public sealed class ConnectTrialTests
     public void Workers_keep_their_invariants_under_faults()
     {
         var situations = new ConcurrentBag<string>();
-        var seeds = TestSeeds.Range(SeedCount);
+        var seeds = TestSeeds.SlowRange(SeedCount);
         TrialTests.RunSeeds(seeds, seed =>
         {
             var trial = new ConnectTrial(seed);
@@ -25,7 +25,7 @@ public sealed class ConnectTrialTests
     }
 
     [Fact]
-    public void A_seed_reproduces_its_run_exactly() => TrialTests.RunSeeds([.. TestSeeds.Range(4).Select(seed => seed + 1000)], seed =>
+    public void A_seed_reproduces_its_run_exactly() => TrialTests.RunSeeds([.. TestSeeds.SlowRange(4).Select(seed => seed + 1000)], seed =>
         {
             var (first, second) = (new ConnectTrial(seed), new ConnectTrial(seed));
             if (first.Run() == second.Run())

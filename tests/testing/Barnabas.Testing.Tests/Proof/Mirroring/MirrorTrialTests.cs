@@ -6,12 +6,13 @@ namespace Barnabas.Testing.Tests.Proof.Mirroring;
 public sealed class MirrorTrialTests
 {
     private const int SeedCount = 9;
+    private static readonly int[] s_regressions = [19, 54, 1236, 1323, 1401, 1611];
 
     [Fact]
     public void Disaster_recovery_skips_and_loops_no_record_under_faults()
     {
         var situations = new ConcurrentBag<string>();
-        var seeds = TestSeeds.Range(SeedCount, 19, 54, 1236, 1323, 1401, 1611);
+        var seeds = TestSeeds.SlowRange(SeedCount, s_regressions);
         TrialTests.RunSeeds(seeds, seed =>
         {
             var trial = new MirrorTrial(seed);
@@ -19,7 +20,8 @@ public sealed class MirrorTrialTests
             foreach (var situation in trial.Coverage)
                 situations.Add(situation);
         });
-        if (seeds.Length >= SeedCount)
+        // A shorter range can miss a situation.
+        if (seeds.Except(s_regressions).Count() >= SeedCount)
             Assert.Superset(new HashSet<string> { "drill", "planned switch", "site loss", "switch without commands" }, situations.ToHashSet());
     }
 }
