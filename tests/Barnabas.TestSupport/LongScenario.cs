@@ -26,7 +26,7 @@ public sealed class LongScenarioAttribute : Attribute, ITraitAttribute
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 public sealed class LongScenarioDataAttribute(params object?[] data) : DataAttribute
 {
-    // A trait would not work, because xUnit filters tests before it enumerates their rows.
+    // xUnit accepts an attribute without rows only with -preEnumerateTheories, which test.sh passes.
     public override ValueTask<IReadOnlyCollection<ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker) =>
         new(LongScenario.IsIncluded ? [new TheoryDataRow(data)] : []);
 

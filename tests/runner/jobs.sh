@@ -51,6 +51,8 @@ exec_job() { # JOB
   if ! is_linter "$1"; then
     command=("$(directory "$project")/bin/Release/net10.0/Barnabas.$project.Tests" -noLogo -noColor -xml "TestResults/$1.xml")
     [ "$BARNABAS_LONG_SCENARIOS" = 1 ] || command+=(-trait- Duration=long)
+    # Otherwise xUnit fails a theory if one of its attributes returns no row.
+    ! grep -rq --include='*.cs' LongScenarioData "$(directory "$project")" || command+=(-preEnumerateTheories)
     if [[ $1 == *-late ]]; then filter=-class; elif [[ $1 == *-early || -n $quick && $1 == @($process_projects) ]]; then filter=-class-; fi
     [ -z "$filter" ] || while read -r class; do command+=("$filter" "$class"); done < <(late_classes "$project")
   fi
