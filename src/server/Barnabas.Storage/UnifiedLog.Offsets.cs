@@ -1,7 +1,5 @@
 using Barnabas.Protocol;
-using Barnabas.Protocol.Records;
 using Barnabas.Storage.Epochs;
-using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
 
@@ -55,15 +53,17 @@ public sealed partial class UnifiedLog
                 LatestTimestamp => new TimestampedOffset(-1, LogEndOffset, _epochs.LatestEpoch ?? -1),
                 EarliestTimestamp => WithEpoch(LogStartOffset),
                 EarliestLocalTimestamp => WithEpoch(LocalLogStartOffset),
-                MaxTimestamp => ReadStable(OffsetOfMaxTimestamp),
+                MaxTimestamp => ReadStable(() => Search().OffsetOfMaxTimestamp()),
                 < 0 => null,
-                _ => ReadStable(() => FirstAtOrAfter(timestamp)),
+                _ => ReadStable(() => Search().FirstAtOrAfter(timestamp)),
             };
         }
         catch (IOException e)
         {
             throw _local.Failed("looking up a timestamp in", e);
         }
+
+        TimestampSearch Search() => new(Segments, LogStartOffset, _services.Decompression);
     }
 
     /// <summary>Like <see cref="FetchOffsetByTimestamp"/>, but waits asynchronously if too many threads are reading from the disk.</summary>
@@ -111,50 +111,4 @@ public sealed partial class UnifiedLog
 
     /// <summary>Returns an offset with its leader epoch, as the result of a lookup that has no timestamp.</summary>
     internal TimestampedOffset WithEpoch(long offset) => new(-1, offset, _epochs.EpochForOffset(offset) ?? -1);
-
-    private TimestampedOffset? OffsetOfMaxTimestamp()
-    {
-        LogSegment? holder = null;
-        foreach (var segment in Segments)
-        {
-            if (segment.MaxTimestamp.Timestamp > (holder?.MaxTimestamp.Timestamp ?? -1))
-                holder = segment;
-        }
-
-        return holder is null ? null : FindIn(holder, holder.MaxTimestamp.Timestamp);
-    }
-
-    private TimestampedOffset? FirstAtOrAfter(long timestamp)
-    {
-        foreach (var segment in Segments)
-        {
-            if (segment.MaxTimestamp.Timestamp >= timestamp && FindIn(segment, timestamp) is { } found)
-                return found;
-        }
-
-        return null;
-    }
-
-    private TimestampedOffset? FindIn(LogSegment segment, long timestamp)
-    {
-        var start = LogStartOffset;
-        var indexed = segment.Times.Lookup(timestamp);
-        // The time index has no checksum, so trust an entry only if its batch has that timestamp.
-        var isValid = indexed.Timestamp >= 0 && segment.HasMaxTimestamp(indexed);
-        using var scanner = segment.Scan(segment.PositionOf(isValid ? Math.Max(indexed.Offset, start) : start));
-        while (scanner.MoveNext())
-        {
-            var header = scanner.Header;
-            if (header.MaxTimestamp < timestamp || header.LastOffset < start)
-                continue;
-            var batch = new RecordBatch(scanner.ReadBatch());
-            foreach (ref readonly var record in batch.Records(_services.Decompression))
-            {
-                if (record.Timestamp >= timestamp && record.Offset >= start)
-                    return new TimestampedOffset(record.Timestamp, record.Offset, batch.PartitionLeaderEpoch);
-            }
-        }
-
-        return null;
-    }
 }

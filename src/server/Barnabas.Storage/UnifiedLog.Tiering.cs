@@ -57,6 +57,10 @@ public sealed partial class UnifiedLog
         }
     }
 
+    /// <inheritdoc cref="ClosedSegmentReader.PrepareUpload"/>
+    internal SegmentUpload PrepareUpload(LocalSegment closed, LocalLogState state, CancellationToken cancellation) =>
+        ClosedSegments(state.TruncationCount).PrepareUpload(closed, state, cancellation);
+
     /// <summary>Returns the aborted transactions that overlap [from, to), or null if <paramref name="from"/> is not a local offset.</summary>
     internal IReadOnlyList<AbortedTransaction>? LocalAbortedTransactionsIn(long from, long to) =>
         _local.OnDisk("reading", () => ReadStable(() => from < Volatile.Read(ref _localStartOffset) ? null : _local.AbortedTransactionsIn(from, to)));
@@ -97,7 +101,9 @@ public sealed partial class UnifiedLog
     internal RemotePrefix? DescribeRemotePrefix()
     {
         var (start, end) = (LogStartOffset, Volatile.Read(ref _localStartOffset));
-        return start < end ? new(start, end, [.. _epochs.Entries.Where(entry => entry.StartOffset < end)], ProducerSnapshotAt(end, TruncationCount)) : null;
+        return start < end
+            ? new(start, end, [.. _epochs.Entries.Where(entry => entry.StartOffset < end)], ClosedSegments(TruncationCount).ProducerSnapshotAt(end))
+            : null;
     }
 
     /// <summary>Deletes all local records, and continues the log after remote ones. After a crash, the log has either the whole prefix or none of it.</summary>
@@ -162,12 +168,15 @@ public sealed partial class UnifiedLog
     private void PersistStateBefore(long offset)
     {
         _local.OnDisk("flushing", _epochs.Flush);
-        if (ReadSnapshot(offset) is not null)
+        var segments = ClosedSegments(TruncationCount);
+        if (segments.ReadSnapshot(offset) is not null)
             return;
-        var snapshot = ProducerSnapshotAt(offset, TruncationCount);
+        var snapshot = segments.ProducerSnapshotAt(offset);
         lock (_appendLock)
             _local.OnDisk("writing a producer snapshot of", () => _producers.Snapshots.Write(offset, snapshot, flush: true));
     }
+
+    private ClosedSegmentReader ClosedSegments(int truncationCount) => new(this, _local, _services, _readGate, truncationCount);
 
     private sealed record Uploaded(long EndOffset, int TruncationCount)
     {

@@ -96,8 +96,10 @@ internal sealed partial class Partition
     /// <summary>Whether this follower has reached the high watermark that its current leader last reported.</summary>
     public bool IsCaughtUp => Volatile.Read(ref _leaderHighWatermark) is >= 0 and var highWatermark && _log.LogEndOffset >= highWatermark;
 
-    /// <summary>Whether the replica cannot accept records for lack of disk space. The coordinators' topics may use the reserve.</summary>
-    public bool LacksDiskSpace => TopicNames.IsInternal(TopicPartition.Topic) ? _log.LogDirectory.IsExhausted : _log.LogDirectory.IsFull;
+    /// <summary>Whether the replica cannot accept records for lack of disk space. The internal topics may use the reserve.</summary>
+    public bool LacksDiskSpace => TopicNames.IsInternal(TopicPartition.Topic) || IsRemoteLogMetadata ? _log.LogDirectory.IsExhausted : _log.LogDirectory.IsFull;
+
+    private bool IsRemoteLogMetadata => TopicPartition.Topic == Barnabas.Tiering.Metadata.RemoteLogRecords.Topic;
 
     /// <summary>The number of fetches waiting for this partition.</summary>
     public int WaitingFetches => _consumers.Count + _replicas.Count;
@@ -181,8 +183,8 @@ internal sealed partial class Partition
                     + $"partition {TopicPartition}"
             );
         }
-        // Groups and transactions must be able to proceed on a full disk, so coordinators may use the reserve.
-        if (origin != AppendOrigin.Coordinator || _log.LogDirectory.IsExhausted)
+        // Groups and transactions must be able to proceed on a full disk, so coordinators may use the reserve. So may uploads, which free the disk.
+        if ((origin != AppendOrigin.Coordinator && !IsRemoteLogMetadata) || _log.LogDirectory.IsExhausted)
             _log.LogDirectory.EnsureRoom();
         var info = AppendToLog(records, registration.LeaderEpoch, origin, transaction);
         if (!info.IsDuplicate)

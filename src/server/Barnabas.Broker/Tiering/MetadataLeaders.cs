@@ -86,7 +86,6 @@ internal sealed class MetadataLeaders(ReplicaManager replicas, BrokerNetwork bro
         if (leader == replicas.Context.LocalId)
         {
             var partition = FindLocal(id) ?? throw Failure(ErrorCode.NotLeaderOrFollower);
-            // As a coordinator, the append may use the disk reserve: finishing an upload is what frees a full disk.
             var info = await workers.RunAsync(() => partition.Append(batch, -1, AppendOrigin.Coordinator, partition.MinInSyncReplicas));
             await partition.FlushAsync(info);
             try

@@ -116,16 +116,17 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
         context.Traffic.Add(partition.TopicId, RemoteCounter.CopyRequests);
         try
         {
-            var attempt = _attempt ??= await PrepareAsync(log, state, local, cancellation);
+            var upload = _attempt is { IsWritten: true } ? null : await PrepareAsync(log, state, local, cancellation);
+            var attempt = _attempt ??= new(log, state.TruncationCount, local, NewSegment(state, local, upload!));
             var segment = attempt.Segment;
             if (!attempt.IsStartRecorded)
             {
                 await context.Segments.AppendAsync(partition.Id, [RemoteLogRecords.CopyStarted(segment, context.LocalId, context.NowMs)], cancellation);
                 attempt.IsStartRecorded = true;
             }
-            if (!attempt.IsWritten)
+            if (upload is not null)
             {
-                await context.Layout.WriteAsync(segment, attempt.Upload, context.LocalId, context.NowMs, cancellation);
+                await context.Layout.WriteAsync(segment, upload, context.LocalId, context.NowMs, cancellation);
                 await context.Layout.VerifyAsync(segment, cancellation);
                 attempt.IsWritten = true;
             }
@@ -145,14 +146,20 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
         }
     }
 
-    private async Task<Attempt> PrepareAsync(UnifiedLog log, LocalLogState state, LocalSegment local, CancellationToken cancellation)
+    // The indexes are not kept between attempts, because an outage of the store would accumulate those of all partitions.
+    private async Task<SegmentUpload> PrepareAsync(UnifiedLog log, LocalLogState state, LocalSegment local, CancellationToken cancellation)
     {
-        var epochs = Lineage.Of(state).Slice(local.BaseOffset, local.NextOffset);
         // Such a segment could never count as uploaded.
-        if (epochs.Length == 0 || epochs[0].StartOffset > Math.Max(local.BaseOffset, state.LocalLogStartOffset))
+        if (Lineage.IndexAt(state.Epochs, Math.Max(local.BaseOffset, state.LocalLogStartOffset)) < 0)
             throw new InvalidDataException($"the segment at offset {local.BaseOffset} has records without a leader epoch");
-        var upload = await context.Workers.RunAsync(() => log.PrepareUpload(local, state, cancellation));
-        var segment = new RemoteSegment
+        // A retry does not read the whole segment again unless the store responds.
+        if (_attempt is not null)
+            await context.Layout.Store.SizeAsync(context.Layout.PrefixOf(partition.Id) + _attempt.Segment.Id, cancellation);
+        return await context.Workers.RunAsync(() => log.PrepareUpload(local, state, cancellation));
+    }
+
+    private RemoteSegment NewSegment(LocalLogState state, LocalSegment local, SegmentUpload upload) =>
+        new()
         {
             Partition = partition.Id,
             Id = context.NewSegmentId(),
@@ -160,17 +167,13 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
             NextOffset = local.NextOffset,
             MaxTimestamp = local.LargestTimestamp,
             Size = local.Size,
-            Epochs = epochs,
+            Epochs = Lineage.Of(state).Slice(local.BaseOffset, local.NextOffset),
             HasAbortedTransactions = upload.Indexes[(int)IndexKind.Transaction].Length > 0,
         };
-        return new(log, state.TruncationCount, local, segment, upload);
-    }
 
-    private sealed class Attempt(UnifiedLog source, int truncationCount, LocalSegment local, RemoteSegment segment, SegmentUpload upload)
+    private sealed class Attempt(UnifiedLog source, int truncationCount, LocalSegment local, RemoteSegment segment)
     {
         public RemoteSegment Segment => segment;
-
-        public SegmentUpload Upload => upload;
 
         public bool IsStartRecorded { get; set; }
 
