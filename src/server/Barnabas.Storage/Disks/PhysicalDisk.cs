@@ -8,8 +8,12 @@ namespace Barnabas.Storage.Disks;
 /// </summary>
 public sealed class PhysicalDisk : IDisk
 {
+    /// <summary>Whether <see cref="Open"/> requests only read access, for files that this process must not or cannot change.</summary>
+    internal bool IsReadOnly { get; init; }
+
     /// <inheritdoc/>
-    public IDiskFile Open(string path, DiskFileMode mode) => new PhysicalDiskFile(path, mode, FileDescriptors.Shared);
+    public IDiskFile Open(string path, DiskFileMode mode) =>
+        new PhysicalDiskFile(path, mode, FileDescriptors.Shared, IsReadOnly ? FileAccess.Read : FileAccess.ReadWrite);
 
     /// <inheritdoc/>
     public bool FileExists(string path) => File.Exists(path);

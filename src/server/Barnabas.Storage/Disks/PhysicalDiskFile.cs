@@ -11,13 +11,15 @@ internal sealed class PhysicalDiskFile : IDiskFile
 {
     private readonly FileDescriptors _descriptors;
     private readonly LinkedListNode<PhysicalDiskFile> _node;
+    private readonly FileAccess _access;
     private readonly Lock _lock = new();
     private volatile SafeFileHandle _handle;
     private volatile bool _isUsed;
     private bool _isDisposed;
 
-    public PhysicalDiskFile(string path, DiskFileMode mode, FileDescriptors descriptors)
+    public PhysicalDiskFile(string path, DiskFileMode mode, FileDescriptors descriptors, FileAccess access = FileAccess.ReadWrite)
     {
+        _access = access;
         Path = path;
         _descriptors = descriptors;
         _node = new LinkedListNode<PhysicalDiskFile>(this);
@@ -164,7 +166,7 @@ internal sealed class PhysicalDiskFile : IDiskFile
         {
             SafeFileHandle? handle = null;
             SharingViolations.RetryOnWindows(() =>
-                handle = _descriptors.Acquire(() => File.OpenHandle(Path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete))
+                handle = _descriptors.Acquire(() => File.OpenHandle(Path, mode, _access, FileShare.ReadWrite | FileShare.Delete))
             );
             return handle!;
         }

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text.Json;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
+using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Tiered;
 using Barnabas.Tiering.Metadata;
 
@@ -59,6 +60,36 @@ internal static class AivenManifest
             );
         });
 
+    /// <summary>Reads the manifest's copy of the segment's metadata.</summary>
+    /// <exception cref="InvalidDataException">The manifest is corrupt.</exception>
+    public static RemoteSegment ReadSegment(ReadOnlyMemory<byte> manifest, string name) => Parse(manifest, name, static root =>
+        {
+            var metadata = root.GetProperty("remoteLogSegmentMetadata");
+            var id = metadata.GetProperty("remoteLogSegmentId");
+            var topic = id.GetProperty("topicIdPartition");
+            var partition = topic.GetProperty("topicPartition");
+            var epochs = metadata
+                .GetProperty("segmentLeaderEpochs")
+                .EnumerateObject()
+                .Select(static entry => new EpochEntry(int.Parse(entry.Name, CultureInfo.InvariantCulture), entry.Value.GetInt64()));
+            var segment = new RemoteSegment
+            {
+                Partition = new(Uuid.Parse(TextOf(topic, "topicId")), TextOf(partition, "topic"), partition.GetProperty("partition").GetInt32()),
+                Id = Uuid.Parse(TextOf(id, "id")),
+                StartOffset = metadata.GetProperty("startOffset").GetInt64(),
+                NextOffset = metadata.GetProperty("endOffset").GetInt64() + 1,
+                MaxTimestamp = metadata.GetProperty("maxTimestampMs").GetInt64(),
+                Size = root.GetProperty("chunkIndex").GetProperty("originalFileSize").GetInt32(),
+                Epochs = [.. epochs.OrderBy(static entry => entry.Epoch)],
+                HasAbortedTransactions = !(metadata.TryGetProperty("txnIdxEmpty", out var isEmpty) && isEmpty.GetBoolean()),
+            };
+            return segment.Epochs.Length > 0 && segment.NextOffset > segment.StartOffset && segment.Size >= 0
+                ? segment
+                : throw new FormatException("the segment's offsets, leader epochs or size are invalid");
+
+            static string TextOf(JsonElement parent, string key) => parent.GetProperty(key).GetString() ?? throw new FormatException($"{key} is null");
+        });
+
     /// <summary>Parses a manifest, and reports any unexpected content as an <see cref="InvalidDataException"/> that names it.</summary>
     public static T Parse<T>(ReadOnlyMemory<byte> manifest, string name, Func<JsonElement, T> read)
     {
@@ -70,7 +101,15 @@ internal static class AivenManifest
                 : read(document.RootElement);
         }
         catch (Exception error)
-            when (error is JsonException or KeyNotFoundException or InvalidOperationException or FormatException or ArgumentException or KafkaException)
+            when (error
+                    is JsonException
+                        or KeyNotFoundException
+                        or InvalidOperationException
+                        or FormatException
+                        or OverflowException
+                        or ArgumentException
+                        or KafkaException
+            )
         {
             throw new InvalidDataException($"The manifest {name} is corrupt: {error.Message}", error);
         }

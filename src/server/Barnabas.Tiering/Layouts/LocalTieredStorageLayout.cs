@@ -9,10 +9,10 @@ namespace Barnabas.Tiering.Layouts;
 /// <summary>The layout of Apache Kafka's <c>LocalTieredStorage</c>: a copy of each of the segment's files.</summary>
 internal sealed class LocalTieredStorageLayout(IRemoteStore store) : SegmentLayout(store)
 {
-    private const string LogSuffix = ".log";
+    public const string LogSuffix = ".log";
 
     // By IndexKind.
-    private static readonly string[] IndexSuffixes = [".index", ".timeindex", ".snapshot", ".leader_epoch_checkpoint", ".txnindex"];
+    public static readonly string[] IndexSuffixes = [".index", ".timeindex", ".snapshot", ".leader_epoch_checkpoint", ".txnindex"];
 
     public override string PrefixOf(TopicIdPartition partition) =>
         string.Create(CultureInfo.InvariantCulture, $"kafka-tiered-storage/{partition.Topic}-{partition.Partition}-{partition.TopicId}/");

@@ -6,6 +6,7 @@ using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage;
 using Barnabas.Storage.Checkpoints;
+using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
@@ -117,16 +118,20 @@ internal sealed class SegmentReader(SegmentDownloads downloads)
                 .Min()
         );
 
-    /// <summary>Returns the state with which a replica continues its log after a segment.</summary>
-    public async Task<RemotePrefix> ReadPrefixAsync(RemoteSegment segment, long logStartOffset)
-    {
-        var epochs = await downloads.ReadIndexAsync(segment, IndexKind.LeaderEpoch, index =>
+    /// <summary>Returns the leader epochs of the uploader's log up to the end of a segment; never empty.</summary>
+    public ValueTask<List<EpochEntry>> ReadEpochsAsync(RemoteSegment segment) =>
+        downloads.ReadIndexAsync(segment, IndexKind.LeaderEpoch, index =>
             LeaderEpochCheckpointFile.Parse(Encoding.UTF8.GetString(index.Span), segment.Id.ToString()).FindAll(entry => entry.StartOffset < segment.NextOffset)
                 is [.., var last] entries
             && last.Epoch == segment.LastEpoch
                 ? entries
                 : throw new InvalidDataException($"its last epoch is not {segment.LastEpoch}")
         );
+
+    /// <summary>Returns the state with which a replica continues its log after a segment.</summary>
+    public async Task<RemotePrefix> ReadPrefixAsync(RemoteSegment segment, long logStartOffset)
+    {
+        var epochs = await ReadEpochsAsync(segment);
         var snapshot = await downloads.ReadIndexAsync(segment, IndexKind.ProducerSnapshot, static bytes =>
         {
             ProducerSnapshotFile.Decode(bytes);

@@ -113,7 +113,8 @@ internal sealed class DirectoryStore(IDisk disk, string root, StorageWorkers wor
             }
             catch (Exception error) when (error is UnauthorizedAccessException || error.InnerException is UnauthorizedAccessException)
             {
-                throw new RemoteStoreSetupException($"Failed to {action} {NameOf(key)}: access is denied. Give this user write access to {root}", error);
+                var access = disk is Storage.Disks.PhysicalDisk { IsReadOnly: true } ? "read" : "write";
+                throw new RemoteStoreSetupException($"Failed to {action} {NameOf(key)}: access is denied. Give this user {access} access to {root}", error);
             }
             catch (IOException error)
             {

@@ -1,0 +1,191 @@
+using System.Runtime.CompilerServices;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Records;
+using Barnabas.Storage;
+using Barnabas.Tiering.Metadata;
+using Barnabas.Tiering.Reading;
+
+namespace Barnabas.Tiering.Restore;
+
+/// <summary>A record as a consumer sees it, with the codec of its batch.</summary>
+internal readonly record struct RestoredRecord(
+    long Offset,
+    long Timestamp,
+    byte[]? Key,
+    byte[]? Value,
+    IReadOnlyList<RecordHeader> Headers,
+    CompressionType Compression
+)
+{
+    public bool HasSameContent(RestoredRecord other) =>
+        Timestamp == other.Timestamp
+        && AreEqual(Key, other.Key)
+        && AreEqual(Value, other.Value)
+        && Headers.Count == other.Headers.Count
+        && Headers
+            .Zip(other.Headers)
+            .All(static pair => pair.First.Key == pair.Second.Key && AreEqual(pair.First.Value?.ToArray(), pair.Second.Value?.ToArray()));
+
+    private static bool AreEqual(byte[]? left, byte[]? right) => left is null ? right is null : right is not null && left.AsSpan().SequenceEqual(right);
+}
+
+/// <summary>
+/// Reads a plan's records as a <c>read_committed</c> consumer would, and counts them. Between enumerations it holds only its position. Not thread-safe.
+/// </summary>
+internal sealed class CommittedReader(PartitionPlan plan, SegmentDownloads downloads, SegmentReader segments, int maxTrackedBatches = 250_000)
+{
+    private const int WindowBytes = 1024 * 1024;
+
+    private long _position = plan.StartOffset;
+
+    public PartitionPlan Plan => plan;
+
+    /// <summary>The number of records read, which is also the next offset in the new topic.</summary>
+    public long Records { get; private set; }
+
+    public long AbortedRecords { get; private set; }
+
+    /// <summary>The source offset of the first record. Like the last offset and timestamp, it is null until a record has been read.</summary>
+    public long? FirstOffset { get; private set; }
+
+    public long? LastOffset { get; private set; }
+
+    public long? LastTimestamp { get; private set; }
+
+    /// <summary>The transaction at which reading stopped because the plan's offsets do not include its marker, or null.</summary>
+    public (long Offset, long ProducerId)? OpenTransaction { get; private set; }
+
+    /// <summary>Continues reading. A record counts once the caller requests the next, so the record at which an enumeration is abandoned is repeated.</summary>
+    /// <exception cref="RestoreException">An object is missing or corrupt.</exception>
+    /// <exception cref="IOException">The store failed.</exception>
+    public async IAsyncEnumerable<RestoredRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var outcomes = new TransactionOutcomes(maxTrackedBatches);
+        while (await ReadWindowAsync(_position, cancellation) is var (segment, data))
+        {
+            using var window = data;
+            for (var rest = window.Records; !rest.IsEmpty; )
+            {
+                var batch = new RecordBatch(rest[..new Storage.Segments.BatchHeader(rest.Span).SizeInBytes]);
+                var outcome = batch is { IsTransactional: true, IsControl: false } ? await DecideAsync(segment, rest) : TransactionOutcome.Committed;
+                if (outcome == TransactionOutcome.Unknown)
+                {
+                    OpenTransaction = (batch.BaseOffset, batch.ProducerId);
+                    yield break;
+                }
+
+                if (outcome == TransactionOutcome.Aborted)
+                {
+                    AbortedRecords += batch.RecordCount;
+                }
+                else if (!batch.IsControl)
+                {
+                    foreach (var record in await DecodeAsync(segment, batch))
+                    {
+                        yield return record;
+                        FirstOffset ??= record.Offset;
+                        (_position, Records, LastOffset, LastTimestamp) = (record.Offset + 1, Records + 1, record.Offset, record.Timestamp);
+                    }
+                }
+                _position = batch.NextOffset;
+                rest = rest[batch.SizeInBytes..];
+            }
+        }
+
+        // Finds the outcome of the first of the batches.
+        async ValueTask<TransactionOutcome> DecideAsync(RemoteSegment segment, ReadOnlyMemory<byte> batches)
+        {
+            if (outcomes.IsEmpty)
+            {
+                outcomes.Restart(_position);
+                await ScanAsync(outcomes, segment, batches);
+            }
+
+            TransactionOutcome outcome;
+            while ((outcome = outcomes.Take()) == TransactionOutcome.Unknown && await ReadWindowAsync(outcomes.ScanOffset, cancellation) is var (next, data))
+            {
+                using (data)
+                    await ScanAsync(outcomes, next, data.Records);
+            }
+            return outcome;
+        }
+    }
+
+    private async ValueTask<(RemoteSegment Segment, FetchDataInfo Data)?> ReadWindowAsync(long offset, CancellationToken cancellation)
+    {
+        for (var index = IndexOfRange(offset); index < plan.Ranges.Count; index++)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var range = plan.Ranges[index] with { StartOffset = Math.Max(offset, plan.Ranges[index].StartOffset) };
+            try
+            {
+                if (await segments.ReadAsync(range, WindowBytes, plan.Ranges.Skip(index + 1).Select(static next => next.Segment)) is var (data, _))
+                    return (range.Segment, data);
+            }
+            catch (Exception error) when (RestoreException.IsDamage(error))
+            {
+                throw RestoreException.Damaged(range.Segment.Id, error);
+            }
+        }
+        return null;
+    }
+
+    // The first range that ends after the offset.
+    private int IndexOfRange(long offset)
+    {
+        var (low, high) = (0, plan.Ranges.Count);
+        while (low < high)
+        {
+            var middle = (low + high) >>> 1;
+            (low, high) = plan.Ranges[middle].EndOffset <= offset ? (middle + 1, high) : (low, middle);
+        }
+        return low;
+    }
+
+    private async ValueTask ScanAsync(TransactionOutcomes outcomes, RemoteSegment segment, ReadOnlyMemory<byte> batches)
+    {
+        try
+        {
+            outcomes.Scan(batches);
+        }
+        catch (KafkaException error)
+        {
+            throw await InvalidBatchAsync(segment, outcomes.ScanOffset - 1, error);
+        }
+    }
+
+    private async ValueTask<List<RestoredRecord>> DecodeAsync(RemoteSegment segment, RecordBatch batch)
+    {
+        try
+        {
+            return Decode(batch);
+        }
+        catch (KafkaException error)
+        {
+            throw await InvalidBatchAsync(segment, batch.BaseOffset, error);
+        }
+    }
+
+    private List<RestoredRecord> Decode(RecordBatch batch)
+    {
+        List<RestoredRecord> records = [];
+        foreach (ref readonly var record in batch.Records())
+        {
+            if (record.Offset < _position || record.Offset >= plan.EndOffset)
+                continue;
+            List<RecordHeader>? headers = null;
+            foreach (var header in record.Headers)
+                (headers ??= []).Add(new(header.Key, header.Value is { } value ? value.ToArray() : default(ReadOnlyMemory<byte>?)));
+            var copied = (IReadOnlyList<RecordHeader>?)headers ?? [];
+            records.Add(new(record.Offset, record.Timestamp, record.Key?.ToArray(), record.Value?.ToArray(), copied, batch.Compression));
+        }
+        return records;
+    }
+
+    private async ValueTask<RestoreException> InvalidBatchAsync(RemoteSegment segment, long offset, KafkaException error) =>
+        RestoreException.Damaged(
+            segment.Id,
+            new InvalidDataException($"The object {await downloads.NameOfAsync(segment)} has an invalid batch at offset {offset}: {error.Message}", error)
+        );
+}

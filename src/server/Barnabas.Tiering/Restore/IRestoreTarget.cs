@@ -1,0 +1,26 @@
+namespace Barnabas.Tiering.Restore;
+
+/// <summary>A topic that already exists in the new cluster.</summary>
+/// <param name="Offsets">The start and end offset of each partition.</param>
+/// <param name="ReplicationFactor">The number of replicas of the first partition.</param>
+/// <param name="Configs">The effective configuration.</param>
+internal sealed record ExistingTopic(IReadOnlyList<(long Start, long End)> Offsets, int ReplicationFactor, IReadOnlyDictionary<string, string?> Configs);
+
+/// <summary>The topic that receives the records. Thread-safe for different partitions.</summary>
+internal interface IRestoreTarget
+{
+    /// <summary>Returns null if the topic does not exist.</summary>
+    Task<ExistingTopic?> DescribeAsync(CancellationToken cancellation);
+
+    Task CreateAsync(int partitions, short? replicationFactor, IReadOnlyDictionary<string, string?> configs, bool validateOnly, CancellationToken cancellation);
+
+    /// <summary>Sets configuration keys, and removes those with a null value.</summary>
+    Task AlterAsync(IReadOnlyDictionary<string, string?> configs, CancellationToken cancellation);
+
+    /// <summary>Reads the records in [start, end), regardless of their transactions.</summary>
+    IAsyncEnumerable<RestoredRecord> ReadAsync(int partition, long start, long end, CancellationToken cancellation);
+
+    /// <summary>Appends records at consecutive offsets. After a failure, the partition has a prefix of them.</summary>
+    /// <exception cref="RestoreException">A record was rejected, or was stored at another offset.</exception>
+    Task AppendAsync(int partition, long offset, IAsyncEnumerable<RestoredRecord> records, CancellationToken cancellation);
+}
