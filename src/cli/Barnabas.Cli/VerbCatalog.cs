@@ -14,6 +14,7 @@ using Barnabas.Cli.Verbs.Admin.Replication;
 using Barnabas.Cli.Verbs.Admin.ShareGroups;
 using Barnabas.Cli.Verbs.Admin.StreamsGroups;
 using Barnabas.Cli.Verbs.Admin.StreamsReset;
+using Barnabas.Cli.Verbs.Admin.TieredStorage;
 using Barnabas.Cli.Verbs.Admin.Topics;
 using Barnabas.Cli.Verbs.Admin.Transactions;
 using Barnabas.Cli.Verbs.Clients.ConsoleConsumer;
@@ -117,6 +118,14 @@ internal static class VerbCatalog
         new("share-groups", "kafka-share-groups", "lists, describes and deletes share groups, and sets their offsets", () => new ShareGroupsVerb(), ""),
         new("streams-groups", "kafka-streams-groups", "lists, describes and deletes streams groups, and sets their offsets", () => new StreamsGroupsVerb(), ""),
         new("log-dirs", "kafka-log-dirs", "shows log directory usage", () => new LogDirsVerb(), ""),
+        new(
+            "tiered-storage",
+            null,
+            "lists and restores the topics in a lost cluster's bucket",
+            () => new TieredStorageVerb(),
+            BrokerPrecedesSubcommand: false,
+            SpecifiesBrokers: arguments => arguments is not ["restore", ..]
+        ),
         new(
             "producer-perf-test",
             "kafka-producer-perf-test",

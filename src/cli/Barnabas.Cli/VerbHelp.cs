@@ -41,7 +41,7 @@ internal static class VerbHelp
             ]
         ),
         ("Cluster", ["cluster", "metadata-quorum", "broker-api-versions", "reassign-partitions", "leader-election", "preferred-replica-election"]),
-        ("Disks", ["log-dirs", "dump-log", "metadata-shell", "replica-verification"]),
+        ("Disks", ["log-dirs", "tiered-storage", "dump-log", "metadata-shell", "replica-verification"]),
         ("Connect", ["connect-distributed", "connect-standalone", "connect-plugin-path", "fms"]),
         ("Mirror", ["mirror", "connect-mirror-maker", "mirror-maker"]),
         ("Measure", ["producer-perf-test", "consumer-perf-test", "share-consumer-perf-test", "e2e-latency", "jmx"]),

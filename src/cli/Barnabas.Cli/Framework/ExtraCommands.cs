@@ -15,6 +15,13 @@ internal static class ExtraCommands
         return found;
     }
 
+    /// <summary>Moves a subcommand before the connection options that precede it.</summary>
+    public static List<string> MoveCommandToFront(IReadOnlyList<string> arguments)
+    {
+        var at = CountConnectionArguments(arguments);
+        return at < arguments.Count ? [arguments[at], .. arguments.Take(at), .. arguments.Skip(at + 1)] : [.. arguments];
+    }
+
     /// <summary>Returns the number of leading arguments that are connection options or their values.</summary>
     public static int CountConnectionArguments(IReadOnlyList<string> arguments)
     {

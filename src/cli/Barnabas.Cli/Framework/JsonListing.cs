@@ -86,7 +86,7 @@ internal sealed class JsonListing
     /// <summary>
     /// Converts a column title to a JSON property name: LOG-END-OFFSET, #PARTITIONS and TransactionalId become logEndOffset, partitions and transactionalId.
     /// </summary>
-    private static string NameOf(string title)
+    public static string NameOf(string title)
     {
         var isUpperCase = !title.Any(char.IsAsciiLetterLower);
         var name = new StringBuilder(title.Length);

@@ -59,7 +59,7 @@ internal sealed class DeadLettersVerb : Verb
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
-        var call = _parser.ParseOrHelp(MoveCommandToFront(arguments));
+        var call = _parser.ParseOrHelp(ExtraCommands.MoveCommandToFront(arguments));
         var source = call.Command == _list.Command ? _list : _replay;
         var properties = ToolClients.LoadProperties(call.ValueOf(source.CommandConfig));
         properties["bootstrap.servers"] = call.Required(source.BootstrapServer);
@@ -104,13 +104,6 @@ internal sealed class DeadLettersVerb : Verb
         return 0;
 
         void Warn(string message) => context.Error.WriteLine(DeadLetterTable.Printable(message));
-    }
-
-    // As in other commands, connection options may precede the subcommand.
-    private static List<string> MoveCommandToFront(IReadOnlyList<string> arguments)
-    {
-        var at = ExtraCommands.CountConnectionArguments(arguments);
-        return at < arguments.Count ? [arguments[at], .. arguments.Take(at), .. arguments.Skip(at + 1)] : [.. arguments];
     }
 
     /// <summary>The options that both subcommands have.</summary>

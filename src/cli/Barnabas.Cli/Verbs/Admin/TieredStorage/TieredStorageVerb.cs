@@ -1,0 +1,227 @@
+using System.Globalization;
+using Barnabas.Cli.Framework;
+using Barnabas.Cli.Framework.Arguments;
+using Barnabas.Protocol;
+using Barnabas.Server;
+using Barnabas.Server.Jvm;
+using Barnabas.Tiering.Restore;
+
+namespace Barnabas.Cli.Verbs.Admin.TieredStorage;
+
+/// <summary>barnabas tiered-storage: lists the topics in a bucket or directory, or restores one into a new cluster.</summary>
+internal sealed class TieredStorageVerb : Verb
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly ArgumentParser _parser = new(
+        "barnabas tiered-storage",
+        "Lists and restores the topics in the tiered storage of a lost cluster. Reads the objects of Barnabas, Aiven's plugin and LocalTieredStorage, and "
+            + "never changes them."
+    )
+    {
+        HelpStatus = 0,
+        CommandsTitle = "commands",
+        CommandsMetavar = "COMMAND",
+    };
+
+    private readonly Source _list;
+    private readonly Argument _listedTopic;
+    private readonly Source _restore;
+    private readonly Argument _topic;
+    private readonly Argument _topicId;
+    private readonly Argument _bootstrapServer;
+    private readonly Argument _commandConfig;
+    private readonly Argument _targetTopic;
+    private readonly Argument _partitions;
+    private readonly Argument _replicationFactor;
+    private readonly Argument _config;
+    private readonly Argument _startOffset;
+    private readonly Argument _endOffset;
+    private readonly Argument _skipSegment;
+    private readonly Argument _dryRun;
+
+    public TieredStorageVerb()
+    {
+        var list = _parser.Command("list", "List the stored topics.", "Lists the offsets of each stored partition, and any gap. Needs no cluster.");
+        _list = new(list);
+        _listedTopic = list.Value("--topic", "List only this topic.", metavar: "TOPIC");
+        var restore = _parser.Command(
+            "restore",
+            "Copy a stored topic into a cluster.",
+            "Creates a topic with the committed records of a stored one, and reports where each partition ends. Records keep their partition, order, key, "
+                + "value, headers and timestamp, but not their offset. A partition ends before the first transaction whose outcome is not in the store. "
+                + "To resume an interrupted restore, repeat the command. Start producers only after it has finished."
+        );
+        _restore = new(restore);
+        _topic = restore.Value("--topic", "The stored topic.", required: true, metavar: "TOPIC");
+        _topicId = restore.Value("--topic-id", "The ID of the stored topic. Required if several have its name.", metavar: "ID");
+        _bootstrapServer = restore.Value("--bootstrap-server", "The brokers to connect to.", defaultValue: LocalNode.DefaultAddress, metavar: "HOST:PORT");
+        _commandConfig = restore.Value("--command-config", "Properties of the clients, such as security settings.", metavar: "FILE");
+        _targetTopic = restore.Value("--target-topic", "The name of the new topic. Defaults to the stored name.", metavar: "TOPIC");
+        _partitions = restore.Value(
+            "--partitions",
+            "The partition count of the old topic. Defaults to the highest stored partition plus one, which is too low if later ones never uploaded.",
+            type: ArgumentType.Integer,
+            metavar: "COUNT"
+        );
+        _replicationFactor = restore.Value("--replication-factor", "Defaults to the cluster's setting.", type: ArgumentType.Short, metavar: "COUNT");
+        _config = restore.Repeated(
+            "--config",
+            "A setting of the new topic. Retention is unlimited unless it is set here. Size and timestamp settings take effect after the restore.",
+            metavar: "NAME=VALUE"
+        );
+        _startOffset = restore.Repeated("--start-offset", "Start a partition at this source offset, such as after a gap.", metavar: "PARTITION:OFFSET");
+        _endOffset = restore.Repeated("--end-offset", "End a partition before this source offset.", metavar: "PARTITION:OFFSET");
+        _skipSegment = restore.Repeated("--skip-segment", "Ignore a damaged segment. A resulting gap is still an error.", metavar: "ID");
+        _dryRun = restore.Flag("--dry-run", "Read and check all records and print the report, but change nothing.");
+    }
+
+    public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
+    {
+        var call = _parser.ParseOrHelp(ExtraCommands.MoveCommandToFront(arguments));
+        var source = call.Command == _list.Command ? _list : _restore;
+        context.Listing = call.Has(source.Json) ? new JsonListing() : null;
+        using var store = new SourceStore(context, call.Required(source.From), call.ValueOf(source.StorageConfig));
+        try
+        {
+            await (source == _list ? ListAsync(context, store, call.ValueOf(_listedTopic)) : RestoreAsync(context, store, call));
+            return 0;
+        }
+        catch (RestoreException error)
+        {
+            throw new VerbException(error.Message, error);
+        }
+    }
+
+    private static async Task ListAsync(VerbContext context, SourceStore store, string? name)
+    {
+        List<(StoredTopic, int, PartitionPlan?, string?)> rows = [];
+        foreach (var topic in await store.ListAsync(name))
+        {
+            var source = store.Open(topic);
+            foreach (var partition in topic.Partitions)
+            {
+                try
+                {
+                    rows.Add((topic, partition, Warn(context, await source.PlanAsync(partition, OffsetLimits.None, static _ => false, context.Stop)), null));
+                }
+                catch (RestoreException error)
+                {
+                    rows.Add((topic, partition, null, error.Message));
+                }
+            }
+        }
+        RestoreOutput.PrintList(context, rows);
+    }
+
+    private async Task RestoreAsync(VerbContext context, SourceStore store, ArgumentSet call)
+    {
+        var name = call.Required(_topic);
+        var configs = new Dictionary<string, string>(StringComparer.Ordinal);
+        ToolClients.AddKeyValues(configs, call.ValuesOf(_config));
+        var settings = new TargetSettings(
+            call.ValueOf(_targetTopic) ?? name,
+            call.Has(_partitions) ? call.IntOf(_partitions) : null,
+            call.Has(_replicationFactor) ? (short)call.IntOf(_replicationFactor) : null,
+            configs
+        );
+        var properties = ToolClients.LoadProperties(call.ValueOf(_commandConfig));
+        properties["bootstrap.servers"] = call.Required(_bootstrapServer);
+        var id = call.ValueOf(_topicId) is { } text ? ParseId(_topicId, text) : (Uuid?)null;
+        var source = store.Open(StoredTopic.Choose(await store.ListAsync(name), name, id));
+        var plans = await PlanAsync(context, source, call);
+
+        await using var target = new ClusterRestoreTarget(settings.Topic, LoginFile.Complete(properties), ToolEnvironment.Of(context));
+        var restore = new TopicRestore(source, target, settings);
+        var status = new StatusLine(context);
+        try
+        {
+            await using var timer = context.Time.CreateTimer(
+                _ => status.Show(() => $"Read {restore.Partitions.Sum(static reader => reader.Records)} records of {name}"),
+                null,
+                ProgressInterval,
+                ProgressInterval
+            );
+            await restore.RunAsync(plans, call.Has(_dryRun), context.Stop);
+        }
+        catch (OperationCanceledException) when (context.Stop.IsCancellationRequested && !call.Has(_dryRun))
+        {
+            throw new VerbException("The restore was interrupted. Repeat the command to resume it.", exitCode: 130);
+        }
+        finally
+        {
+            status.Clear();
+        }
+        RestoreOutput.PrintReport(context, restore, settings, call.Has(_dryRun));
+    }
+
+    private async Task<List<PartitionPlan>> PlanAsync(VerbContext context, RestoreSource source, ArgumentSet call)
+    {
+        var (starts, ends) = (ParseOffsets(call, _startOffset, source.Topic), ParseOffsets(call, _endOffset, source.Topic));
+        var skipped = call.ValuesOf(_skipSegment).Select(text => ParseId(_skipSegment, text)).ToHashSet();
+        HashSet<Uuid> unmatched = [.. skipped];
+        List<PartitionPlan> plans = [];
+        foreach (var partition in source.Topic.Partitions)
+        {
+            var limits = new OffsetLimits(
+                starts.GetValueOrDefault(partition, OffsetLimits.None.Start),
+                ends.GetValueOrDefault(partition, OffsetLimits.None.End)
+            );
+            if (limits.Start > limits.End)
+                throw _restore.Command.Error($"argument {_startOffset}: must not be above the end offset of partition {partition}");
+            plans.Add(Warn(context, await source.PlanAsync(partition, limits, IsSkipped, context.Stop)));
+        }
+        return unmatched.Count == 0 ? plans : throw new VerbException($"argument {_skipSegment}: the topic has no segment {unmatched.First()}");
+
+        bool IsSkipped(Uuid id)
+        {
+            unmatched.Remove(id);
+            return skipped.Contains(id);
+        }
+    }
+
+    private static PartitionPlan Warn(VerbContext context, PartitionPlan plan)
+    {
+        foreach (var warning in plan.Warnings)
+            context.Error.WriteLine($"Warning for {plan.Partition.TopicPartition}: {warning}");
+        return plan;
+    }
+
+    private Uuid ParseId(Argument argument, string text) =>
+        Uuid.TryParse(text, out var id) ? id : throw _restore.Command.Error($"argument {argument}: '{text}' is not a valid ID");
+
+    private Dictionary<int, long> ParseOffsets(ArgumentSet call, Argument argument, StoredTopic topic)
+    {
+        Dictionary<int, long> offsets = [];
+        foreach (var text in call.ValuesOf(argument))
+        {
+            if (
+                text.Split(':') is not [var left, var right]
+                || !int.TryParse(left, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+                || !long.TryParse(right, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+            )
+                throw _restore.Command.Error($"argument {argument}: '{text}' is not PARTITION:OFFSET");
+            offsets[partition] = topic.Partitions.Contains(partition)
+                ? offset
+                : throw new VerbException($"argument {argument}: the store has no partition {partition} of {topic.Name}");
+        }
+        return offsets;
+    }
+
+    /// <summary>The options that both subcommands have.</summary>
+    private sealed class Source(ArgumentParser command)
+    {
+        public ArgumentParser Command => command;
+
+        public Argument From { get; } = command.Value("--from", "s3://BUCKET/PREFIX or a directory.", required: true, metavar: "LOCATION");
+
+        public Argument StorageConfig { get; } =
+            command.Value(
+                "--storage-config",
+                "A properties file with the rsm.config.* keys of S3, such as the old broker's. If unset, the AWS environment variables apply.",
+                metavar: "FILE"
+            );
+
+        public Argument Json { get; } = command.Flag("--json", "Print a JSON array with one object per partition.");
+    }
+}
