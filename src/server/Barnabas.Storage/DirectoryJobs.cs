@@ -166,8 +166,16 @@ internal sealed class DirectoryJobs(
             if (!TryStep(log, static log => log.ExpireSegments(applyLimits: !log.IsFuture)))
                 continue;
             do yield return TimeSpan.Zero;
-            while (TryStep(log, static log => log.DeleteFirstExpiredSegment()));
+            while (TryStep(log, DeleteFirstExpiredSegment));
         }
+    }
+
+    private bool DeleteFirstExpiredSegment(UnifiedLog log)
+    {
+        // If a crash reverted the log start offset of a tiered log, a deleted segment that was never uploaded would leave a gap between the tiers.
+        if (log is { Config.Tiering: not null, IsFuture: false, LogDirectory.IsFull: false })
+            directory.LogStartOffsets.Advance(log);
+        return log.DeleteFirstExpiredSegment();
     }
 
     private bool TryStep(UnifiedLog log, Func<UnifiedLog, bool> step)

@@ -12,13 +12,17 @@ namespace Barnabas.Storage;
 public sealed partial class UnifiedLog
 {
     private long _localStartOffset;
-    private volatile Uploaded _uploaded = Uploaded.Nothing;
+    private volatile Uploaded _uploaded = new(0, 0, 0);
+
+    // How often tiered storage was enabled or disabled. The remote segments may be deleted in between.
+    private volatile int _tieringChanges;
 
     /// <summary>The first offset that can be read from this replica's disk.</summary>
     internal long LocalLogStartOffset => Math.Max(LogStartOffset, Volatile.Read(ref _localStartOffset));
 
     /// <summary>The offset up to which the local records are known to be in remote storage too; 0 if that has not been verified.</summary>
-    internal long UploadedEndOffset => _uploaded is var uploaded && uploaded.TruncationCount == _local.TruncationCount ? uploaded.EndOffset : 0;
+    internal long UploadedEndOffset =>
+        _uploaded is var uploaded && (uploaded.TruncationCount, uploaded.TieringChanges) == (TruncationCount, _tieringChanges) ? uploaded.EndOffset : 0;
 
     /// <summary>False if the log start offset is evident from the segment files.</summary>
     internal bool NeedsStartOffsetCheckpoint => Config.Tiering is not null || LogStartOffset > FirstSegmentBaseOffset;
@@ -29,8 +33,9 @@ public sealed partial class UnifiedLog
     /// <summary>Whether an offset is in the log and below an upper bound, but only in remote storage.</summary>
     internal bool IsRemote(long offset, long upperOffset) => offset < Volatile.Read(ref _localStartOffset) && offset >= LogStartOffset && offset < upperOffset;
 
-    /// <summary>Allows local retention to delete the records below an offset, unless the log has been truncated since it had the given state.</summary>
-    internal void SetUploadedEndOffset(long endOffset, LocalLogState state) => _uploaded = new(Math.Min(endOffset, state.HighWatermark), state.TruncationCount);
+    /// <summary>Allows local retention to delete the records below an offset, unless the log was truncated or tiering was toggled since the state.</summary>
+    internal void SetUploadedEndOffset(long endOffset, LocalLogState state) =>
+        _uploaded = new(Math.Min(endOffset, state.HighWatermark), state.TruncationCount, state.TieringChanges);
 
     /// <summary>Returns the log's offsets, epochs and segments. May block.</summary>
     /// <exception cref="KafkaStorageException">The log is closed or its disk failed.</exception>
@@ -50,6 +55,7 @@ public sealed partial class UnifiedLog
                 Epochs = _epochs.Entries,
                 Segments = _local.OnDisk("reading", () => segments.Select(DescribeSegment).ToArray()),
                 TruncationCount = _local.TruncationCount,
+                TieringChanges = _tieringChanges,
             };
 
             LocalSegment DescribeSegment(LogSegment segment, int index) =>
@@ -178,8 +184,5 @@ public sealed partial class UnifiedLog
 
     private ClosedSegmentReader ClosedSegments(int truncationCount) => new(this, _local, _services, _readGate, truncationCount);
 
-    private sealed record Uploaded(long EndOffset, int TruncationCount)
-    {
-        public static readonly Uploaded Nothing = new(0, 0);
-    }
+    private sealed record Uploaded(long EndOffset, int TruncationCount, int TieringChanges);
 }

@@ -226,10 +226,9 @@ public sealed partial class UnifiedLog : IDisposable
     public void UpdateConfig(LogConfig config)
     {
         ArgumentNullException.ThrowIfNull(config);
+        if ((config.Tiering is null) != (Config.Tiering is null))
+            Interlocked.Increment(ref _tieringChanges);
         Volatile.Write(ref _config, config);
-        // The remote segments may be deleted before tiering is enabled again.
-        if (config.Tiering is null)
-            _uploaded = Uploaded.Nothing;
     }
 
     /// <summary>Assigns a topic id to a log that was created without one.</summary>

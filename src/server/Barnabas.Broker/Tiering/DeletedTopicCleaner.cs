@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Barnabas.Broker.Formation;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Barnabas.Tiering.Metadata;
@@ -81,11 +80,7 @@ internal sealed class DeletedTopicCleaner(TieringContext context, SegmentDeleter
     private async Task FinishAsync(TopicIdPartition partition, CancellationToken stopping)
     {
         // A topic is also missing if it is so new that this broker's metadata lacks it.
-        var quorum = await context.Controller.SendAsync(PeerProbe.DescribeMetadataQuorum(), stopping);
-        if (quorum is not { ErrorCode: ErrorCode.None, Topics: [{ Partitions: [{ ErrorCode: ErrorCode.None, HighWatermark: > 0 and var committed }] }] })
-            throw new KafkaException(ErrorCode.NotController, "the controller did not describe its quorum, which needs the ACL DESCRIBE on the cluster");
-        var isCurrent = await context.Metadata.WaitAsync(image => image.Provenance.LastContainedOffset >= committed - 1, CheckInterval, context.Time);
-        if (!isCurrent || context.Metadata.Image.Topics.Find(partition.TopicId) is not null)
+        if ((await context.FetchCurrentImageAsync(stopping)).Topics.Find(partition.TopicId) is not null)
             return;
         await DeleteSegmentsAsync(partition, stopping);
         var (store, prefix) = (context.Layout.Store, context.Layout.PrefixOf(partition));

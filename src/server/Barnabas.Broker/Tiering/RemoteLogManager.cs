@@ -192,6 +192,7 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
                 _needsScan = false;
                 UpdateAll(_replicas.Partitions);
             }
+            UpdateAll(FindUnmanagedReplicas());
             var replicas = Replicas;
             foreach (var replica in replicas.Where(replica => !NeedsTasks(replica.Partition)))
                 Remove(replica.Partition, unlessNeeded: true);
@@ -203,6 +204,16 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
             await _wake.PauseAsync(Context.TaskInterval < Tick ? Context.TaskInterval : Tick, stopping);
         }
     }
+
+    // The records of an upload can arrive after tiered storage was disabled for its topic.
+    private IEnumerable<Partition> FindUnmanagedReplicas() =>
+        Context
+            .Segments.Replays.SelectMany(static replay => replay.Catalog.Partitions)
+            .Where(static remote => remote.Usage.Count > 0)
+            .Select(remote => _replicas.Find(remote.Id.TopicPartition))
+            .OfType<Partition>()
+            .Except(Replicas.Select(static replica => replica.Partition))
+            .OrderBy(static partition => (partition.TopicId, partition.TopicPartition.Partition));
 
     private bool NeedsTasks(Partition partition) =>
         partition.Log is var log

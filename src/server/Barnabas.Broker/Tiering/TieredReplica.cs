@@ -115,10 +115,8 @@ internal sealed class TieredReplica
     private async Task<bool> ExpireAsync(CancellationToken cancellation)
     {
         var log = _partition.Log;
-        if (_context.Segments.Find(_partition.Id) is not { } remote)
-            return false;
         var before = log.LogStartOffset;
-        await _context.Workers.RunAsync(() => Expire(remote, log));
+        await _context.Workers.RunAsync(() => Expire(log));
         if (log.LogStartOffset == before)
             return false;
         await _logs.CheckpointLogStartOffsetsAsync([log]);
@@ -127,15 +125,17 @@ internal sealed class TieredReplica
         return false;
     }
 
-    private void Expire(RemotePartition remote, UnifiedLog log)
+    private void Expire(UnifiedLog log)
     {
         if (log.Config.Tiering is null)
         {
             log.DropRemoteLogIfDisabled();
             return;
         }
-
+        // In this order, the remote segments include those that have allowed the deletion of local ones.
         var state = log.Describe();
+        if (_context.Segments.Find(_partition.Id) is not { } remote)
+            return;
         if (RemoteRetention.MissingEpochs(remote, state) is { Count: > 0 } epochs)
         {
             log.RestoreRemoteEpochs(epochs, state);
@@ -165,7 +165,11 @@ internal sealed class TieredReplica
                 log.DropRemoteLogIfDisabled();
                 return log.Describe();
             });
-            segments = RemoteRetention.Deletable(remote, state, log.Config, leaderEpoch);
+            var config = log.Config;
+            segments = RemoteRetention.Deletable(remote, state, config, leaderEpoch);
+            // A former leader may not know that tiered storage has been enabled again, and would delete its successor's uploads.
+            if (segments.Count > 0 && config.Tiering is null && !await IsStillDisabledAsync(cancellation))
+                segments = [];
         }
 
         DeleteLag = (segments.Count, segments.Sum(static segment => (long)segment.Size));
@@ -173,4 +177,7 @@ internal sealed class TieredReplica
             await _deleter.DeleteSomeAsync(_partition.Id, segments, cancellation);
         return segments.Count > 0;
     }
+
+    private async Task<bool> IsStillDisabledAsync(CancellationToken cancellation) =>
+        !TieredTopics.IsTiered(await _context.FetchCurrentImageAsync(cancellation), _partition.TopicPartition.Topic);
 }

@@ -1,6 +1,8 @@
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Configuration;
+using Barnabas.Broker.Formation;
+using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Storage;
 using Barnabas.Tiering.Layouts;
@@ -12,6 +14,8 @@ namespace Barnabas.Broker.Tiering;
 /// <summary>The dependencies that the tiered storage components of a broker share.</summary>
 internal sealed class TieringContext
 {
+    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5);
+
     private LogLimiter<(string, TopicPartition)> Failures => field ??= new(Time, maxPerMinute: 20);
 
     public required int LocalId { get; init; }
@@ -48,6 +52,18 @@ internal sealed class TieringContext
     {
         lock (Random)
             return Uuid.Random(Random);
+    }
+
+    /// <summary>Returns a metadata image with every change that the controller had committed at the time of the call.</summary>
+    /// <exception cref="KafkaException">The controller did not respond, or this broker's metadata lags.</exception>
+    public async Task<MetadataImage> FetchCurrentImageAsync(CancellationToken cancellation)
+    {
+        var quorum = await Controller.SendAsync(PeerProbe.DescribeMetadataQuorum(), cancellation);
+        if (quorum is not { ErrorCode: ErrorCode.None, Topics: [{ Partitions: [{ ErrorCode: ErrorCode.None, HighWatermark: > 0 and var committed }] }] })
+            throw new KafkaException(ErrorCode.NotController, "the controller did not describe its quorum, which needs the ACL DESCRIBE on the cluster");
+        return await Metadata.WaitAsync(image => image.Provenance.LastContainedOffset >= committed - 1, CatchUpTimeout, Time)
+            ? Metadata.Image
+            : throw new KafkaException(ErrorCode.RequestTimedOut, "this broker's metadata lags behind the controller's");
     }
 
     /// <summary>Logs the failure of a task that is retried, at a limited rate.</summary>

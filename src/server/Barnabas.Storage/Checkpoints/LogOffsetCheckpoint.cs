@@ -74,6 +74,18 @@ internal sealed class LogOffsetCheckpoint(
         }
     }
 
+    /// <summary>Rewrites the file if its entry for a log is missing or below the log's offset.</summary>
+    /// <exception cref="KafkaStorageException">The disk failed or is full.</exception>
+    public void Advance(UnifiedLog log)
+    {
+        lock (_lock)
+        {
+            if (_stored.GetValueOrDefault(log.TopicPartition) >= offsetOf(log))
+                return;
+        }
+        Write();
+    }
+
     /// <summary>Rewrites the file if its entry for a partition is above the log's offset, or if there is an entry but no log.</summary>
     /// <exception cref="KafkaStorageException">The disk failed or is full.</exception>
     public void Correct(TopicPartition partition, UnifiedLog? log)

@@ -22,6 +22,9 @@ internal sealed record LocalLogState
 
     /// <summary>Decisions that are based on this view are void after another truncation.</summary>
     public int TruncationCount { get; init; }
+
+    /// <summary>How often tiered storage has been enabled or disabled for the log.</summary>
+    public int TieringChanges { get; init; }
 }
 
 /// <summary>A segment of a <see cref="LocalLogState"/>. <c>NextOffset</c> is the base offset of the next segment, or the log end offset.</summary>

@@ -12,8 +12,6 @@ namespace Barnabas.Tiering.Reading;
 /// </summary>
 internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentReader segments)
 {
-    private readonly Lineage _lineage = Lineage.Of(log);
-
     /// <summary>Reads whole batches, at least one, starting with the one that contains the offset. The caller disposes the result.</summary>
     public async ValueTask<FetchDataInfo> ReadAsync(long offset, int maxBytes, FetchIsolation isolation)
     {
@@ -79,7 +77,7 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
     private async ValueTask<TimestampedOffset?> FindLargestAsync(CancellationToken cancellation)
     {
         var largest = await log.FetchOffsetByTimestampAsync(UnifiedLog.MaxTimestamp, cancellation);
-        var ranges = remote.Ranges(log.LogStartOffset, log.LocalLogStartOffset, _lineage);
+        var ranges = remote.Ranges(log.LogStartOffset, log.LocalLogStartOffset, Lineage.Of(log));
         foreach (var range in ranges.OrderByDescending(static range => range.Segment.MaxTimestamp))
         {
             if (range.Segment.MaxTimestamp < largest?.Timestamp)
@@ -125,7 +123,7 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
         while (true)
         {
             EnsureInLog(offset);
-            var range = remote.Find(offset, _lineage)
+            var range = remote.Find(offset, Lineage.Of(log))
                 ?? throw new IOException(
                     $"No remote segment of {log.TopicPartition} has offset {offset}, and the local log starts at {log.LocalLogStartOffset}"
                 );
@@ -137,7 +135,7 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
             {
                 segments.Discard(range.Segment);
                 EnsureInLog(offset);
-                if (remote.Find(offset, _lineage) is not { Segment: { IsPresent: not false } other } || other == range.Segment)
+                if (remote.Find(offset, Lineage.Of(log)) is not { Segment: { IsPresent: not false } other } || other == range.Segment)
                     throw;
             }
         }
@@ -150,5 +148,5 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
     }
 
     private IEnumerable<RemoteSegment> Following(RemoteRange range) =>
-        remote.Ranges(range.EndOffset, log.LocalLogStartOffset, _lineage).Select(static next => next.Segment);
+        remote.Ranges(range.EndOffset, log.LocalLogStartOffset, Lineage.Of(log)).Select(static next => next.Segment);
 }
