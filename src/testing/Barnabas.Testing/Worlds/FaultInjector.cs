@@ -42,6 +42,9 @@ internal sealed class FaultInjector
         Next();
     }
 
+    /// <summary>Whether the faults include clock jumps.</summary>
+    internal bool SkewsClocks { get; init; } = true;
+
     /// <summary>Stops injecting faults, restarts stopped nodes, resumes paused ones and heals the network.</summary>
     internal void End()
     {
@@ -114,7 +117,7 @@ internal sealed class FaultInjector
                 LogEvent($"isolates {node.Machine.Host}");
                 _cluster.Network.CutOff(node.Machine);
                 break;
-            case 9:
+            case 9 when SkewsClocks:
                 node.Process.ClockError = TimeSpan.FromSeconds(_random.Next(-7200, 7200));
                 LogEvent($"skews the clock of {node.Machine.Host} by {node.Process.ClockError}");
                 break;

@@ -12,8 +12,8 @@ namespace Barnabas.Testing.Worlds;
 internal sealed class SimulatedNode
 {
     private readonly SimulatedCluster _cluster;
-    private readonly BrokerConfig _config;
     private readonly StorageFormatOptions _formatOptions;
+    private BrokerConfig _config;
     private ControllerNode? _controller;
     private bool _shouldRun;
 
@@ -85,6 +85,13 @@ internal sealed class SimulatedNode
     /// <summary>Called during startup, when the last log of a log directory has been recovered.</summary>
     internal Action? LogDirectoryLoaded { get; set; }
 
+    /// <summary>Applied to the broker's environment at each start, for example to add a remote store.</summary>
+    internal Func<NodeEnvironment, NodeEnvironment> AdjustEnvironment { get; set; } = static environment => environment;
+
+    /// <summary>Changes a static setting, which takes effect at the next start.</summary>
+    internal void Reconfigure(string key, string value) =>
+        _config = BrokerConfig.Create(new Dictionary<string, string>(_config.StaticProperties) { [key] = value });
+
     /// <summary>Formats the empty disks of a node of an existing cluster, like <c>kafka-storage.sh format --ignore-formatted</c>.</summary>
     internal void FormatNewDisks() =>
         Format(_formatOptions with { IgnoreFormatted = true, InitialControllers = null, NoInitialControllers = _config.QuorumVoters.Count == 0 });
@@ -111,7 +118,8 @@ internal sealed class SimulatedNode
                 _controller = await ControllerNode.StartAsync(_config, Machine, Disks, process.Time, random, loggers);
                 return;
             }
-            var node = await BrokerNode.StartAsync(_config, Machine, Disks, process.Time, random, loggers, loading: new LoadObserver(this));
+            var environment = new NodeEnvironment(Machine, Disks, process.Time, random, loggers, new LoadObserver(this));
+            var node = await BrokerNode.StartInAsync(_config, AdjustEnvironment(environment), CancellationToken.None);
             if (process.IsDead)
                 return;
             Node = node;

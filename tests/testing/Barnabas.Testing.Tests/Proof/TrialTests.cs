@@ -3,12 +3,13 @@ using System.Globalization;
 using Barnabas.Testing.Tests.Proof.Connectors;
 using Barnabas.Testing.Tests.Proof.Mirroring;
 using Barnabas.Testing.Tests.Proof.Operations;
+using Barnabas.Testing.Tests.Proof.Tiered;
 
 namespace Barnabas.Testing.Tests.Proof;
 
 /// <summary>
 /// Runs the <see cref="TestSeeds"/> on all processors. A failed seed prints its last events. Odd seeds run a <see cref="FaultTrial"/> and even seeds an
-/// <see cref="OperationsTrial"/>, unless BARNABAS_TRIAL is <c>faults</c>, <c>operations</c>, <c>connect</c> or <c>mirror</c>.
+/// <see cref="OperationsTrial"/>, unless BARNABAS_TRIAL is <c>faults</c>, <c>operations</c>, <c>connect</c>, <c>mirror</c> or <c>tiering</c>.
 /// BARNABAS_MAX_FAILURES limits the failures of each test, and BARNABAS_FAILURES_DIR names a directory for the events of every failed seed.
 /// </summary>
 public sealed class TrialTests
@@ -68,7 +69,8 @@ public sealed class TrialTests
             "operations" => new OperationsTrial(seed),
             "connect" => new ConnectTrial(seed),
             "mirror" => new MirrorTrial(seed),
-            var other => throw new InvalidOperationException($"BARNABAS_TRIAL must be faults, operations, connect or mirror, not {other}."),
+            "tiering" => new TieringTrial(seed),
+            var other => throw new InvalidOperationException($"BARNABAS_TRIAL must be faults, operations, connect, mirror or tiering, not {other}."),
         };
 
     private static int Number(string name, int otherwise) =>

@@ -14,7 +14,7 @@ using ConfigResourceType = Barnabas.Client.Admin.ConfigResourceType;
 namespace Barnabas.Testing.Tests.Replication;
 
 /// <summary>A simulated cluster with blocking operations, for tests that read as a sequence of steps. All durations are in virtual time.</summary>
-internal sealed class ReplicationScenario
+internal class ReplicationScenario
 {
     private const int Seed = 1;
 
@@ -27,10 +27,14 @@ internal sealed class ReplicationScenario
         : this(nodes, features: [], properties) { }
 
     internal ReplicationScenario(int nodes, IReadOnlyList<string> features, string[] properties)
+        : this(nodes, features, properties, starts: true) { }
+
+    private protected ReplicationScenario(int nodes, IReadOnlyList<string> features, string[] properties, bool starts)
     {
         Cluster = new SimulatedCluster(World, nodes, Parse(properties).ToDictionary(pair => pair.Key, pair => pair.Value!), features: features);
         (_app, _machine) = (World.NewProcess("app"), Cluster.Network.Add("app"));
-        Cluster.Begin(new Dictionary<string, int>(), _app, _machine);
+        if (starts)
+            Begin();
     }
 
     internal World World { get; } = new(Seed, eventsKept: 10_000);
@@ -159,8 +163,10 @@ internal sealed class ReplicationScenario
     internal TimeSpan Produce(string topic, int count, int bytes = 10, int partition = 0, Acks acks = Acks.All, bool inOneBatch = false) =>
         Await(StartProducing(topic, count, bytes, partition, acks, inOneBatch));
 
+    private protected void Begin() => Cluster.Begin(new Dictionary<string, int>(), _app, _machine);
+
     private static Dictionary<string, string?> Parse(string[] settings) =>
-        settings.Select(setting => setting.Split('=', 2)).ToDictionary(pair => pair[0], string? (pair) => pair[1]);
+        settings.Select(setting => setting.Split('=', 2)).GroupBy(pair => pair[0]).ToDictionary(key => key.Key, string? (key) => key.Last()[1]);
 
     private void Configure(ConfigResource resource, string[] configs) =>
         Admin(admin =>

@@ -1,0 +1,256 @@
+using Barnabas.Broker.Replication;
+using Barnabas.Client;
+using Barnabas.Metadata.Image;
+using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
+using Barnabas.Testing.Tests.Proof.Operations;
+using Barnabas.Testing.Tests.Tiered;
+using Barnabas.Testing.Worlds;
+
+namespace Barnabas.Testing.Tests.Proof.Tiered;
+
+/// <summary>
+/// One seed of a tiered topic on three brokers, with faults of the nodes, the network and the store, while operators change the topic. Afterwards every
+/// replica must serve all of its records, the tiers must settle, and the topic's deletion must leave no object.
+/// </summary>
+internal sealed class TieringTrial : Trial
+{
+    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromMinutes(4);
+
+    // A replica with outdated metadata can try to use a segment that the leader has deleted.
+    private static readonly string[] ExpectedErrors = [SimulatedStore.FailureText, "does not exist", "No remote segment of"];
+
+    private readonly bool _isFlushed;
+    private string? _unexpectedError;
+
+    internal TieringTrial(int seed)
+        : base(new World(seed, eventsKept: 3000, interleavesJobs: seed % 4 == 0))
+    {
+        (_isFlushed, ElectsUncleanly) = (!Random.OneIn(4), Random.OneIn(2));
+        Dictionary<string, string> settings = new()
+        {
+            ["barnabas.tiered.storage"] = Random.OneIn(3) ? "/tiered" : "s3://bucket/prefix",
+            ["rlmm.config.remote.log.metadata.topic.num.partitions"] = Random.Pick("1", "1", "2"),
+            ["rlmm.config.remote.log.metadata.topic.min.isr"] = Random.Pick("1", "2"),
+            ["remote.log.manager.task.interval.ms"] = Random.Pick("200", "500"),
+            ["follower.fetch.last.tiered.offset.enable"] = Random.Pick("false", "true"),
+            ["transaction.state.log.num.partitions"] = "1",
+            ["log.flush.interval.messages"] = "1",
+            ["log.index.interval.bytes"] = Random.Pick("100", "4096"),
+            ["log.initial.task.delay.ms"] = "0",
+            ["log.retention.check.interval.ms"] = Random.Pick("200", "500"),
+            ["log.segment.delete.delay.ms"] = Random.Pick("0", "500"),
+            ["replica.fetch.backoff.ms"] = "200",
+            ["auto.create.topics.enable"] = "false",
+        };
+        if (settings["barnabas.tiered.storage"] == "/tiered")
+            settings["remote.log.storage.manager.class.name"] = "org.apache.kafka.server.log.remote.storage.LocalTieredStorage";
+        World.LogEvent("settings", string.Join(", ", settings));
+        var layout = new ClusterLayout(DedicatedControllers: 1, Random.OneIn(2) ? ["/data1", "/data2"] : ["/data1"], "/data1");
+        Cluster = new SimulatedCluster(World, 3, ShortTimeouts.Concat(settings).ToDictionary(), layout: layout)
+        {
+            DiskStallRate = World.Jobs is null ? 0 : 0.01,
+            MaxDiskStall = TimeSpan.FromMilliseconds(50),
+        };
+        Store = new(World) { Latency = TimeSpan.FromMilliseconds(Random.Pick(1, 10, 50)), Written = OnWritten };
+        Histories = [.. Enumerable.Range(0, Partitions).Select(index => new PartitionHistory(this, index))];
+        LogStarts = [.. Histories.Select((history, index) => new LogStartInvariant(this, index, history))];
+        World.ErrorLogged = OnErrorLogged;
+        foreach (var node in Cluster.Nodes)
+        {
+            Store.Attach(node);
+            node.Ending = () => TryObserve(node);
+        }
+    }
+
+    internal override SimulatedCluster Cluster { get; }
+
+    internal SimulatedStore Store { get; }
+
+    internal bool ElectsUncleanly { get; }
+
+    internal IReadOnlyList<PartitionHistory> Histories { get; }
+
+    internal IReadOnlyList<LogStartInvariant> LogStarts { get; }
+
+    /// <summary>The situations that have occurred.</summary>
+    internal HashSet<string> Coverage { get; } = [];
+
+    internal SimulatedNode Controller => Cluster.AllNodes[^1];
+
+    internal MetadataImage Image => Controller.Core!.Metadata.Image;
+
+    /// <summary>The topic's replicas on the running brokers.</summary>
+    internal IEnumerable<(SimulatedNode Node, Partition Replica)> Replicas =>
+        Cluster.Nodes.SelectMany(node => ReplicasOn(node).Select(replica => (node, replica)));
+
+    private bool IsLossless => _isFlushed && !ElectsUncleanly;
+
+    private bool IsTiered => Image.Configs.ConfigsOf(ConfigResource.ForTopic(Topic)).GetValueOrDefault("remote.storage.enable") == "true";
+
+    internal PartitionRegistration RegistrationOf(int partition) => Image.Topics.FindPartition(Topic, partition)!;
+
+    internal int[] PickReplicas() => Random.Shuffled(Cluster.Nodes.Select(node => node.Id))[..Random.Pick(1, 2, 2, 2, 3)];
+
+    /// <summary>Updates the model from a node, unless a suspended job may be in the middle of changing a log.</summary>
+    internal bool TryObserve(SimulatedNode node)
+    {
+        var isStable = World.Jobs?.HasSuspendedJobs(node.Process) != true;
+        foreach (var replica in ReplicasOn(node))
+        {
+            var index = replica.TopicPartition.Partition;
+            LogStarts[index].ObserveSettings(node.Id, replica.Log.Config);
+            if (!isStable)
+                continue;
+            Histories[index].Observe(node.Id, replica.Log);
+            LogStarts[index].Check(node.Id, replica.Log);
+        }
+        return isStable;
+    }
+
+    protected override void CheckInvariants()
+    {
+        if (_unexpectedError is not null)
+            Hold(false, _unexpectedError);
+        // Disabling may remove the records that have been uploaded by then.
+        foreach (var start in Controller.Core is null || IsTiered ? [] : LogStarts)
+            start.Allow(start.UploadedOffset);
+        foreach (var node in Cluster.Nodes)
+            TryObserve(node);
+    }
+
+    protected override void RunScenario()
+    {
+        foreach (var node in Cluster.AllNodes)
+            node.Start();
+        Wait(() => Cluster.AllNodes.All(node => node.Started.IsCompleted), Start, "startup");
+        Await("topic creation", Start, CreateTopicAsync);
+
+        var (writer, reader) = (new TimestampWriter(this), new ReplicaReader(this));
+        List<Actor> actors = [writer, reader, new TieringOperator(this, "operator 1"), new TieringOperator(this, "operator 2")];
+        if (Random.OneIn(2))
+            actors.Add(new TransactionalWriter(this, "teller"));
+        actors.ForEach(actor => actor.Start());
+        Watched(() => false, TimeSpan.FromSeconds(1));
+        // The internal topics are flushed, so any node may lose power at any time.
+        var faults = Random.OneIn(3) ? null : new FaultInjector(Cluster, () => Watch.FindSyncProblem() is null, isFlushed: true) { SkewsClocks = false };
+        Watched(() => false, TimeSpan.FromSeconds(Random.Next(3, 8)));
+        IsOver = true;
+        faults?.End();
+        WaitForActors(actors);
+
+        Require("recovery", Recovery, () => Watch.FindSyncProblem() ?? FindReplicaDifference());
+        Await("reading all records", Finish, reader.ReadEverythingAsync);
+        foreach (var (node, replica) in IsLossless ? Replicas : [])
+            writer.Check(replica.TopicPartition.Partition, Histories[replica.TopicPartition.Partition].LogOf(node.Id), replica.Log.LogStartOffset);
+        Require("settling the tiers", Recovery, () => Replicas.Select(at => FindPendingWork(at.Node, at.Replica)).FirstOrDefault(work => work is not null));
+        DeleteTopic();
+    }
+
+    private static IEnumerable<Partition> ReplicasOn(SimulatedNode node)
+    {
+        for (var index = 0; index < Partitions; index++)
+        {
+            if (node.Node?.Replicas.Find(new(Topic, index)) is { } replica)
+                yield return replica;
+        }
+    }
+
+    private static string? FindPendingWork(SimulatedNode node, Partition replica)
+    {
+        var log = replica.Log;
+        var where = $"{replica.TopicPartition} on node {node.Id}";
+        if (node.Node!.Replicas.Tiering!.Context.Segments.Find(replica.Id) is not { } remote)
+            return $"the remote log metadata of {where} is not loaded";
+        if (log.Config.Tiering is not { } tiering)
+            return remote.Usage.Count > 0 ? $"{where} is not tiered, but has {remote.Usage.Count} remote segments" : null;
+        if (!replica.IsLeader)
+            return null;
+        if (remote.Readable().Concat(remote.Unreadable()).FirstOrDefault(segment => segment.NextOffset <= log.LogStartOffset) is { } expired)
+            return $"{where} has not deleted {expired}";
+        var isDue = !tiering.IsCopyDisabled && log.ActiveSegmentBaseOffset <= log.LastStableOffset;
+        return isDue && Math.Max(log.UploadedEndOffset, log.LocalLogStartOffset) < log.ActiveSegmentBaseOffset ? $"{where} has segments to upload" : null;
+    }
+
+    private async Task CreateTopicAsync(ClientEnvironment environment)
+    {
+        var configs = Random.OneIn(6) ? [] : TieringOperator.PickTiering(Random);
+        configs["internal.segment.bytes"] = Random.Pick("400", "400", "1000");
+        configs["retention.ms"] = "-1";
+        configs["flush.messages"] = _isFlushed ? "1" : "1000000";
+        configs["unclean.leader.election.enable"] = ElectsUncleanly ? "true" : "false";
+        configs["min.insync.replicas"] = Random.Pick("1", "1", "2");
+        World.LogEvent("settings", string.Join(", ", configs));
+        var replicas = PickReplicas();
+        var assignments = Enumerable.Range(0, Partitions).ToDictionary(index => index, IReadOnlyList<int> (_) => Random.Shuffled(replicas));
+        await using var admin = Admin(environment);
+        _ = (
+            await admin.CreateTopicsAsync([
+                new()
+                {
+                    Name = Topic,
+                    Assignments = assignments,
+                    Configs = configs,
+                },
+            ])
+        )[Topic].Value;
+    }
+
+    private string? FindReplicaDifference()
+    {
+        foreach (var replicas in Replicas.Select(at => at.Replica).GroupBy(replica => replica.TopicPartition))
+        {
+            if (RegistrationOf(replicas.Key.Partition).IsReassigning || replicas.Count() != RegistrationOf(replicas.Key.Partition).Replicas.Length)
+                return $"{replicas.Key} is being reassigned";
+            if (replicas.SelectMany(replica => new[] { replica.Log.LogEndOffset, replica.Log.HighWatermark }).Distinct().Count() > 1)
+                return $"the replicas of {replicas.Key} end at {string.Join(", ", replicas.Select(replica => replica.Log.LogEndOffset))}";
+            if (IsLossless && replicas.DistinctBy(replica => replica.Log.LastStableOffset).Count() > 1)
+                return $"the replicas of {replicas.Key} have different last stable offsets";
+        }
+        return null;
+    }
+
+    private void DeleteTopic()
+    {
+        // The last leader may miss the deletion, or fail to carry it out.
+        var absent = Random.OneIn(10) ? Cluster.Nodes[RegistrationOf(0).Leader - 1] : null;
+        absent?.Kill();
+        Store.FailureRate = Random.OneIn(4) ? 0.05 : 0;
+        World.After(TimeSpan.FromSeconds(3), () =>
+        {
+            Store.Heal();
+            absent?.Start();
+        });
+        Await("topic deletion", Recovery, async environment =>
+        {
+            await using var admin = Admin(environment);
+            while (Image.Topics.Find(Topic) is not null)
+                await admin.DeleteTopicsAsync([Topic]);
+        });
+        Require("deleting the objects", CleanupTimeout, () => Store.SegmentKeys.FirstOrDefault());
+    }
+
+    private void Require(string what, TimeSpan limit, Func<string?> findProblem)
+    {
+        // The conditions are too expensive to evaluate after every few steps.
+        for (var deadline = World.Now + limit.Ticks; findProblem() is { } problem; Watched(() => false, TimeSpan.FromMilliseconds(200)))
+            Hold(World.Now < deadline, $"{what} took more than {limit.TotalSeconds} s: {problem}");
+    }
+
+    private void OnWritten(string key, byte[] content)
+    {
+        if (!key.EndsWith(".log", StringComparison.Ordinal))
+            return;
+        foreach (var batch in RecordBatches.Enumerate(content))
+        {
+            foreach (var start in LogStarts.Where((_, index) => Histories[index].Find(batch) is not null))
+                start.UploadedOffset = Math.Max(start.UploadedOffset, batch.NextOffset);
+        }
+    }
+
+    private void OnErrorLogged(SimulatedProcess process, string message, Exception? exception)
+    {
+        if (!ExpectedErrors.Any(text => message.Contains(text, StringComparison.Ordinal)))
+            _unexpectedError ??= $"{process.Name} logged an error: {message} {exception}";
+    }
+}

@@ -1,0 +1,34 @@
+using System.Collections.Concurrent;
+
+namespace Barnabas.Testing.Tests.Proof.Tiered;
+
+/// <summary>Runs seeds of <see cref="TieringTrial"/>. <c>BARNABAS_TRIAL=tiering tests/simulate.sh SEEDS FIRST</c> runs any number.</summary>
+public sealed class TieringTrialTests
+{
+    private const int SeedCount = 30;
+
+    [Fact]
+    public void Tiered_topic_keeps_its_records_readable_and_leaves_no_objects_under_faults()
+    {
+        var situations = new ConcurrentBag<string>();
+        var seeds = TestSeeds.Range(SeedCount, 205);
+
+        TrialTests.RunSeeds(seeds, seed =>
+        {
+            var trial = new TieringTrial(seed);
+            trial.Run();
+            foreach (var situation in trial.Coverage)
+                situations.Add(situation);
+        });
+
+        if (seeds.Length >= SeedCount)
+            Assert.Superset(new HashSet<string> { "remote fetch", "remote aborted transaction", "replaced disk" }, situations.ToHashSet());
+    }
+
+    [Fact]
+    public void Seed_reproduces_its_run() => TrialTests.RunSeeds(TestSeeds.Range(4), seed =>
+        {
+            if (new TieringTrial(seed).Run() != new TieringTrial(seed).Run())
+                throw new TrialException($"seed {seed}: two runs differ");
+        });
+}

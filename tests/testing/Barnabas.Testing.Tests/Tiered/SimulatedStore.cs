@@ -1,0 +1,123 @@
+using Barnabas.Testing.Worlds;
+using Barnabas.Tiering.Stores;
+
+namespace Barnabas.Testing.Tests.Tiered;
+
+/// <summary>An object store in a <see cref="World"/>. A request can take effect after its caller has cancelled it or was killed.</summary>
+internal sealed class SimulatedStore(World world) : IRemoteStore
+{
+    internal const string FailureText = "the simulated store failed";
+
+    private readonly Random _random = world.NewRandom();
+    private readonly List<Action> _held = [];
+
+    internal SortedDictionary<string, byte[]> Objects { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The keys without the test objects of the startup check.</summary>
+    internal List<string> SegmentKeys => [.. Objects.Keys.Where(key => !key.Contains(".barnabas-check", StringComparison.Ordinal))];
+
+    /// <summary>A request takes between half of this time and all of it.</summary>
+    internal TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Whether all requests fail without an effect.</summary>
+    internal bool IsDown { get; set; }
+
+    /// <summary>The probability that a request fails. Half of these requests take effect.</summary>
+    internal double FailureRate { get; set; }
+
+    /// <summary>Whether requests wait until this is reset.</summary>
+    internal bool IsHung
+    {
+        get;
+        set
+        {
+            field = value;
+            _held.ForEach(Send);
+            _held.Clear();
+        }
+    }
+
+    /// <summary>Called after an object has been written.</summary>
+    internal Action<string, byte[]>? Written { get; set; }
+
+    public int ReadAheadBytes => 2 * 1024 * 1024;
+
+    /// <summary>Makes this the node's store, starting with its next start.</summary>
+    internal void Attach(SimulatedNode node) => node.AdjustEnvironment = environment => environment with { OpenRemoteStore = _ => this };
+
+    internal void Heal() => (IsDown, IsHung, FailureRate) = (false, false, 0);
+
+    public string NameOf(string key) => $"simulated://{key}";
+
+    public async Task WriteAsync(string key, Stream content, CancellationToken cancellation)
+    {
+        var bytes = new byte[content.Length];
+        for (var length = 0; length < bytes.Length; )
+            length += await content.ReadAsync(bytes.AsMemory(length), cancellation);
+        await CallAsync("write", key, Write, cancellation);
+
+        bool Write()
+        {
+            Objects[key] = bytes;
+            Written?.Invoke(key, bytes);
+            return true;
+        }
+    }
+
+    public async Task<int?> ReadAsync(string key, long position, Memory<byte> buffer, CancellationToken cancellation)
+    {
+        if (await CallAsync("read", key, () => Objects.GetValueOrDefault(key), cancellation) is not { } bytes)
+            return null;
+        var rest = bytes.AsMemory((int)Math.Min(position, bytes.Length));
+        var count = Math.Min(rest.Length, buffer.Length);
+        rest[..count].CopyTo(buffer);
+        return count;
+    }
+
+    public Task<long?> SizeAsync(string key, CancellationToken cancellation) =>
+        CallAsync("inspect", key, () => Objects.GetValueOrDefault(key)?.LongLength, cancellation);
+
+    public Task DeleteAsync(string key, CancellationToken cancellation) => CallAsync("delete", key, () => Objects.Remove(key), cancellation);
+
+    public Task<IReadOnlyList<string>> ListAsync(string prefix, CancellationToken cancellation)
+    {
+        return CallAsync<IReadOnlyList<string>>("list", prefix, () => [.. Names().Distinct()], cancellation);
+
+        IEnumerable<string> Names() =>
+            Objects
+                .Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal))
+                .Select(key => key.IndexOf('/', prefix.Length) is >= 0 and var slash ? key[prefix.Length..(slash + 1)] : key[prefix.Length..]);
+    }
+
+    // The store outlives the nodes.
+    public void Dispose() { }
+
+    private void Send(Action serve) => world.After(Latency * ((1 + _random.NextDouble()) / 2), serve);
+
+    private async Task<T> CallAsync<T>(string action, string key, Func<T> effect, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var response = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Send(Serve);
+        await using (cancellation.Register(() => response.TrySetCanceled(cancellation)))
+            return await response.Task;
+
+        void Serve()
+        {
+            if (IsHung)
+            {
+                _held.Add(Serve);
+            }
+            else if (IsDown || _random.NextDouble() < FailureRate)
+            {
+                if (!IsDown && _random.Next(2) == 0)
+                    effect();
+                response.TrySetException(new IOException($"Failed to {action} {NameOf(key)}: {FailureText}"));
+            }
+            else
+            {
+                response.TrySetResult(effect());
+            }
+        }
+    }
+}
