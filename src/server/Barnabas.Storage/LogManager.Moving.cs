@@ -187,7 +187,7 @@ public sealed partial class LogManager
             future.TruncateTo(log.LogEndOffset);
         if (future.LogEndOffset < log.LogStartOffset || future.LogStartOffset > log.LogStartOffset)
             future.TruncateFullyAndStartAt(log.LogStartOffset);
-        if (future.LogEndOffset < log.LocalLogStartOffset && log.DescribeRemotePrefix() is { } prefix)
+        if (future.LogEndOffset < log.LocalLogStartOffset && log.LocalTier.DescribeRemotePrefix() is { } prefix)
             future.RestartAfter(prefix);
     }
 }

@@ -5,28 +5,6 @@ using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage;
 
-/// <summary>The result of an offset lookup by timestamp.</summary>
-/// <param name="Timestamp">The record's timestamp in Unix epoch milliseconds, or -1 for an earliest or latest offset lookup.</param>
-/// <param name="Offset">The record's offset.</param>
-/// <param name="LeaderEpoch">The leader epoch of its batch; -1 when unknown.</param>
-public readonly record struct TimestampedOffset(long Timestamp, long Offset, int LeaderEpoch);
-
-/// <summary>A producer as DescribeProducers shows it.</summary>
-/// <param name="ProducerId">The producer.</param>
-/// <param name="ProducerEpoch">The producer epoch.</param>
-/// <param name="LastSequence">The last sequence number, or -1.</param>
-/// <param name="LastTimestamp">The timestamp of its last batch in Unix milliseconds.</param>
-/// <param name="CoordinatorEpoch">The coordinator epoch of the producer's last marker, or -1.</param>
-/// <param name="CurrentTransactionStartOffset">The first offset of the producer's open transaction, or -1.</param>
-public readonly record struct ActiveProducer(
-    long ProducerId,
-    short ProducerEpoch,
-    int LastSequence,
-    long LastTimestamp,
-    int CoordinatorEpoch,
-    long CurrentTransactionStartOffset
-);
-
 public sealed partial class UnifiedLog
 {
     /// <summary>The ListOffsets timestamp that requests the latest offset.</summary>

@@ -123,6 +123,23 @@ public sealed partial class UnifiedLog
     public LogOffsetMetadata OffsetMetadata(long offset) =>
         _local.FindPosition(offset) ?? throw OutOfRange(offset, "segments starting from offset", LogStartOffset);
 
+    /// <summary>Verifies the checksums of batches that were read from this log, for a reader that interprets them instead of sending them on.</summary>
+    /// <exception cref="CorruptRecordException">A batch is corrupt. Its segment is then verified and reported.</exception>
+    internal void VerifyChecksums(ReadOnlyMemory<byte> batches)
+    {
+        foreach (var batch in RecordBatches.Enumerate(batches))
+        {
+            if (batch.IsValidCrc())
+                continue;
+            var segments = Segments;
+            BeginRepair(segments[Math.Max(0, LocalLog.IndexOfFloor(segments, batch.BaseOffset))]);
+            throw new CorruptRecordException($"The batch at offset {batch.BaseOffset} of {TopicPartition} has an invalid checksum");
+        }
+    }
+
+    /// <inheritdoc cref="SegmentRepairer.Begin"/>
+    internal void BeginRepair(LogSegment segment) => new SegmentRepairer(this, _local, _services, _appendLock).Begin(segment);
+
     private FetchDataInfo? ReadSegments(long offset, long upper, int maxBytes, bool minOneMessage, bool mayBeInFile, bool avoidsCopy)
     {
         if (_local.Read(offset, upper, maxBytes, minOneMessage, mayBeInFile) is not var (segment, read))

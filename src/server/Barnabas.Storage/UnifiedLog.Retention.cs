@@ -107,7 +107,7 @@ public sealed partial class UnifiedLog
         if (Segments is not [var first, var next, ..] || next.BaseOffset > LocalLogStartOffset || Maintenance.TryDeferRetention())
             return false;
         if (next.BaseOffset > LogStartOffset)
-            PersistStateBefore(next.BaseOffset);
+            LocalTier.PersistStateBefore(next.BaseOffset);
         lock (_flusher.FlushLock)
         {
             // The next segment and its producer snapshot must be durable first, or a crash could reset the log's offsets.

@@ -312,7 +312,7 @@ public sealed partial class UnifiedLog : IDisposable
         Volatile.Write(ref _firstUnstableOffset, first < 0 ? -1 : Math.Max(first, _logStartOffset));
     }
 
-    private void EnsureUsable()
+    internal void EnsureUsable()
     {
         LogDirectory.EnsureOnline();
         if (_isClosed)

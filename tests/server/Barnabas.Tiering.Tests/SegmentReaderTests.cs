@@ -184,7 +184,7 @@ public sealed class SegmentReaderTests : IDisposable
             log.AppendAsLeader(builder.Build().ToArray(), leaderEpoch: 4);
         }
         log.Roll();
-        var state = log.Describe();
+        var state = log.LocalTier.Describe();
         _segment = new()
         {
             Partition = id,
@@ -195,7 +195,7 @@ public sealed class SegmentReaderTests : IDisposable
             Size = state.Segments[0].Size,
             Epochs = [new(4, 0)],
         };
-        await _layout.WriteAsync(_segment, log.PrepareUpload(state.Segments[0], state, CancellationToken.None), 1, 0, CancellationToken.None);
+        await _layout.WriteAsync(_segment, log.LocalTier.PrepareUpload(state.Segments[0], state, CancellationToken.None), 1, 0, CancellationToken.None);
         _objects = await _layout.OpenAsync(_segment, CancellationToken.None);
     }
 

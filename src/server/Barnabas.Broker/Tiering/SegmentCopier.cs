@@ -29,7 +29,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
         var log = partition.Log;
         if (context.Segments.Find(partition.Id) is not { } remote || (log.Config.Tiering is null && _attempt is null))
             return false;
-        var state = await context.Workers.RunAsync(log.Describe);
+        var state = await context.Workers.RunAsync(log.LocalTier.Describe);
         var uploaded = await VerifyAsync(remote, log, state, cancellation);
         var next = state.Segments.SkipLast(1).FirstOrDefault(segment => segment.NextOffset > uploaded);
         var isDue = partition.IsLeader && log.Config.Tiering is { IsCopyDisabled: false } && next != default && next.NextOffset <= state.LastStableOffset;
@@ -155,7 +155,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
         // A retry does not read the whole segment again unless the store responds.
         if (_attempt is not null)
             await context.Layout.Store.SizeAsync(context.Layout.PrefixOf(partition.Id) + _attempt.Segment.Id, cancellation);
-        return await context.Workers.RunAsync(() => log.PrepareUpload(local, state, cancellation));
+        return await context.Workers.RunAsync(() => log.LocalTier.PrepareUpload(local, state, cancellation));
     }
 
     private RemoteSegment NewSegment(LocalLogState state, LocalSegment local, SegmentUpload upload) =>

@@ -133,13 +133,13 @@ internal sealed class TieredReplica
             return;
         }
         // In this order, the remote segments include those that have allowed the deletion of local ones.
-        var state = log.Describe();
+        var state = log.LocalTier.Describe();
         if (_context.Segments.Find(_partition.Id) is not { } remote)
             return;
         if (RemoteRetention.MissingEpochs(remote, state) is { Count: > 0 } epochs)
         {
-            log.RestoreRemoteEpochs(epochs, state);
-            state = log.Describe();
+            log.LocalTier.RestoreRemoteEpochs(epochs, state);
+            state = log.LocalTier.Describe();
         }
         // Followers adopt the leader's log start offset.
         if (!_partition.IsLeader)
@@ -148,7 +148,7 @@ internal sealed class TieredReplica
         {
             TieringLogMessages.OffsetsSkipped(_context.Logger, state.LogStartOffset, start - 1, _partition.TopicPartition);
             log.AdvanceLogStartOffset(start, "the records are in neither tier", state);
-            state = log.Describe();
+            state = log.LocalTier.Describe();
         }
         log.AdvanceLogStartOffset(RemoteRetention.ExpiredUntil(remote, state, log.Config, _context.NowMs), "retention across both tiers", state);
     }
@@ -163,7 +163,7 @@ internal sealed class TieredReplica
             LocalLogState state = await _context.Workers.RunAsync(() =>
             {
                 log.DropRemoteLogIfDisabled();
-                return log.Describe();
+                return log.LocalTier.Describe();
             });
             var config = log.Config;
             segments = RemoteRetention.Deletable(remote, state, config, leaderEpoch);

@@ -23,7 +23,7 @@ internal sealed record LocalLogState
     /// <summary>Decisions that are based on this view are void after another truncation.</summary>
     public int TruncationCount { get; init; }
 
-    /// <summary>How often tiered storage has been enabled or disabled for the log.</summary>
+    /// <summary>How often tiered storage has been enabled or disabled for the log. The remote segments may be deleted in between.</summary>
     public int TieringChanges { get; init; }
 }
 
@@ -36,3 +36,6 @@ internal readonly record struct LocalSegment(long BaseOffset, long NextOffset, i
 /// <param name="Epochs">The leader epochs of the remote records.</param>
 /// <param name="ProducerSnapshot">The content of a valid producer snapshot at <paramref name="EndOffset"/>.</param>
 internal sealed record RemotePrefix(long LogStartOffset, long EndOffset, IReadOnlyList<EpochEntry> Epochs, byte[] ProducerSnapshot);
+
+/// <summary>The offset up to which a log's records are in remote storage, as long as the log has the given counts.</summary>
+internal sealed record UploadedEnd(long EndOffset, int TruncationCount, int TieringChanges);

@@ -24,7 +24,7 @@ public sealed class TieredLogTests
         using var log = Fill(fixture);
         Assert.Equal(0, log.DeleteOldSegments());
 
-        var state = log.Describe();
+        var state = log.LocalTier.Describe();
         log.SetUploadedEndOffset(state.Segments[2].BaseOffset + 1, state);
 
         Assert.Equal(2, log.DeleteOldSegments());
@@ -38,10 +38,10 @@ public sealed class TieredLogTests
     {
         using var fixture = new StorageFixture();
         using var log = Fill(fixture);
-        var active = log.Describe().Segments[^1];
+        var active = log.LocalTier.Describe().Segments[^1];
 
         DeleteUploaded(log, active.BaseOffset);
-        Assert.Equal([active.BaseOffset, Records], log.Describe().Segments.Select(segment => segment.BaseOffset));
+        Assert.Equal([active.BaseOffset, Records], log.LocalTier.Describe().Segments.Select(segment => segment.BaseOffset));
 
         DeleteUploaded(log, Records);
         Assert.Equal((0, Records), (log.LogStartOffset, log.LocalLogStartOffset));
@@ -52,8 +52,8 @@ public sealed class TieredLogTests
     {
         using var fixture = new StorageFixture();
         using var log = Fill(fixture);
-        var state = log.Describe();
-        var upload = log.PrepareUpload(state.Segments[0], state, CancellationToken.None);
+        var state = log.LocalTier.Describe();
+        var upload = log.LocalTier.PrepareUpload(state.Segments[0], state, CancellationToken.None);
 
         log.TruncateTo(Records - 1);
         log.SetUploadedEndOffset(Records, state);
@@ -98,9 +98,9 @@ public sealed class TieredLogTests
         using var log = Fill(fixture);
         using (var file = fixture.Disk.Open(log.Segments[0].LogPath, DiskFileMode.OpenExisting))
             file.Write("y"u8, 700);
-        var state = log.Describe();
+        var state = log.LocalTier.Describe();
 
-        var error = Assert.Throws<InvalidDataException>(() => log.PrepareUpload(state.Segments[0], state, CancellationToken.None));
+        var error = Assert.Throws<InvalidDataException>(() => log.LocalTier.PrepareUpload(state.Segments[0], state, CancellationToken.None));
 
         Assert.Contains(log.Segments[0].LogPath, error.Message, StringComparison.Ordinal);
     }
@@ -113,12 +113,12 @@ public sealed class TieredLogTests
         byte[] offsetIndex;
         using (var log = Fill(fixture))
         {
-            before = log.PrepareUpload(log.Describe().Segments[2], log.Describe(), CancellationToken.None);
+            before = log.LocalTier.PrepareUpload(log.LocalTier.Describe().Segments[2], log.LocalTier.Describe(), CancellationToken.None);
             offsetIndex = fixture.Disk.ReadAllBytes(log.Segments[2].Offsets.Path);
         }
 
         using var recovered = fixture.Open(Tiered);
-        var after = recovered.PrepareUpload(recovered.Describe().Segments[2], recovered.Describe(), CancellationToken.None);
+        var after = recovered.LocalTier.PrepareUpload(recovered.LocalTier.Describe().Segments[2], recovered.LocalTier.Describe(), CancellationToken.None);
 
         Assert.Empty(recovered.ProducerState.Snapshots.Offsets);
         Assert.Equal(before.Indexes, after.Indexes);
@@ -221,7 +221,7 @@ public sealed class TieredLogTests
 
     private static void DeleteUploaded(UnifiedLog log, long endOffset)
     {
-        log.SetUploadedEndOffset(endOffset, log.Describe());
+        log.SetUploadedEndOffset(endOffset, log.LocalTier.Describe());
         log.DeleteOldSegments();
     }
 }
