@@ -121,6 +121,8 @@ public sealed class TestBroker : IAsyncDisposable
             ["offsets.topic.replication.factor"] = "1",
             ["share.coordinator.state.topic.replication.factor"] = "1",
             ["share.coordinator.state.topic.min.isr"] = "1",
+            ["rlmm.config.remote.log.metadata.topic.replication.factor"] = "1",
+            ["rlmm.config.remote.log.metadata.topic.min.isr"] = "1",
             ["transaction.state.log.replication.factor"] = "1",
             ["transaction.state.log.min.isr"] = "1",
             ["group.initial.rebalance.delay.ms"] = "0",
