@@ -99,3 +99,24 @@ groups:
         expr: barnabas_log_corruptions_total > 0
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} has found corrupt records since it started; its log names the partitions" }
+      # The tiered storage metrics exist only on brokers that have remote storage.
+      - alert: KafkaRemoteUploadsStalled
+        expr: barnabas_tiered_storage_upload_stall_seconds{topic!=""} > 900
+        labels: { severity: warning }
+        annotations: { summary: "The uploads of {{ $labels.topic }} on {{ $labels.instance }} make no progress, so its segments stay on the local disks" }
+      - alert: KafkaRemoteReadsFailing
+        expr: increase(kafka_server_brokertopicmetrics_remotefetcherrors_total{topic!=""}[5m]) > 0 or increase(kafka_server_brokertopicmetrics_buildremotelogauxstateerrors_total{topic!=""}[5m]) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} fails to read {{ $labels.topic }} from remote storage; its log names the objects" }
+      # The broker's total includes the segments of deleted topics. A deletion that hangs causes no error.
+      - alert: KafkaRemoteDeletesFailing
+        expr: increase(kafka_server_brokertopicmetrics_remotedeleteerrors_total{topic=""}[5m]) > 0 or (kafka_server_brokertopicmetrics_remotedeletelagsegments{topic=""} > 0 and increase(kafka_server_brokertopicmetrics_remotedeleterequests_total{topic=""}[5m]) == 0)
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} fails to delete expired segments from remote storage" }
+      - alert: KafkaRemoteMetadataNotLoaded
+        expr: barnabas_tiered_storage_unloaded_metadata_partitions > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} has not loaded {{ $value }} partitions of __remote_log_metadata, which blocks remote reads and uploads" }

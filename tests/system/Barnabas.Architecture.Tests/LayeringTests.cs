@@ -74,7 +74,8 @@ public sealed class LayeringTests
     private static readonly Dictionary<string, string> Grants = new()
     {
         ["Broker"] = "Cli Mirror Server Testing WorkerHost",
-        ["Client"] = "Broker Cli Confluent Connect Connect.Api Connect.Mirror EntityFrameworkCore Hosting Mirror Operations Registry SchemaRegistry Streams",
+        ["Client"] =
+            "Broker Cli Confluent Connect Connect.Api Connect.Mirror EntityFrameworkCore Hosting Mirror Operations Registry SchemaRegistry Streams WebConsole",
         ["Configuration"] = "Broker Cli Client Connect Metadata Mirror Operations SchemaRegistry Server Trogdor WebConsole WorkerHost",
         ["Connect"] =
             "Cli Connect.Cdc Connect.Http Connect.Jdbc Connect.Mirror Connect.MongoDb Connect.Mqtt Connect.Schemas Connect.Storage Connect.Testing Mirror "

@@ -11,8 +11,17 @@ public sealed partial class AdminClient
         IReadOnlyCollection<int> brokerIds,
         TimeSpan? timeout = null,
         CancellationToken cancellationToken = default
+    ) => ReadLogDirsAsync(brokerIds, includeTiers: false, timeout, cancellationToken);
+
+    /// <summary>Describes the brokers' log directories, optionally with the <see cref="ReplicaOnDisk.Tiers"/> of the partitions that they lead.</summary>
+    internal Task<IReadOnlyDictionary<int, Outcome<IReadOnlyDictionary<string, LogDirectory>>>> ReadLogDirsAsync(
+        IReadOnlyCollection<int> brokerIds,
+        bool includeTiers,
+        TimeSpan? timeout,
+        CancellationToken cancellationToken
     )
     {
+        const short firstFlexibleVersion = 2;
         var call = new KeyedCall<int, IReadOnlyDictionary<string, LogDirectory>>("describeLogDirs", brokerIds);
         return RunAsync(
             call,
@@ -23,7 +32,11 @@ public sealed partial class AdminClient
                     {
                         try
                         {
-                            var response = await SendToNodeAsync(brokerId, new DescribeLogDirsRequest { Topics = null }, token);
+                            var connection = await _cluster.ConnectAsync(brokerId, ConnectionRole.Regular, token);
+                            var request = new DescribeLogDirsRequest { Topics = null };
+                            if (includeTiers && connection.Versions.Choose(ApiKey.DescribeLogDirs) >= firstFlexibleVersion)
+                                request.UnknownTaggedFields = [new(TierStatus.RequestTag, ReadOnlyMemory<byte>.Empty)];
+                            var response = await connection.SendAsync(request, token);
                             lock (call)
                             {
                                 if (response.ErrorCode != ErrorCode.None)
@@ -115,7 +128,10 @@ public sealed partial class AdminClient
                     partition.PartitionSize,
                     partition.OffsetLag,
                     partition.IsFutureKey
-                );
+                )
+                {
+                    Tiers = TierStatus.Read(partition.UnknownTaggedFields),
+                };
         }
 
         return new LogDirectory(

@@ -71,7 +71,11 @@ public sealed record QuorumDescription(
 /// <param name="SizeInBytes">The total size of the log segments.</param>
 /// <param name="OffsetLag">The replica's lag in offsets.</param>
 /// <param name="IsFuture">Whether it is moving here from another directory.</param>
-public sealed record ReplicaOnDisk(long SizeInBytes, long OffsetLag, bool IsFuture);
+public sealed record ReplicaOnDisk(long SizeInBytes, long OffsetLag, bool IsFuture)
+{
+    /// <summary>The tiered storage state, if it was requested and this replica is the leader of a tiered partition on a Barnabas broker.</summary>
+    internal TierStatus? Tiers { get; init; }
+}
 
 /// <summary>A log directory of a broker.</summary>
 /// <param name="Error">The error if the directory is offline; otherwise null.</param>

@@ -38,6 +38,7 @@ internal static class HealthChecks
             .. CheckDisks(cluster),
             .. CheckReplication(cluster),
             .. CheckPlacement(cluster),
+            .. TieringChecks.Run(cluster),
             .. cluster.HangingTransactions.Select(Describe),
         ];
 

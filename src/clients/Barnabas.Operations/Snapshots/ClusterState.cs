@@ -91,10 +91,26 @@ internal sealed record PartitionState(TopicPartition Id, int? Leader, IReadOnlyL
 
     public int MinIsr { get; init; } = 1;
 
-    /// <summary>The size of the largest replica.</summary>
+    /// <summary>The size of the largest replica. It excludes remote segments, which a new replica does not copy.</summary>
     public long SizeBytes { get; init; }
 
     public bool IsInternal { get; init; }
+
+    /// <summary>Whether the topic has <c>remote.storage.enable</c>, or the leader reports <see cref="Tiers"/>.</summary>
+    public bool IsTiered
+    {
+        get => field || Tiers is not null;
+        init;
+    }
+
+    /// <summary>The value of <c>remote.log.copy.disable</c>.</summary>
+    public bool IsCopyDisabled { get; init; }
+
+    /// <summary>The tiered storage state, or null if the leader reports none. Apache Kafka never does.</summary>
+    public TierStatus? Tiers { get; init; }
+
+    /// <summary>The records of a tiered partition without <see cref="Tiers"/> that are not in remote storage. Only the health command reads them.</summary>
+    public long? LocalOnlyRecords { get; init; }
 
     public bool IsReassigning => Adding.Count > 0 || Removing.Count > 0;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Networking;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Operations.Snapshots;
 
@@ -39,6 +40,10 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
         }
     }
 
+    /// <inheritdoc cref="TierReader.AddOffsetsAsync"/>
+    public Task<ClusterState> AddTierOffsetsAsync(ClusterState cluster, CancellationToken stop) =>
+        new TierReader(admin, timeout).AddOffsetsAsync(cluster, stop);
+
     /// <summary>
     /// Starts over if a broker joins, is fenced or is unregistered meanwhile. The first list may also come from a broker that has not yet applied such a
     /// change. Requests to a broker that has left would only end with their timeout.
@@ -54,7 +59,7 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
             var reading = ReadClusterAsync(cluster, listsFencedBrokers, attempt.Token);
             var watching = AwaitChangeAsync(cluster, listsFencedBrokers, attempt.Token);
             var first = await Task.WhenAny(reading, watching);
-            await attempt.CancelAsync();
+            await attempt.CancelLaterAsync();
             await Task.WhenAll(reading, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             await first;
             if (first == reading && await reading is var snapshot && (snapshot.Quorum is null || !await HasChangedAsync(cluster, listsFencedBrokers, stop)))
@@ -133,7 +138,7 @@ internal sealed class SnapshotReader(AdminClient admin, TimeProvider time, TimeS
     private async Task<BrokerState> QueryBrokerAsync(BrokerState broker, CancellationToken stop)
     {
         var resource = new ConfigResource(ConfigResourceType.Broker, broker.Id.ToString(CultureInfo.InvariantCulture));
-        var directories = (await admin.DescribeLogDirsAsync([broker.Id], timeout, stop))[broker.Id].Value;
+        var directories = (await admin.ReadLogDirsAsync([broker.Id], includeTiers: true, timeout, stop))[broker.Id].Value;
         var settings = (await admin.DescribeConfigsAsync([resource], includeSynonyms: true, timeout: timeout, cancellationToken: stop))[resource].Value;
         var (leaderRate, followerRate) = (RateOf(ThrottleKeys.LeaderRate), RateOf(ThrottleKeys.FollowerRate));
         return broker with

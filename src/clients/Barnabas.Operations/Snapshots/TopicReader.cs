@@ -55,7 +55,12 @@ internal sealed class TopicReader(AdminClient admin, TimeSpan timeout)
             var throttle = new TopicThrottle(ValueOf(settings, ThrottleKeys.LeaderReplicas), ValueOf(settings, ThrottleKeys.FollowerReplicas));
             if (throttle != TopicThrottle.None)
                 throttles[topic.Name] = throttle;
-            partitions.AddRange(topic.Partitions.Select(partition => ToState(topic, partition, minIsr, sizes)));
+            var (isTiered, isCopyDisabled) = (IsTrue(settings, "remote.storage.enable"), IsTrue(settings, "remote.log.copy.disable"));
+            foreach (var state in topic.Partitions.Select(partition => ToState(topic, partition, minIsr, sizes)))
+            {
+                var tiers = TierReader.FindStatus(cluster.Brokers.GetValueOrDefault(state.Leader ?? -1)?.Directories, state.Id);
+                partitions.Add(state with { IsTiered = isTiered, IsCopyDisabled = isCopyDisabled, Tiers = tiers });
+            }
         }
     }
 
@@ -79,9 +84,11 @@ internal sealed class TopicReader(AdminClient admin, TimeSpan timeout)
             Elr = [.. (partition.EligibleLeaderReplicas ?? []).Select(node => node.Id)],
             MinIsr = minIsr,
             SizeBytes = sizes.GetValueOrDefault(id),
-            IsInternal = topic.IsInternal,
+            IsInternal = topic.IsInternal || topic.Name == TierReader.MetadataTopic,
         };
     }
+
+    private static bool IsTrue(IReadOnlyList<ConfigEntry> settings, string key) => bool.TryParse(ValueOf(settings, key), out var value) && value;
 
     private static string ValueOf(IReadOnlyList<ConfigEntry> settings, string key) => settings.FirstOrDefault(entry => entry.Name == key)?.Value ?? "";
 }

@@ -26,7 +26,8 @@ internal static class ClusterHealth
         var partitions =
             from topic in sample.Topics.Values
             from partition in topic.Partitions
-            let state = TopicReader.ToState(topic, partition, sample.MinIsr.GetValueOrDefault(topic.Name, 1), noSizes)
+            let local = TopicReader.ToState(topic, partition, sample.MinIsr.GetValueOrDefault(topic.Name, 1), noSizes)
+            let state = sample.Tiers.GetValueOrDefault(local.Id)?.Status is { } tiers ? local with { Tiers = tiers } : local
             let move = sample.Controller.Reassignments?.GetValueOrDefault(state.Id)
             select move is null ? state : state with { Adding = move.AddingReplicas, Removing = move.RemovingReplicas };
         return new ClusterState(brokers.ToDictionary(broker => broker.Id), [.. partitions], sample.Controller.Quorum);
@@ -46,6 +47,10 @@ internal static class ClusterHealth
             "under-replicated" => ForPartitions(ProblemKind.UnderReplicated),
             "reassignment-stalled" => ForPartitions(ProblemKind.ReassignmentStalled),
             "internal-single-replica" => ForPartitions(ProblemKind.InternalSingleReplica),
+            "tiering-not-enabled" => ForPartitions(ProblemKind.TieringNotEnabled),
+            "tiering-not-started" => ForPartitions(ProblemKind.TieringNotStarted),
+            "remote-metadata-not-loaded" => ForPartitions(ProblemKind.RemoteMetadataNotLoaded),
+            "uploads-stuck" => ForPartitions(ProblemKind.UploadsStuck),
             _ => [new(ProblemKind.Other, finding.ToString(), null, 1)],
         };
 

@@ -33,6 +33,9 @@ internal sealed record ClusterSample
     /// <summary>The <c>min.insync.replicas</c> of the topics that have a replica that is down or out of sync.</summary>
     public IReadOnlyDictionary<string, int> MinIsr { get; init; } = new Dictionary<string, int>();
 
+    /// <summary>The tiered partitions whose leader responded.</summary>
+    public IReadOnlyDictionary<TopicPartition, TierSample> Tiers { get; init; } = new Dictionary<TopicPartition, TierSample>();
+
     public DataGaps Gaps { get; init; }
 
     /// <summary>The internal topics that have custom names.</summary>
@@ -52,6 +55,10 @@ internal sealed record ClusterSample
     /// <summary>The end offset minus the start offset, or null if either is unknown.</summary>
     public long? OffsetRangeOf(TopicPartition partition) =>
         NextOffsets.TryGetValue(partition, out var end) && FirstOffsets.TryGetValue(partition, out var start) ? Math.Max(0, end - start) : null;
+
+    /// <summary>The part of <see cref="OffsetRangeOf"/> that is on the leader's disk, or null if unknown.</summary>
+    public long? LocalOffsetRangeOf(TopicPartition partition) =>
+        Tiers.TryGetValue(partition, out var tiers) ? NextOffsets[partition] - tiers.LocalStartOffset : OffsetRangeOf(partition);
 
     /// <summary>The size of a partition on its leader, or null if it is not reported.</summary>
     public long? SizeOf(string topic, PartitionDescription partition) =>

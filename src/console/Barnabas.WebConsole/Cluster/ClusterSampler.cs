@@ -48,7 +48,7 @@ internal sealed class ClusterSampler(AdminClient admin, TimeProvider time)
         var lacksCoordinator = topics.TryGetValue(OffsetsTopic, out var offsets) && offsets.Partitions.Any(partition => partition.Leader is null);
         var first = ListOffsetsAsync(led, OffsetSpec.Earliest, timeout, stop);
         var next = ListOffsetsAsync(led, OffsetSpec.Latest, timeout, stop);
-        var disks = admin.DescribeLogDirsAsync(brokers, timeout, stop);
+        var disks = admin.ReadLogDirsAsync(brokers, includeTiers: true, timeout, stop);
         var minIsr = ReadMinIsrAsync(degraded, timeout, stop);
         var listed = await ListGroupsAsync(timeout, stop);
         var groups = (listed ?? previous?.Groups.Values ?? []).ToDictionary(group => group.GroupId, StringComparer.Ordinal);
@@ -74,7 +74,7 @@ internal sealed class ClusterSampler(AdminClient admin, TimeProvider time)
             gaps |= DataGaps.Groups;
         if (sample.Disks.Count < brokers.Count || sample.MinIsr.Count < degraded.Count)
             gaps |= DataGaps.Health;
-        return sample with { Gaps = gaps };
+        return sample with { Gaps = gaps, Tiers = await TierSample.ReadAsync(new TierReader(admin, timeout), sample, stop) };
     }
 
     private static Dictionary<TKey, TValue> Found<TKey, TValue>(IReadOnlyDictionary<TKey, Outcome<TValue>> outcomes)

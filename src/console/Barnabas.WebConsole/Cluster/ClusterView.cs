@@ -95,6 +95,7 @@ internal sealed class ClusterView
         {
             IsPartial = partitions.Exists(partition => Sample.OffsetRangeOf(partition) is null),
             IsSizePartial = topic.Partitions.SelectMany(partition => partition.Replicas).Any(node => !Sample.Disks.ContainsKey(node.Id)),
+            Tiers = Sample.Tiers.Count == 0 ? null : TierSample.Total(partitions.Select(partition => Sample.Tiers.GetValueOrDefault(partition))),
         };
     }
 
@@ -188,7 +189,7 @@ internal sealed class ClusterView
                 if (Sample.SizeOf(topic.Name, partition) is not { } size)
                     continue;
                 var key = new TopicPartition(topic.Name, partition.Partition);
-                (records, bytes) = (records + (Sample.OffsetRangeOf(key) ?? 0), bytes + size);
+                (records, bytes) = (records + Math.Max(0, Sample.LocalOffsetRangeOf(key) ?? 0), bytes + size);
                 // If a segment was deleted, the number of bytes written is unknown.
                 if (_before?.SizeOf(topic.Name, partition) is { } old)
                     writtenBytes += Math.Max(0, size - old) / _seconds;

@@ -40,6 +40,10 @@ internal static class Korean
             ["Mirroring"] = "미러링",
             ["No Barnabas flow writes to this cluster, or ACLs hide its offset index."] =
                 "이 클러스터에 쓰는 Barnabas 플로가 없거나, ACL 때문에 오프셋 인덱스가 보이지 않습니다.",
+            ["Local size"] = "로컬 크기",
+            ["Local size of all replicas"] = "전체 복제본의 로컬 크기",
+            ["Remote size"] = "원격 크기",
+            ["Upload lag"] = "업로드 지연",
             ["Offsets deleted."] = "오프셋을 삭제했습니다.",
             ["Problem"] = "문제",
             ["Remote topic"] = "원격 토픽",

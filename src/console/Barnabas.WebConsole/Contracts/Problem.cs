@@ -41,6 +41,18 @@ public enum ProblemKind
     /// <summary>Reassignments need a broker that is down.</summary>
     ReassignmentStalled,
 
+    /// <summary>The remote log metadata of tiered partitions is not loaded.</summary>
+    RemoteMetadataNotLoaded,
+
+    /// <summary>The uploads of tiered partitions fail or hang.</summary>
+    UploadsStuck,
+
+    /// <summary>Tiered partitions cannot be uploaded, because the remote log metadata topic does not exist.</summary>
+    TieringNotStarted,
+
+    /// <summary>Topics enable remote storage, but their leaders have none.</summary>
+    TieringNotEnabled,
+
     /// <summary>A Connect worker that had connectors no longer reports them.</summary>
     ConnectUnreachable,
 

@@ -29,6 +29,19 @@ public sealed record TopicRow(
 
     /// <summary>Whether the size omits replicas on unavailable brokers.</summary>
     public bool IsSizePartial { get; init; }
+
+    /// <summary>The totals of tiered storage, or null if the topic is not tiered. <see cref="Bytes"/> is the size of the local tier.</summary>
+    public TierRow? Tiers { get; init; }
+}
+
+/// <summary>The remote tier of a topic or a partition. Apache Kafka reports no sizes.</summary>
+/// <param name="RemoteBytes">The size of the remote segments, or null if not reported.</param>
+/// <param name="LagBytes">The size of the segments that await upload, or null if not reported.</param>
+/// <param name="LocalOnlyRecords">If the lag is not reported, the records that are not in remote storage, including those of the active segment.</param>
+public sealed record TierRow(long? RemoteBytes, long? LagBytes, long? LocalOnlyRecords)
+{
+    /// <summary>Whether the sizes omit partitions.</summary>
+    public bool IsPartial { get; init; }
 }
 
 /// <summary>A topic with its partitions.</summary>
@@ -61,6 +74,9 @@ public sealed record PartitionRow(
 {
     /// <summary>Whether the leader reported the offsets.</summary>
     public bool HasOffsets { get; init; }
+
+    /// <summary>The remote tier, or null if the leader reports none.</summary>
+    public TierRow? Tiers { get; init; }
 }
 
 /// <summary>A topic configuration entry.</summary>

@@ -30,6 +30,20 @@ internal static class Wording
             (ProblemKind.UnderMinIsr, true) => $"{topic}의 파티션 {count}개가 min.insync.replicas 미만이어서 acks=all 쓰기가 실패합니다.",
             (ProblemKind.ReassignmentStalled, false) => $"The reassignment of {count} {Partitions(problem)} in {topic} needs a broker that is down.",
             (ProblemKind.ReassignmentStalled, true) => $"필요한 브로커가 중지되어 {topic}의 파티션 {count}개를 재할당할 수 없습니다.",
+            (ProblemKind.RemoteMetadataNotLoaded, false) =>
+                $"The remote log metadata of {count} {Partitions(problem)} in {topic} is not loaded. Check the leaders of __remote_log_metadata.",
+            (ProblemKind.RemoteMetadataNotLoaded, true) =>
+                $"{topic}의 파티션 {count}개에 대한 원격 로그 메타데이터를 불러오지 못했습니다. __remote_log_metadata의 리더를 확인하세요.",
+            (ProblemKind.UploadsStuck, false) =>
+                $"The uploads of {count} {Partitions(problem)} in {topic} fail or hang. Check the remote storage and the leader's log.",
+            (ProblemKind.UploadsStuck, true) => $"{topic}의 파티션 {count}개에서 업로드가 실패하거나 멈췄습니다. 원격 스토리지와 리더의 로그를 확인하세요.",
+            (ProblemKind.TieringNotStarted, false) =>
+                $"Uploads of {topic} have not started, because __remote_log_metadata does not exist. The leader's log has the cause.",
+            (ProblemKind.TieringNotStarted, true) => $"__remote_log_metadata가 없어 {topic}의 업로드가 시작되지 않았습니다. 리더의 로그에서 원인을 확인하세요.",
+            (ProblemKind.TieringNotEnabled, false) =>
+                $"remote.storage.enable has no effect on {topic}. Set barnabas.tiered.storage on every broker and restart them.",
+            (ProblemKind.TieringNotEnabled, true) =>
+                $"{topic}의 remote.storage.enable이 적용되지 않습니다. 모든 브로커에 barnabas.tiered.storage를 설정하고 다시 시작하세요.",
             (ProblemKind.InternalSingleReplica, false) =>
                 "Internal topics have a single replica. Add replicas with barnabas topics set-replication --internal.",
             (ProblemKind.InternalSingleReplica, true) => "내부 토픽의 복제본이 하나뿐입니다. barnabas topics set-replication --internal로 복제본을 늘리세요.",
@@ -81,6 +95,18 @@ internal static class Wording
         lag is { } known ? AtLeast(Count(known), isPartial)
         : isPartial ? "?"
         : "";
+
+    /// <summary>The size of the remote tier, or a question mark if it is not reported.</summary>
+    public static string RemoteSize(TierRow? tiers) => tiers?.RemoteBytes is { } bytes ? AtLeast(Bytes(bytes), tiers.IsPartial) : "?";
+
+    /// <summary>The upload lag in bytes. If the brokers report only offsets, the records that are not in remote storage.</summary>
+    public static string UploadLag(TierRow? tiers, bool isKorean) =>
+        tiers switch
+        {
+            { LagBytes: { } bytes } => AtLeast(Bytes(bytes), tiers.IsPartial),
+            { LocalOnlyRecords: { } records } => isKorean ? $"로컬에만 있는 레코드 {Count(records)}건" : $"{Count(records)} records only local",
+            _ => "?",
+        };
 
     public static string Count(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 

@@ -67,6 +67,7 @@ internal static class TopicRoutes
         )
         {
             HasOffsets = sample.OffsetRangeOf(key) is not null,
+            Tiers = sample.Tiers.GetValueOrDefault(key)?.ToRow(),
         };
     }
 

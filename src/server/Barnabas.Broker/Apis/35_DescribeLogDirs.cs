@@ -1,14 +1,17 @@
 // DescribeLogDirs, versions 0-5. Null topics mean all; a directory that is offline is listed with KAFKA_STORAGE_ERROR.
+// If the request has TierStatus.RequestTag, each tiered partition that this broker leads has its status in tagged fields.
 using Barnabas.Broker.Cache;
+using Barnabas.Broker.Replication;
 using Barnabas.Broker.Requests;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Acls;
 using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
+using TierStatus = Barnabas.Client.Admin.TierStatus;
 
 namespace Barnabas.Broker.Apis;
 
-internal sealed class DescribeLogDirsApi(LogManager logs, MetadataCache metadata)
+internal sealed class DescribeLogDirsApi(LogManager logs, MetadataCache metadata, ReplicaManager replicas)
     : ApiHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>(ApiKey.DescribeLogDirs)
 {
     public override AclOperation? ClusterOperation => AclOperation.Describe;
@@ -36,6 +39,8 @@ internal sealed class DescribeLogDirsApi(LogManager logs, MetadataCache metadata
                 result.IsCordoned = directory.IsCordoned && metadata.Image.Features.SupportsCordonedDirectories;
             }
             AddTopics(result, directory.Logs, requested, logs);
+            if (request.UnknownTaggedFields?.Exists(field => field.Tag == TierStatus.RequestTag) == true)
+                result.Topics.ForEach(AddTiers);
             response.Results.Add(result);
         }
         return new(response);
@@ -43,6 +48,20 @@ internal sealed class DescribeLogDirsApi(LogManager logs, MetadataCache metadata
 
     protected override DescribeLogDirsResponse ErrorResponse(RequestContext context, DescribeLogDirsRequest request, KafkaException error) =>
         new() { ErrorCode = error.ErrorCode };
+
+    private void AddTiers(DescribeLogDirsResponse.DescribeLogDirsTopic topic)
+    {
+        var tiering = replicas.Tiering;
+        if (tiering is null && !TieredTopics.RequestsUploads(metadata.Image, topic.Name))
+            return;
+        foreach (var described in topic.Partitions)
+        {
+            if (described.IsFutureKey || replicas.Find(new(topic.Name, described.PartitionIndex)) is not { IsLeader: true } partition)
+                continue;
+            var status = tiering is null ? new(Client.Admin.UploadState.NoRemoteStorage) : tiering.StatusOf(partition);
+            described.UnknownTaggedFields = status?.ToTags();
+        }
+    }
 
     private static void AddTopics(
         DescribeLogDirsResponse.DescribeLogDirsResult result,

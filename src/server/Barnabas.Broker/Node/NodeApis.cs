@@ -96,7 +96,7 @@ internal static class NodeApis
             new DeleteRecordsApi(broker.Replicas, core.Logs, time),
             new DescribeProducersApi(broker.Replicas),
             new AlterReplicaLogDirsApi(broker.Moves),
-            new DescribeLogDirsApi(core.Logs, metadata),
+            new DescribeLogDirsApi(core.Logs, metadata, broker.Replicas),
             new FindCoordinatorApi(metadata, broker.AutoTopicCreation),
             new ListConfigResourcesApi(metadata),
             new DescribeClientQuotasApi(metadata)

@@ -14,6 +14,12 @@ internal static class TieredTopics
     public static bool IsTiered(MetadataImage image, string topic) =>
         HasTieredStorage(image) && EnablesRemoteStorage(image.Configs.ConfigsOf(ConfigResource.ForTopic(topic)));
 
+    /// <summary>Whether a topic's configuration requests uploads, even if the brokers have no remote storage.</summary>
+    public static bool RequestsUploads(MetadataImage image, string topic) =>
+        image.Configs.ConfigsOf(ConfigResource.ForTopic(topic)) is var configs
+        && EnablesRemoteStorage(configs)
+        && !(bool.TryParse(configs.GetValueOrDefault("remote.log.copy.disable"), out var isDisabled) && isDisabled);
+
     public static bool EnablesRemoteStorage(IReadOnlyDictionary<string, string> topicConfigs) =>
         bool.TryParse(topicConfigs.GetValueOrDefault("remote.storage.enable"), out var isEnabled) && isEnabled;
 }

@@ -18,7 +18,14 @@ internal sealed class BrokerMetrics(
     public Task RefreshAsync() => groups.RefreshAsync();
 
     public IEnumerable<MetricSample> Read() =>
-        TopicMetrics.Read(replicas).Concat(Partitions()).Concat(Replicas()).Concat(coordinators.Read()).Concat(groups.Read()).Concat(clientTelemetry.Read());
+        TopicMetrics
+            .Read(replicas)
+            .Concat(replicas.Tiering is { } tiering ? TieringMetrics.Read(tiering) : [])
+            .Concat(Partitions())
+            .Concat(Replicas())
+            .Concat(coordinators.Read())
+            .Concat(groups.Read())
+            .Concat(clientTelemetry.Read());
 
     private IEnumerable<MetricSample> Partitions()
     {
@@ -30,7 +37,7 @@ internal sealed class BrokerMetrics(
                 ("partition", partition.TopicPartition.Partition.ToString(System.Globalization.CultureInfo.InvariantCulture)),
             ];
             var log = partition.Log;
-            yield return MetricSample.Gauge("kafka_log_log_size", "Log size in bytes.", log.SizeInBytes, labels);
+            yield return MetricSample.Gauge("kafka_log_log_size", "Log size in bytes, without remote segments.", log.SizeInBytes, labels);
             yield return MetricSample.Gauge("kafka_log_log_logstartoffset", "Log start offset.", log.LogStartOffset, labels);
             yield return MetricSample.Gauge("kafka_log_log_logendoffset", "Log end offset.", log.LogEndOffset, labels);
             yield return MetricSample.Gauge("kafka_log_log_numlogsegments", "Number of log segments.", log.SegmentCount, labels);

@@ -97,6 +97,15 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         }
     }
 
+    /// <summary>Returns the status of a partition, or null unless it is tiered and this broker leads it.</summary>
+    public Client.Admin.TierStatus? StatusOf(Partition partition)
+    {
+        TieredReplica? replica;
+        lock (_tiered)
+            replica = _tiered.GetValueOrDefault(partition);
+        return replica?.Uploads.Observe();
+    }
+
     /// <inheritdoc cref="RemoteStoreCheck.RunAsync"/>
     public Task CheckStoreAsync(CancellationToken cancellation) =>
         new RemoteStoreCheck(_options, Context.Layout.Store, Context.LocalId, Context.Time, Context.Logger).RunAsync(
@@ -196,6 +205,7 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
             var replicas = Replicas;
             foreach (var replica in replicas.Where(replica => !NeedsTasks(replica.Partition)))
                 Remove(replica.Partition, unlessNeeded: true);
+            replicas.ForEach(static replica => replica.Uploads.Observe());
             if (!Context.Segments.HasTopic && replicas.Count > 0)
                 await creator.TryCreateAsync(Context.Metadata.Image, stopping);
             Reads.DropExpired();

@@ -38,6 +38,12 @@ internal sealed class RemoteLogMetadata(MetadataCache metadata, MetadataLeaders 
     /// <summary>The replay of each partition of the metadata topic.</summary>
     public IReadOnlyList<MetadataReplay> Replays => _replays;
 
+    /// <summary>The number of partitions of the metadata topic that are not loaded.</summary>
+    public int UnloadedCount =>
+        Topic is not { } topic ? 0
+        : _replays is [var first, ..] replays && first.Id.TopicId == topic.Id ? replays.Count(static replay => !replay.IsLoaded)
+        : topic.PartitionCount;
+
     private TopicImage? Topic => metadata.Image.Topics.Find(RemoteLogRecords.Topic);
 
     /// <summary>Returns a partition's current segments, or null while its metadata is loading.</summary>

@@ -22,9 +22,40 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
     // A failed upload is retried with the same ID, so that an outage of the store adds no metadata.
     private Attempt? _attempt;
     private RemoteSegment? _reported;
+    private volatile int _failures;
+    private volatile int _uploadCount;
+    private volatile bool _isQueued;
+
+    /// <summary>The number of finished uploads. Thread-safe.</summary>
+    public int UploadCount => _uploadCount;
+
+    /// <summary>Whether the latest runs have failed. A single failure is usually a leader change. Thread-safe.</summary>
+    public bool IsFailing => _failures > 1;
+
+    /// <summary>Whether an upload that has not failed waits for the quota or for other uploads. Thread-safe.</summary>
+    public bool IsQueued => _isQueued && _failures == 0;
 
     /// <returns>Whether there may be more to do at once.</returns>
     public async Task<bool> RunOnceAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            var hasMore = await CopyNextAsync(cancellation);
+            _failures = 0;
+            return hasMore;
+        }
+        catch
+        {
+            _failures++;
+            throw;
+        }
+        finally
+        {
+            _isQueued = false;
+        }
+    }
+
+    private async Task<bool> CopyNextAsync(CancellationToken cancellation)
     {
         var log = partition.Log;
         if (context.Segments.Find(partition.Id) is not { } remote || (log.Config.Tiering is null && _attempt is null))
@@ -41,6 +72,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
 
         if (!isDue || !context.Segments.HasTopic)
             return false;
+        _isQueued = true;
         var rate = context.Config.Current.GetLong("remote.log.manager.copy.max.bytes.per.second");
         while (limits.Rate.IsExceeded(rate))
         {
@@ -112,6 +144,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
 
     private async Task CopyAsync(UnifiedLog log, LocalLogState state, LocalSegment local, CancellationToken cancellation)
     {
+        _isQueued = false;
         var startedAt = context.Time.GetTimestamp();
         context.Traffic.Add(partition.TopicId, RemoteCounter.CopyRequests);
         try
@@ -136,6 +169,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
             if (context.Segments.Find(partition.Id)?.Find(segment.Id) is not { State: RemoteSegmentState.CopyFinished } recorded)
                 return;
             (recorded.IsPresent, _attempt) = (true, null);
+            _uploadCount++;
             context.Traffic.Add(partition.TopicId, RemoteCounter.CopyBytes, segment.Size);
             TieringLogMessages.Uploaded(context.Logger, segment, segment.Size, (long)context.Time.GetElapsedTime(startedAt).TotalMilliseconds);
         }

@@ -28,6 +28,7 @@ internal sealed class TieredReplica
     {
         (_partition, _context, _deleter, _logs) = (partition, context, deleter, logs);
         _copier = new(partition, context, limits);
+        Uploads = new(partition, context, _copier);
         (_copy, _expire, _delete) = (new(context.Time), new(context.Time), new(context.Time));
         _loops =
         [
@@ -38,6 +39,8 @@ internal sealed class TieredReplica
     }
 
     public Partition Partition => _partition;
+
+    public UploadMonitor Uploads { get; }
 
     /// <summary>The segments that the leader has yet to delete, and their size.</summary>
     public (int Segments, long Bytes) DeleteLag { get; private set; }

@@ -22,19 +22,25 @@ public sealed class MetricsReferenceTests
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "The page includes metrics that exist only on Linux");
         // A node reports request and partition metrics only after it has handled a request and hosts a partition.
-        var properties = new Dictionary<string, string> { ["barnabas.metrics.listener"] = "localhost:0" };
+        var properties = new Dictionary<string, string> { ["barnabas.metrics.listener"] = "localhost:0", ["barnabas.tiered.storage"] = "/remote" };
         await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = properties });
         var produce = await VerbRun.RunWithAsync("record\n", "console-producer", "--bootstrap-server", broker.BootstrapServers, "--topic", "orders");
         Assert.Equal(0, produce.Status);
         // Group metrics need a committed offset and a scrape.
         await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [broker.BootstrapServers] });
         await admin.AlterGroupOffsetsAsync("group", new Dictionary<TopicPartition, OffsetAndMetadata> { [new("orders", 0)] = new(0) });
+        var tiered = new NewTopic
+        {
+            Name = "history",
+            Configs = new Dictionary<string, string?> { ["remote.storage.enable"] = "true" },
+        };
+        Assert.True((await admin.CreateTopicsAsync([tiered]))[tiered.Name].IsSuccess);
         using var http = new HttpClient();
         await http.GetStringAsync($"http://localhost:{broker.MetricsEndPoint!.Port}/metrics");
 
         var page = new ReferencePage("metrics");
         page.AddBlock("## Brokers and controllers");
-        AddSamples(page, broker.ReadMetrics());
+        AddSamples(page, await ReadWithTieredTopicAsync(broker));
         page.AddBlock("## Schema registry");
         AddSamples(page, await ReadRegistryMetricsAsync(broker, http));
         AddMeter(
@@ -46,6 +52,19 @@ public sealed class MetricsReferenceTests
         var storeMetrics = typeof(StreamsTelemetry).Assembly.GetType("Barnabas.Streams.State.StoreMetrics", throwOnError: true)!;
         AddMeter(page, StreamsTelemetry.Name, typeof(StreamsTelemetry), storeMetrics);
         page.Verify();
+    }
+
+    // The sizes of a tiered topic are absent while its remote log metadata is loading.
+    private static async Task<IEnumerable<MetricSample>> ReadWithTieredTopicAsync(TestBroker broker)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (true)
+        {
+            var samples = broker.ReadMetrics();
+            if (samples.Any(sample => sample.Name.EndsWith("remotelogsizebytes", StringComparison.Ordinal) && sample.Labels.Length > 0))
+                return samples;
+            await Task.Delay(20, timeout.Token);
+        }
     }
 
     private static async Task<IEnumerable<MetricSample>> ReadRegistryMetricsAsync(TestBroker broker, HttpClient http)

@@ -45,7 +45,8 @@ public sealed class TelemetryEndpointTests
     [InlineData("alerts.yml")]
     public async Task All_metrics_used_by_the_dashboard_and_alerts_exist(string file)
     {
-        await using var broker = await StartAsync();
+        var properties = new Dictionary<string, string> { ["barnabas.metrics.listener"] = "localhost:0", ["barnabas.tiered.storage"] = "/remote" };
+        await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = properties });
         await using var client = await TopicClient.CreateAsync(broker, "orders");
         await client.ProduceAsync(Records.Batch("one"));
         await client.FetchAsync(0);
@@ -55,12 +56,12 @@ public sealed class TelemetryEndpointTests
         var asked = System
             .Text.RegularExpressions.Regex.Matches(
                 await File.ReadAllTextAsync(Path.Combine(Monitoring(), file), TestContext.Current.CancellationToken),
-                "(kafka|barnabas|process|dotnet)_[a-z_]+"
+                "(org_apache_kafka|kafka|barnabas|process|dotnet)_[a-z_]+"
             )
             .Select(match => match.Value)
             .Distinct()
             .ToList();
-        Assert.InRange(asked.Count, 5, 50);
+        Assert.InRange(asked.Count, 5, 70);
         Assert.All(asked, name => Assert.Contains($"\n# TYPE {name} ", "\n" + metrics, StringComparison.Ordinal));
     }
 

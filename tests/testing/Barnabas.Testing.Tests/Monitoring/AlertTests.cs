@@ -27,6 +27,8 @@ public sealed class AlertTests
         (ReplicateCorruptLog, ["KafkaReplicationFailed", "KafkaLogCorruption"]),
         (CorruptOffsetsLog, ["KafkaCoordinatorPartitionsFailed", "KafkaLogCorruption", "KafkaPartitionsUncleanable", "KafkaLogMaintenanceFailing"]),
         (StallCompaction, ["KafkaLogCleanerStalled"]),
+        (BreakRemoteStorage, ["KafkaRemoteUploadsStalled", "KafkaRemoteReadsFailing", "KafkaRemoteDeletesFailing"]),
+        (RestartWithoutRemoteLogMetadata, ["KafkaRemoteMetadataNotLoaded", "KafkaPartitionsWithoutLeader", "KafkaQuorumDegraded"]),
     ];
 
     public static TheoryData<string> FaultNames => new(Faults.Select(fault => fault.Cause.Method.Name));
@@ -89,12 +91,35 @@ public sealed class AlertTests
         cluster.Observe(17);
 
         Assert.NotEmpty(scenario.Registration("words").AddingReplicas);
-        var dashboard = (await File.ReadAllTextAsync(Promtool.PathOf("grafana.json")))
+        await Promtool.AssertAsync(cluster.History, [], QueriesOf(ReadPanels().Where(panel => (string?)panel!["type"] != "row")));
+    }
+
+    [Fact]
+    public async Task Healthy_tiered_storage_fires_no_alert_and_fills_its_dashboard_row()
+    {
+        Promtool.Require();
+        var cluster = WithRemoteRecords();
+        cluster.Scenario.Await(cluster.StartReading());
+        DeleteFirstRecord(cluster);
+
+        cluster.Observe(18);
+
+        Assert.Equal(1, cluster.Scenario.Metric(1, "remotedeleterequests_total"));
+        Assert.True(cluster.Scenario.Metric(1, "remotefetchbytes_total") > 0);
+        var row = ReadPanels().Single(panel => (string?)panel!["title"] == "Tiered storage");
+        await Promtool.AssertAsync(cluster.History, [], QueriesOf(row!["panels"]!.AsArray()));
+    }
+
+    private static JsonArray ReadPanels()
+    {
+        var dashboard = File.ReadAllText(Promtool.PathOf("grafana.json"))
             .Replace("$instance", ".*", StringComparison.Ordinal)
             .Replace("$__rate_interval", "4m", StringComparison.Ordinal);
-        var targets = JsonNode.Parse(dashboard)!["panels"]!.AsArray().SelectMany(panel => panel!["targets"]!.AsArray());
-        await Promtool.AssertAsync(cluster.History, [], [.. targets.Select(target => (string)target!["expr"]!)]);
+        return JsonNode.Parse(dashboard)!["panels"]!.AsArray();
     }
+
+    private static string[] QueriesOf(IEnumerable<JsonNode?> panels) =>
+        [.. panels.SelectMany(panel => panel!["targets"]!.AsArray()).Select(target => (string)target!["expr"]!)];
 
     private static MonitoredCluster LoseQuorum()
     {
@@ -221,6 +246,45 @@ public sealed class AlertTests
         cluster.Observe(72);
         return cluster;
     }
+
+    private static MonitoredCluster BreakRemoteStorage()
+    {
+        var cluster = WithRemoteRecords();
+        cluster[1].Disk.Rename("/remote", "/unmounted");
+        DeleteFirstRecord(cluster);
+        cluster.FillSegments(1);
+        _ = cluster.StartReading();
+        cluster.Observe(18);
+        Assert.Equal(["uploads-stuck"], cluster.FindProblems());
+        return cluster;
+    }
+
+    private static MonitoredCluster RestartWithoutRemoteLogMetadata()
+    {
+        var cluster = TieredMonitoring.Start(nodes: 3);
+        var scenario = cluster.Scenario;
+        scenario.Create(TieredMonitoring.MetadataTopic, [3]);
+        cluster.CreateTiered([1]);
+        scenario.Stop(cluster[3]);
+        cluster.Targets.Remove(3);
+        scenario.Stop(cluster[1]);
+        Start(cluster, 1);
+        cluster.Observe(11);
+        Assert.Contains("remote-metadata-not-loaded", cluster.FindProblems());
+        return cluster;
+    }
+
+    private static MonitoredCluster WithRemoteRecords()
+    {
+        var cluster = TieredMonitoring.Start(properties: "log.retention.check.interval.ms=10000");
+        cluster.CreateTiered([1], 1, "local.retention.bytes=1");
+        cluster.FillSegments(4);
+        cluster.Observe(2);
+        return cluster;
+    }
+
+    private static void DeleteFirstRecord(MonitoredCluster cluster) =>
+        cluster.Scenario.Admin(admin => admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new(TieredMonitoring.Topic, 0)] = 1 }));
 
     private static MonitoredCluster WithDirtyOffsetsLog(string setting)
     {

@@ -34,12 +34,15 @@ internal sealed class HealthVerb : MaintenanceVerb
         int? nodeId = call.Has(_canStop) ? call.IntOf(_canStop) : null;
         var (cluster, findings) = nodeId is null ? await CheckAllAsync(snapshots, context.Stop) : await CheckAsync(snapshots, nodeId, context.Stop);
         var isGood = findings.TrueForAll(finding => finding.Severity == Severity.Info);
+        var tiered = cluster is null || nodeId is not null ? [] : TieredTopic.List(cluster);
         if (call.Has(Json))
         {
-            context.Out.WriteLine(ToJson(nodeId, isGood, findings));
+            context.Out.WriteLine(ToJson(nodeId, isGood, findings, tiered));
         }
         else
         {
+            foreach (var line in TieredTopic.ToText(tiered))
+                context.Out.WriteLine(line);
             findings.ForEach(finding => context.Out.WriteLine(FindingFormat.ToText(finding)));
             var not = isGood ? "" : "not ";
             context.Out.WriteLine(nodeId is null ? $"The cluster is {not}healthy{Describe(cluster)}." : $"It is {not}safe to stop node {nodeId}.");
@@ -70,7 +73,10 @@ internal sealed class HealthVerb : MaintenanceVerb
         try
         {
             var cluster = await snapshots.ReadAsync(stop);
-            return (cluster, nodeId is { } id ? NodeSafety.CheckStop(cluster, id) : HealthChecks.Run(await snapshots.AddCoordinatorsAsync(cluster, stop)));
+            if (nodeId is { } id)
+                return (cluster, NodeSafety.CheckStop(cluster, id));
+            cluster = await snapshots.AddTierOffsetsAsync(await snapshots.AddCoordinatorsAsync(cluster, stop), stop);
+            return (cluster, HealthChecks.Run(cluster));
         }
         catch (KafkaException error)
         {
@@ -85,7 +91,7 @@ internal sealed class HealthVerb : MaintenanceVerb
                 + $"{Summaries.Count(cluster.Partitions.Count, "partition")}, active controller {quorum.LeaderId}"
             : "";
 
-    private static string ToJson(int? nodeId, bool isGood, List<Finding> findings) =>
+    private static string ToJson(int? nodeId, bool isGood, List<Finding> findings, List<TieredTopic> tiered) =>
         JsonText.Of(json =>
         {
             json.WriteStartObject();
@@ -93,6 +99,12 @@ internal sealed class HealthVerb : MaintenanceVerb
                 json.WriteNumber("nodeId", id);
             json.WriteBoolean(nodeId is null ? "healthy" : "canStop", isGood);
             json.WriteFindings(findings);
+            if (tiered.Count > 0)
+            {
+                json.WriteStartArray("tieredTopics");
+                tiered.ForEach(topic => topic.Write(json));
+                json.WriteEndArray();
+            }
             json.WriteEndObject();
         });
 }

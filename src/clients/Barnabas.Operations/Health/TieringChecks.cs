@@ -1,0 +1,60 @@
+using Barnabas.Client.Admin;
+using Barnabas.Operations.Snapshots;
+
+namespace Barnabas.Operations.Health;
+
+/// <summary>Finds the tiered partitions whose uploads are stuck or have never started. Their disks fill up, because local retention waits.</summary>
+internal static class TieringChecks
+{
+    // Long enough for the creation of the metadata topic, a leader change or a restart of the store.
+    private const long MaxBlockedMs = 60_000;
+
+    // Long enough for a large segment on a slow network, and for loading the metadata of a large cluster.
+    private const long MaxStalledMs = 15 * 60_000;
+
+    public static IEnumerable<Finding?> Run(ClusterState cluster)
+    {
+        var tiered = cluster.Partitions.Where(partition => partition.IsTiered && cluster.IsOnline(partition)).ToList();
+        if (tiered.Count == 0)
+            yield break;
+        var lacksTopic = cluster.Gaps.Count == 0 && !cluster.Partitions.Any(partition => partition.Id.Topic == TierReader.MetadataTopic);
+        yield return Finding.ForPartitions(
+            Severity.Warning,
+            "tiering-not-enabled",
+            "Partitions with remote.storage.enable whose leader has no tiered storage",
+            tiered.Where(partition => partition.Tiers?.State == UploadState.NoRemoteStorage),
+            "Set barnabas.tiered.storage on every broker and restart them. To keep a topic that has never been tiered local, set "
+                + "remote.storage.enable=false and remote.log.delete.on.disable=true on it."
+        );
+        yield return Finding.ForPartitions(
+            Severity.Warning,
+            "tiering-not-started",
+            $"Tiered partitions that cannot be uploaded, because {TierReader.MetadataTopic} does not exist",
+            tiered.Where(partition =>
+                partition.Tiers is { } status
+                    ? status is { State: UploadState.NoMetadataTopic, StalledMs: >= MaxBlockedMs }
+                    : lacksTopic && !partition.IsCopyDisabled
+            ),
+            "Enable tiered storage on every broker, and check that rlmm.config.remote.log.metadata.topic.replication.factor does not exceed the number of "
+                + "brokers. The log of a partition's leader has the cause."
+        );
+        yield return Finding.ForPartitions(
+            Severity.Warning,
+            "remote-metadata-not-loaded",
+            "Tiered partitions whose remote log metadata is not loaded, which blocks uploads, retention and remote reads",
+            tiered.Where(partition => partition.Tiers is { State: UploadState.Loading, StalledMs: >= MaxBlockedMs }),
+            $"Wait if a broker has just started. Otherwise, restore the leaders of {TierReader.MetadataTopic}, and check that the brokers may read it."
+        );
+        var stuck = tiered.FindAll(partition =>
+            partition.Tiers is { State: UploadState.Failing, StalledMs: >= MaxBlockedMs } or { State: UploadState.Active, StalledMs: >= MaxStalledMs }
+        );
+        yield return Finding.ForPartitions(
+            Severity.Warning,
+            "uploads-stuck",
+            $"Tiered partitions whose uploads fail or hang, with {Summaries.Megabytes(stuck.Sum(partition => partition.Tiers!.LagBytes))} waiting",
+            stuck,
+            $"Their segments stay on the local disks. Check the remote storage, its credentials, and that {TierReader.MetadataTopic} accepts writes. "
+                + $"The logs of these brokers have the errors: {Summaries.Of(stuck.Select(partition => partition.Leader).Distinct().Order())}."
+        );
+    }
+}

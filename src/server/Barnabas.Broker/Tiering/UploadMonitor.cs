@@ -1,0 +1,66 @@
+using Barnabas.Broker.Replication;
+using Barnabas.Client.Admin;
+using Barnabas.Storage;
+using Barnabas.Tiering.Metadata;
+
+namespace Barnabas.Broker.Tiering;
+
+/// <summary>
+/// Measures the upload lag of one replica, and the time for which its uploads have made no progress. Takes no lock of the log and performs no I/O, so it
+/// works while an upload or the disk hangs. Thread-safe.
+/// </summary>
+internal sealed class UploadMonitor(Partition partition, TieringContext context, SegmentCopier copier)
+{
+    private readonly Lock _lock = new();
+    private long? _waitingSince;
+    private long _uploads;
+    private long _brokerBytes;
+
+    /// <summary>Returns the current status, or null on a follower. A stall is timed from the first call that sees it, so call this periodically.</summary>
+    public TierStatus? Observe()
+    {
+        lock (_lock)
+        {
+            var status = partition.IsLeader ? Measure(partition.Log) : null;
+            var (uploads, brokerBytes) = (copier.UploadCount, context.Traffic.Total(RemoteCounter.CopyBytes));
+            // With a backlog, a partition can wait long for its turn while the broker uploads others.
+            var hasProgressed = uploads != _uploads || (copier.IsQueued && brokerBytes != _brokerBytes);
+            (_uploads, _brokerBytes) = (uploads, brokerBytes);
+            if (status is null or { State: UploadState.Active or UploadState.Disabled, LagSegments: 0 })
+            {
+                _waitingSince = null;
+                return status;
+            }
+
+            if (hasProgressed || _waitingSince is null)
+                _waitingSince = context.Time.GetTimestamp();
+            var waited = context.Time.GetElapsedTime(_waitingSince.Value);
+            // A closed segment normally waits for the next run of the task.
+            if (status.State == UploadState.Active)
+                waited -= context.TaskInterval;
+            return status with { StalledMs = Math.Max(0, (long)waited.TotalMilliseconds) };
+        }
+    }
+
+    private TierStatus Measure(UnifiedLog log)
+    {
+        if (context.Segments.Find(partition.Id) is not { } remote)
+            return new(UploadState.Loading);
+        if (log.Config.Tiering is not { IsCopyDisabled: false })
+            return new(UploadState.Disabled, remote.Usage.Bytes);
+        var (segments, stable) = (log.Segments, log.LastStableOffset);
+        var uploaded = remote.CoveredUntil(log.LocalLogStartOffset, Lineage.Of(log));
+        var (count, bytes) = (0, 0L);
+        for (var i = 0; i + 1 < segments.Length && segments[i + 1].BaseOffset <= stable; i++)
+        {
+            if (segments[i + 1].BaseOffset > uploaded)
+                (count, bytes) = (count + 1, bytes + segments[i].Size);
+        }
+
+        var state =
+            !context.Segments.HasTopic ? UploadState.NoMetadataTopic
+            : copier.IsFailing ? UploadState.Failing
+            : UploadState.Active;
+        return new(state, remote.Usage.Bytes, count, bytes);
+    }
+}
