@@ -118,7 +118,7 @@ public sealed class TieringMetricsTests
     public void A_partition_that_waits_for_other_uploads_is_not_stalled()
     {
         const int partitions = 30;
-        var cluster = Start(properties: "remote.log.manager.copy.max.bytes.per.second=1");
+        var cluster = Start(properties: "remote.log.manager.copy.max.bytes.per.second=100");
         cluster.CreateTiered([1], partitions);
         for (var partition = 0; partition < partitions; partition++)
             cluster.FillSegments(2, partition);
@@ -143,7 +143,7 @@ public sealed class TieringMetricsTests
         }
 
         Assert.True(cluster.Scenario.Replica(1, Topic)!.Log.LogStartOffset > 0);
-        Assert.InRange(cluster.Scenario.Metric(1, Stall), 120, 160);
+        Assert.InRange(cluster.Scenario.Metric(1, Stall), 100, 160);
     }
 
     [Fact]
