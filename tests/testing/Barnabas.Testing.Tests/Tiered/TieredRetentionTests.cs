@@ -34,6 +34,22 @@ public sealed class TieredRetentionTests
     }
 
     [Fact]
+    public void Uploads_free_a_disk_that_filled_during_an_outage_of_the_store()
+    {
+        var scenario = new TieredScenario(1, "metadata.log.dir=/metadata");
+        scenario.CreateOffloaded([1], 2);
+        scenario.Store.IsDown = true;
+        scenario.Append(4);
+        scenario.Cluster.Nodes[0].Disk.IsFullAt = path => path == "/data" || path.EndsWith(".room.tmp", StringComparison.Ordinal);
+        scenario.Await(() => scenario.Log(1).LogDirectory.IsFull);
+
+        scenario.Store.Heal();
+
+        scenario.AwaitLocalStart(5);
+        Assert.Equal(Range(0, 6), scenario.Consume());
+    }
+
+    [Fact]
     public void DeleteRecords_deletes_remote_segments()
     {
         var scenario = new TieredScenario(2);

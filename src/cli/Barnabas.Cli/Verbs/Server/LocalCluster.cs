@@ -216,6 +216,8 @@ internal sealed class LocalCluster(
             ["transaction.state.log.min.isr"] = inSync,
             ["share.coordinator.state.topic.replication.factor"] = replicas,
             ["share.coordinator.state.topic.min.isr"] = inSync,
+            ["rlmm.config.remote.log.metadata.topic.replication.factor"] = replicas,
+            ["rlmm.config.remote.log.metadata.topic.min.isr"] = inSync,
             ["group.initial.rebalance.delay.ms"] = "0",
             ["group.streams.initial.rebalance.delay.ms"] = "0",
         };
