@@ -4,7 +4,9 @@ namespace Barnabas.ObjectStores;
 internal sealed class RemoteCalls(string store, TimeProvider time, Func<Exception, bool> isStoreFailure, Func<Exception, string?>? describe = null)
 {
     private const int MinBytesPerSecond = 256 << 10;
-    private static readonly TimeSpan BaseTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>The deadline of a call, in addition to the time that its bytes take at the lowest acceptable rate.</summary>
+    public TimeSpan BaseTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     public async Task<T> RunAsync<T>(string action, string path, long bytes, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {

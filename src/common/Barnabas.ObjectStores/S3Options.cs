@@ -1,6 +1,6 @@
 namespace Barnabas.ObjectStores;
 
-/// <summary>Options for an <see cref="S3Store"/>. A class, so that its text does not include the secret key.</summary>
+/// <summary>Options for an S3 client. A class, so that its text does not include the secret key.</summary>
 internal sealed class S3Options
 {
     public required string Bucket { get; init; }

@@ -2,9 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using Amazon;
 using Amazon.Runtime;
-using Amazon.Runtime.Internal;
 using Amazon.S3;
 using Amazon.S3.Model;
 
@@ -29,21 +27,10 @@ internal sealed class S3Store : IObjectStore
     public S3Store(S3Options options, TimeProvider time)
     {
         (_bucket, _kmsKey, _sendsDigest) = (options.Bucket, options.KmsKey, options.SendsDigest);
-        _calls = new RemoteCalls($"s3://{_bucket}", time, error => error is AmazonServiceException or AmazonClientException, Describe);
+        _calls = new RemoteCalls($"s3://{_bucket}", time, error => error is AmazonServiceException or AmazonClientException, S3Clients.Describe);
         _encryption = options.Encryption is null ? null : ServerSideEncryptionMethod.FindValue(options.Encryption);
         _acl = options.CannedAcl is null ? null : S3CannedACL.FindValue(options.CannedAcl);
-        var config = new AmazonS3Config
-        {
-            ForcePathStyle = options.UsesPathStyle,
-            MaxErrorRetry = options.Retries,
-            // Many S3-compatible servers reject the trailing checksums that the SDK sends by default.
-            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
-            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
-        };
-        if (options.ServiceUrl is { } url)
-            (config.ServiceURL, config.AuthenticationRegion) = (url, options.Region);
-        else
-            config.RegionEndpoint = RegionEndpoint.GetBySystemName(options.Region);
+        var config = S3Clients.CreateConfig(options);
         _client = S3Credentials.Create(options) is { } credentials ? new AmazonS3Client(credentials, config) : new AmazonS3Client(config);
     }
 
@@ -242,16 +229,6 @@ internal sealed class S3Store : IObjectStore
     }
 
     public void Dispose() => _client.Dispose();
-
-    // The SDK's inner exception has only the name of its class as its message.
-    private static string? Describe(Exception error)
-    {
-        if (error is not AmazonServiceException { InnerException: HttpErrorResponseException { Response: var response } } failure)
-            return null;
-        const string header = "x-amz-bucket-region";
-        var isRedirect = failure.StatusCode is HttpStatusCode.MovedPermanently or HttpStatusCode.BadRequest && response.IsHeaderPresent(header);
-        return $"HTTP {(int)failure.StatusCode}: {failure.Message.TrimEnd('.')}{(isRedirect ? $". The bucket is in the region {response.GetHeaderValue(header)}" : "")}";
-    }
 
     // Returns false if access is denied.
     private Task<bool> TryRemoveAsync(string action, string path, Func<CancellationToken, Task> remove, CancellationToken cancellationToken) =>

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Telemetry;
+using Barnabas.Broker.Tiering;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Metadata.Formatting;
@@ -13,9 +14,11 @@ using Barnabas.Server.Processes;
 using Barnabas.Server.ZooKeeper;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
+using Barnabas.Tiering.Stores;
 using Barnabas.Transport;
 using Barnabas.Transport.Sockets;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Server;
 
@@ -99,7 +102,8 @@ internal static class NodeRunner
             ValidateHostSettings(config);
             DirectoryRecord.Of(config)?.Check();
             var transport = new SocketTransport(NodeSockets.Of(config));
-            await StartupValidation.DryRunAsync(config, transport, new PhysicalDisk(), context.Time, Random.Shared);
+            if (await StartupValidation.DryRunAsync(config, transport, new PhysicalDisk(), context.Time, Random.Shared) is { } remoteStorage)
+                await CheckRemoteStorageAsync(context, config, remoteStorage);
         }
         catch (Exception error)
         {
@@ -109,6 +113,27 @@ internal static class NodeRunner
 
     /// <summary>The path of server.log.</summary>
     public static string LogFileOf(HostContext context) => Path.Combine(context.LogDirectory, "server.log");
+
+    // Returns null for a directory, which the broker opens itself. The AWS SDK is loaded only if the location is a bucket.
+    private static IRemoteStore? OpenRemoteStore(HostContext context, BrokerConfig config, RemoteStorageOptions options)
+    {
+        options.EnsureOutside([.. config.LogDirs, config.MetadataLogDir], Installation.Resolve);
+        return options.Bucket is null ? null : S3RemoteStore.Create(options, context.Time);
+    }
+
+    private static async Task CheckRemoteStorageAsync(HostContext context, BrokerConfig config, RemoteStorageOptions options)
+    {
+        if (File.Exists(options.Directory))
+            throw new ConfigException($"Tiered storage cannot use {options.Directory}, which is a file. Choose a directory");
+        using var store = OpenRemoteStore(context, config, options);
+        if (RemoteStorageOptions.FindIneffectiveKeys(config, options) is { Count: > 0 } ignored)
+            context.Error.WriteLine($"Warning: These settings have no effect on the built-in tiered storage: {string.Join(", ", ignored)}.");
+        if (store is null)
+            return;
+        var check = new RemoteStoreCheck(options, store, config.NodeId, context.Time, NullLogger.Instance);
+        if (await check.DryRunAsync(new PhysicalDisk(), TieringActivation.MarkerPath(config), context.Stop) is { } problem)
+            context.Error.WriteLine($"Warning: {config.Resolved.Redact(problem)}.");
+    }
 
     private static void ValidateHostSettings(BrokerConfig config)
     {
@@ -163,7 +188,8 @@ internal static class NodeRunner
         }
 
         using var disk = new NodeDisk(config, context.Time);
-        var node = await BrokerNode.StartInAsync(config, environment with { Disk = disk.Disk }, context.Stop);
+        environment = environment with { Disk = disk.Disk, OpenRemoteStore = options => OpenRemoteStore(context, config, options) };
+        var node = await BrokerNode.StartInAsync(config, environment, context.Stop);
         try
         {
             status?.Clear();

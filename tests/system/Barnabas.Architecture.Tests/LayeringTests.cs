@@ -45,7 +45,7 @@ public sealed class LayeringTests
         ["WebConsole"] = ["Client", "Operations", "Schemas", "Web"],
         ["WebConsole.Pages"] = [],
         ["Broker"] = ["Coordination", "Tiering", "Client", "Web", "Metadata", "Raft", "Configuration", "Storage", "Transport", "Protocol"],
-        ["Server"] = ["Broker"],
+        ["Server"] = ["Broker", "ObjectStores"],
         ["Testing"] = ["Broker", "Registry", "Streams", "Client", "Configuration", "Storage", "Transport", "Protocol"],
         ["Connect.Testing"] = ["Connect", "Testing"],
         ["WorkerHost"] =
@@ -88,7 +88,7 @@ public sealed class LayeringTests
         ["Hosting"] = "EntityFrameworkCore SchemaRegistry Streams",
         ["Metadata"] = "Broker Cli Server",
         ["Mirror"] = "Cli",
-        ["ObjectStores"] = "Connect.Storage",
+        ["ObjectStores"] = "Connect.Storage Server",
         ["Operations"] = "Cli Connect.Mirror Mirror Registry WebConsole",
         ["Protocol"] = "Broker Connect Coordination Operations Storage Transport",
         ["Raft"] = "Broker Cli",

@@ -37,9 +37,11 @@ public static class UnknownBrokerKeys
         return string.Join(", ", config.StaticProperties.Keys.Order(StringComparer.Ordinal).Select(name => Describe(config, name)).OfType<string>().Distinct());
     }
 
-    /// <summary>Whether a dynamic key is unknown. ZooKeeper-era keys count as unknown, because they are translated only in the properties file.</summary>
+    /// <summary>Whether a dynamic key is unknown. ZooKeeper-era and remote storage keys count as unknown: only the properties file can set them.</summary>
     internal static bool IsUnknownDynamic(BrokerConfig config, string name) =>
-        Known.Contains(name) || name.StartsWith("zookeeper.", StringComparison.Ordinal) || Describe(config, name) is not null;
+        Known.Contains(name)
+        || ((string[])["zookeeper.", "rsm.config.", "rlmm.config."]).Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
+        || Describe(config, name) is not null;
 
     private static string? Describe(BrokerConfig config, string name)
     {

@@ -22,6 +22,8 @@ internal static class StartupValidation
     public static async Task<RemoteStorageOptions?> RunAsync(BrokerConfig config, NodeEnvironment environment, ILogger logger)
     {
         var remoteStorage = TieringActivation.Resolve(config, environment.Disk, logger);
+        if (remoteStorage is null && RemoteStorageOptions.FindIneffectiveKeys(config, null) is { Count: > 0 } ignored)
+            TieringLogMessages.SettingsIgnoredWhileOff(logger, ignored);
         if (config.IsBroker && remoteStorage is null)
             TieredStorageCheck.Run(config, environment.Disk, MetadataImage.Empty);
         await OutgoingLoginCheck.RunAsync(config, environment, logger);
@@ -35,9 +37,10 @@ internal static class StartupValidation
     /// <summary>Calls <see cref="RunAsync"/>, then tries the directories and addresses that a starting node would open.</summary>
     /// <exception cref="ConfigException">The node would not start, or its quorum would not form after all controllers were stopped.</exception>
     /// <exception cref="TransportException">An address cannot be bound.</exception>
-    public static async Task DryRunAsync(BrokerConfig config, ITransport transport, IDisk disk, TimeProvider time, Random random)
+    /// <returns>The broker's remote storage, or null if it has none.</returns>
+    public static async Task<RemoteStorageOptions?> DryRunAsync(BrokerConfig config, ITransport transport, IDisk disk, TimeProvider time, Random random)
     {
-        await RunAsync(config, new NodeEnvironment(transport, disk, time, random, NullLoggerFactory.Instance), NullLogger.Instance);
+        var remoteStorage = await RunAsync(config, new NodeEnvironment(transport, disk, time, random, NullLoggerFactory.Instance), NullLogger.Instance);
         OutgoingLoginCheck.WarnIfQuorumCannotForm(config, new WarningsAsErrors());
         var hosts = BoundListeners(config).Select(endpoint => endpoint.Host);
         if (config.GetOptionalString("barnabas.metrics.listener") is { Length: > 0 } address)
@@ -49,6 +52,7 @@ internal static class StartupValidation
             await listener.DisposeAsync();
         }
         NodeDirectories.Verify(config, disk, NullLogger.Instance);
+        return remoteStorage;
     }
 
     private static IEnumerable<Endpoint> BoundListeners(BrokerConfig config) =>

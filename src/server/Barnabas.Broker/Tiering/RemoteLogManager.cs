@@ -55,6 +55,8 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
                     ? new DirectoryStore(core.Environment.Disk, directory, _storeWorkers)
                     : throw new ConfigException($"{options.Location} cannot be used: S3 is available only in the barnabas executable. Use a directory")
             );
+        if (RemoteStorageOptions.FindIneffectiveKeys(core.Config, options) is { Count: > 0 } ignored)
+            TieringLogMessages.SettingsIgnored(logger, ignored);
         Context = new()
         {
             LocalId = core.Config.NodeId,

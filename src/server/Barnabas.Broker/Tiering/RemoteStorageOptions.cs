@@ -8,7 +8,8 @@ namespace Barnabas.Broker.Tiering;
 
 /// <summary>
 /// The location and layout of a cluster's remote storage. <c>barnabas.tiered.storage</c> names the location; otherwise, the keys of Aiven's plugin or of
-/// <c>LocalTieredStorage</c> do. A class, so that its text does not include credentials.
+/// <c>LocalTieredStorage</c> do. A class, so that its text does not include credentials. It records which settings are read, so that the others
+/// can be reported. Settings are read only during startup, by one thread at a time.
 /// </summary>
 internal sealed class RemoteStorageOptions
 {
@@ -24,9 +25,12 @@ internal sealed class RemoteStorageOptions
     private const string AivenDirectoryBackend = "io.aiven.kafka.tieredstorage.storage.filesystem.FileSystemStorage";
     private const string LocalManager = "org.apache.kafka.server.log.remote.storage.LocalTieredStorage";
     private const string TopicBasedManager = "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager";
+    private const string MetadataPrefix = "rlmm.config.";
+    private const string SettingsPrefixKey = "remote.log.storage.manager.impl.prefix";
     private const string S3Scheme = "s3://";
     private const int DefaultChunkBytes = 4 * 1024 * 1024;
 
+    private readonly HashSet<string> _effective = [];
     private readonly bool _hasLocalLayout;
     private readonly int _chunkBytes;
     private readonly CustomMetadataField[] _customFields;
@@ -56,6 +60,8 @@ internal sealed class RemoteStorageOptions
         else
             throw Invalid("storage.backend.class", $"only {AivenS3Backend} and {AivenDirectoryBackend} are supported");
 
+        if (KeyPrefix != Settings.GetValueOrDefault("key.prefix"))
+            MarkIneffective("key.prefix");
         if (hasLocalLayout && Bucket is not null)
             throw new ConfigException($"{Key} is a bucket, but {ManagerKey} is LocalTieredStorage, which needs a directory. Remove {ManagerKey}");
         if (Setting("encryption.enabled")?.Equals("true", StringComparison.OrdinalIgnoreCase) == true)
@@ -68,6 +74,8 @@ internal sealed class RemoteStorageOptions
             : throw Invalid("chunk.size", "it must be a positive number of bytes");
         var fields = Setting("custom.metadata.fields.include")?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
         _customFields = [.. fields.Select(ParseField).Distinct()];
+        if (hasLocalLayout)
+            _effective.ExceptWith(["chunk.size", "custom.metadata.fields.include"]);
     }
 
     /// <summary>The S3 bucket; null if the objects are in <see cref="Directory"/>.</summary>
@@ -104,7 +112,7 @@ internal sealed class RemoteStorageOptions
         var location = config.GetString(Key) is { Length: > 0 } and not FromKafkaKeys and var given ? given : null;
         if (location is null && UnsupportedManager(config) is { } unsupported)
             throw new ConfigException($"{unsupported} is not supported. Set {Key} to s3://BUCKET/PREFIX or to a directory");
-        var prefix = config.GetString("remote.log.storage.manager.impl.prefix");
+        var prefix = config.GetString(SettingsPrefixKey);
         var settings = config
             .StaticProperties.Where(pair => pair.Key.StartsWith(prefix, StringComparison.Ordinal))
             .ToDictionary(pair => pair.Key[prefix.Length..], pair => pair.Value.Trim());
@@ -112,11 +120,62 @@ internal sealed class RemoteStorageOptions
         // Apache Kafka uses a new temporary directory at each start, which loses the segments.
         if (hasLocalLayout)
             settings.TryAdd("dir", Path.TrimEndingDirectorySeparator(Path.GetFullPath(config.LogDirs[0])) + "-remote");
-        return new(location, settings, prefix, hasLocalLayout);
+        var options = new RemoteStorageOptions(location, settings, prefix, hasLocalLayout);
+        options.EnsureOutside([.. config.LogDirs, config.MetadataLogDir], Path.GetFullPath);
+        return options;
+    }
+
+    /// <summary>Returns a value of <see cref="Key"/> that does not depend on the working directory.</summary>
+    /// <exception cref="ConfigException">The value is invalid.</exception>
+    public static string ToAbsolute(string location) => location == FromKafkaKeys ? location : Parse(location, "").Directory ?? location;
+
+    /// <summary>Returns the keys of the storage and metadata managers that have no effect. Call after the store has been created.</summary>
+    /// <param name="config">The node's configuration.</param>
+    /// <param name="options">The node's remote storage, or null if it has none.</param>
+    public static List<string> FindIneffectiveKeys(BrokerConfig config, RemoteStorageOptions? options)
+    {
+        var prefix = config.GetString(SettingsPrefixKey);
+        string[] prefixes = [prefix, FromKafkaKeys + ".", MetadataPrefix];
+        return
+        [
+            .. config
+                .StaticProperties.Keys.Where(key => prefixes.Any(one => key.StartsWith(one, StringComparison.Ordinal)) && !IsEffective(key))
+                .Order(StringComparer.Ordinal),
+        ];
+
+        bool IsEffective(string key) =>
+            options is not null
+            && (
+                ConfigDefinitions.BrokerExtras.Contains(key)
+                || (key.StartsWith(prefix, StringComparison.Ordinal) && options._effective.Contains(key[prefix.Length..]))
+            );
+    }
+
+    /// <summary>Rejects a directory in which the node expects only partitions.</summary>
+    /// <param name="logDirs">The log directories.</param>
+    /// <param name="resolve">Returns the canonical form of a path.</param>
+    /// <exception cref="ConfigException">The location is a log directory, or is inside one.</exception>
+    public void EnsureOutside(IEnumerable<string> logDirs, Func<string, string> resolve)
+    {
+        if (Directory is null)
+            return;
+        foreach (var logDir in logDirs)
+        {
+            var relative = Path.GetRelativePath(resolve(logDir), resolve(Location));
+            if (!Path.IsPathRooted(relative) && relative.Split(Path.DirectorySeparatorChar)[0] != "..")
+                throw new ConfigException($"Tiered storage cannot use {Location}, which is within the log directory {logDir}. Choose a directory outside it");
+        }
     }
 
     /// <summary>Returns a setting of the storage manager, or null if it is unset or empty.</summary>
-    public string? Setting(string name) => Settings.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
+    public string? Setting(string name)
+    {
+        _effective.Add(name);
+        return Settings.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
+    }
+
+    /// <summary>Records that a setting has been read but is not applied.</summary>
+    public void MarkIneffective(string name) => _effective.Remove(name);
 
     public ConfigException Invalid(string name, string reason) => new($"Invalid value for configuration {SettingsPrefix}{name}: {reason}");
 
@@ -135,7 +194,7 @@ internal sealed class RemoteStorageOptions
         {
             return (null, Path.GetFullPath(url.LocalPath), keyPrefix);
         }
-        else if (!location.Contains(":/", StringComparison.Ordinal) || Path.IsPathFullyQualified(location))
+        else if ((location.Length > 0 && !location.Contains(":/", StringComparison.Ordinal)) || Path.IsPathFullyQualified(location))
         {
             return (null, Path.GetFullPath(location), keyPrefix);
         }

@@ -15,10 +15,32 @@ internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStor
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
+    private string TestKey => string.Create(CultureInfo.InvariantCulture, $"{options.KeyPrefix}.barnabas-check-{nodeId}");
+
+    /// <summary>Like <see cref="RunAsync"/>, but only reads from the store. Returns a failure that would not stop the node, or null.</summary>
+    /// <exception cref="ConfigException">The location is new, and the store rejects the settings.</exception>
+    public async Task<string?> DryRunAsync(IDisk disk, string markerPath, CancellationToken cancellation)
+    {
+        try
+        {
+            await store.SizeAsync(TestKey, cancellation).WaitAsync(MaxWait, time, cancellation);
+            return null;
+        }
+        catch (RemoteStoreSetupException error) when (ReadMarker(disk, markerPath) != options.Location)
+        {
+            throw new ConfigException($"Tiered storage cannot use {options.Location}. {error.Message}");
+        }
+        catch (Exception error) when (error is IOException or TimeoutException)
+        {
+            var reason = error is TimeoutException ? "The store did not respond" : error.Message.TrimEnd('.');
+            return $"Tiered storage cannot use {options.Location}. {reason}. The node would start, and keep its segments on local disks";
+        }
+    }
+
     /// <exception cref="ConfigException">The location is new, and the store rejects the settings.</exception>
     public async Task RunAsync(IDisk disk, string markerPath, CancellationToken cancellation)
     {
-        var used = disk.FileExists(markerPath) ? disk.ReadAllText(markerPath).TrimEnd('\n') : null;
+        var used = ReadMarker(disk, markerPath);
         if (used == options.Location)
         {
             _ = ReportAsync(ProbeAsync(cancellation));
@@ -39,6 +61,8 @@ internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStor
         _ = ReportAsync(probe);
     }
 
+    private static string? ReadMarker(IDisk disk, string path) => disk.FileExists(path) ? disk.ReadAllText(path).TrimEnd('\n') : null;
+
     private static void Create(IDisk disk, string directory)
     {
         try
@@ -53,7 +77,7 @@ internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStor
 
     private async Task ProbeAsync(CancellationToken cancellation)
     {
-        var key = string.Create(CultureInfo.InvariantCulture, $"{options.KeyPrefix}.barnabas-check-{nodeId}");
+        var key = TestKey;
         await store.WriteAsync(key, new MemoryStream([1]), cancellation);
         if (await store.ReadAsync(key, 0, new byte[1], cancellation) != 1)
             throw new IOException($"{store.NameOf(key)} was written but cannot be read");

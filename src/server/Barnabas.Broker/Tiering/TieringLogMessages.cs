@@ -35,6 +35,12 @@ internal static partial class TieringLogMessages
     )]
     public static partial void LocationChanged(ILogger logger, string previous, string location);
 
+    [LoggerMessage(2430, LogLevel.Warning, "These settings have no effect on the built-in tiered storage and are ignored: {Keys}.")]
+    public static partial void SettingsIgnored(ILogger logger, IReadOnlyList<string> keys);
+
+    [LoggerMessage(2431, LogLevel.Warning, "These settings are ignored, because tiered storage is off on this node: {Keys}.")]
+    public static partial void SettingsIgnoredWhileOff(ILogger logger, IReadOnlyList<string> keys);
+
     [LoggerMessage(2405, LogLevel.Warning, "Tiering has not started, because brokers {Brokers} have no remote storage. Set barnabas.tiered.storage on them.")]
     public static partial void WaitingForBrokers(ILogger logger, string brokers);
 

@@ -6,12 +6,12 @@ using Barnabas.Cli.Tests.Support;
 using Barnabas.Cli.Verbs.Server.Registry;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
-using Barnabas.Client.Telemetry;
 using Barnabas.Protocol;
 using Barnabas.Registry;
 using Barnabas.Streams;
 using Barnabas.Testing;
 using static Barnabas.Cli.Tests.Reference.ReferencePage;
+using ClientTelemetry = Barnabas.Client.Telemetry.ClientTelemetry;
 
 namespace Barnabas.Cli.Tests.Reference;
 

@@ -15,7 +15,7 @@ internal sealed class ServerStartVerb : Verb
 {
     private const string Usage =
         "USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*\n"
-        + "  --check  Validates the settings, credentials, listener addresses and log directories, and exits without starting the node.\n";
+        + "  --check  Validates the settings, credentials, listener addresses, log directories and tiered storage, and exits without starting the node.\n";
 
     public override async Task<int> RunAsync(VerbContext context, IReadOnlyList<string> arguments)
     {
