@@ -165,7 +165,10 @@ internal static partial class ContainerSettings
         }
     }
 
-    private static bool IsKnown(string key) => DynamicConfigRules.Find(key) is not null || ConfigDefinitions.BrokerExtras.Contains(key);
+    private static bool IsKnown(string key) =>
+        DynamicConfigRules.Find(key) is not null
+        || ConfigDefinitions.BrokerExtras.Contains(key)
+        || key is "rsm.config.storage.aws.access.key.id" or "rsm.config.storage.aws.secret.access.key" or "rsm.config.storage.aws.session.token";
 
     [GeneratedRegex(
         "_(SASL|SSL|SECURITY|JAAS|LISTENERS|AUTHORIZER|AUTHENTICATION|PRINCIPAL|SUPER_USERS|ALLOW_EVERYONE|REST_EXTENSION|REST_SERVLET"

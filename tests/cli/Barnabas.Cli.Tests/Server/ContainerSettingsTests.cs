@@ -72,6 +72,13 @@ public sealed class ContainerSettingsTests
         );
 
     [Fact]
+    public void Variables_set_the_location_and_the_secret_of_tiered_storage() =>
+        Assert.Equal(
+            PropertiesFile.Parse("barnabas.tiered.storage=s3://lake/a\nrsm.config.storage.aws.secret.access.key=text of /run/secrets/s3"),
+            Read("KAFKA_BARNABAS_TIERED_STORAGE=s3://lake/a\nKAFKA_RSM_CONFIG_STORAGE_AWS_SECRET_ACCESS_KEY_FILE=/run/secrets/s3", "/run/secrets/s3")
+        );
+
+    [Fact]
     public void A_missing_secret_file_fails_startup() =>
         Assert.Equal(
             "The file that KAFKA_SSL_KEY_CREDENTIALS names does not exist or cannot be read",

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Verbs.Server.WebConsole;
 using Barnabas.Client.Admin;
@@ -10,6 +11,7 @@ using Barnabas.Protocol;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
 using Barnabas.Server.Logging;
+using Barnabas.Server.Processes;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
 using Barnabas.Transport.Sockets;
@@ -140,6 +142,7 @@ internal sealed class LocalCluster(
         var disk = new PhysicalDisk();
         var files = new List<string>();
         var configs = new List<BrokerConfig>();
+        CheckTieredStorage();
         for (var i = 1; i <= nodes; i++)
         {
             var file = FileOf(folder, i);
@@ -170,6 +173,15 @@ internal sealed class LocalCluster(
         foreach (var config in configs)
             new StorageFormatter(disk, context.Time, Random.Shared, TextWriter.Null).Run(new StorageFormatOptions { Config = config, ClusterId = clusterId });
         return (files, []);
+    }
+
+    // Each node knows only its own log directories, and would create the location inside those of another node.
+    private void CheckTieredStorage()
+    {
+        if (overrides.GetValueOrDefault(RemoteStorageOptions.Key) is not { Length: > 0 } location || location == RemoteStorageOptions.FromKafkaKeys)
+            return;
+        var logDirs = Enumerable.Range(1, nodes).Select(id => Path.Combine(folder, $"s{id}", "data"));
+        new RemoteStorageOptions(location, new Dictionary<string, string>()).EnsureOutside(logDirs, Installation.Resolve);
     }
 
     /// <summary>Throws if a node's properties file has secured listeners that this command would overwrite.</summary>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Barnabas.Broker.Node;
+using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Framework;
 using Barnabas.Cli.Framework.Options;
 using Barnabas.Cli.Verbs.Server.Connect;
@@ -48,6 +49,11 @@ internal sealed class StartVerb : Verb
         var port = parser.Value("port", "Integer: port", "Port to listen on; 0 picks a free port.", "9092");
         var data = parser.Value("data", "String: directory", "The data directory.", "./data");
         var nodes = parser.Value("nodes", "Integer: count", "The number of nodes, one process each. They use --port and the following ports.", "1");
+        var tieredStorage = parser.Value(
+            "tiered-storage",
+            "String: location",
+            "s3://BUCKET/PREFIX or a directory, for the older segments of topics that have remote.storage.enable=true."
+        );
         var connect = parser.Flag("connect", "Runs a Kafka Connect worker in the same process.");
         var connectListener = parser.Value("connect-listener", "String: url", "The URL of the Connect worker's REST API.", "http://localhost:8083");
         var pluginPath = parser.Value("plugin-path", "String: directories", "The Connect worker's plugin directories (plugin.path).");
@@ -68,6 +74,8 @@ internal sealed class StartVerb : Verb
             throw new VerbException("--schema-registry-listener requires --schema-registry");
         ProcessThreading.DisableInlineCompletions();
         var set = options.ValuesOf(overrides).SelectMany(text => (string[])["--override", text]).ToList();
+        if (options.ValueOf(tieredStorage) is { } location)
+            set.InsertRange(0, ["--override", $"{RemoteStorageOptions.Key}={ResolveTieredStorage(location)}"]);
         var folder = Path.GetFullPath(options.Required(data));
         var consoleUrl = consoleOptions.Read(options, context.Time);
         if (options.IntOf(nodes) is < 1 or > LocalCluster.MaxNodes)
@@ -196,6 +204,19 @@ internal sealed class StartVerb : Verb
                 connectPart = problem is null ? $"  connect  {options.Required(connectListener)}\n" : $"  connect  does not run: {problem}\n";
             }
             return others;
+        }
+    }
+
+    // With --nodes, the value is saved in each node's file, which can later be started from another working directory.
+    private static string ResolveTieredStorage(string location)
+    {
+        try
+        {
+            return RemoteStorageOptions.ToAbsolute(location.Trim());
+        }
+        catch (ConfigException)
+        {
+            throw new VerbException("--tiered-storage must be s3://BUCKET/PREFIX or a directory");
         }
     }
 
