@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using Amazon.Runtime;
-using Amazon.S3;
 using Barnabas.Connect.Storage.Settings;
 using Barnabas.Connect.Storage.Tests.Support;
 using Barnabas.ObjectStores;
@@ -20,6 +18,7 @@ public sealed class Servers : IAsyncDisposable
     private readonly System.Collections.Concurrent.ConcurrentDictionary<Launch, Process> _processes = [];
     private readonly Lazy<Task<string[]>> _s3;
     private readonly Lazy<Task<string[]>> _hdfs;
+    private MinioServer? _minio;
 
     public Servers() => (_s3, _hdfs) = (new(StartMinioAsync), new(StartHdfsAsync));
 
@@ -44,13 +43,15 @@ public sealed class Servers : IAsyncDisposable
         }
         finally
         {
-            await Task.WhenAll(launches.Select(StartAsync));
+            await Task.WhenAll(launches.Select(StartAsync).Append(_minio?.StartAsync() ?? Task.CompletedTask));
         }
     }
 
     public async ValueTask DisposeAsync()
     {
         await KillAsync();
+        if (_minio is not null)
+            await _minio.DisposeAsync();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -63,20 +64,13 @@ public sealed class Servers : IAsyncDisposable
     internal static IFileStore Open(SinkFlavor flavor, string[] settings) =>
         new StorageConfig(flavor, TaskDriver.Config(settings)).OpenStore(TimeProvider.System);
 
-    // Inherited by the worker processes. The SDK must find dummy credentials and never query the instance metadata service.
     [ModuleInitializer]
-    internal static void IsolateAwsSdk()
-    {
-        Environment.SetEnvironmentVariable("AWS_EC2_METADATA_DISABLED", "true");
-        Environment.SetEnvironmentVariable("AWS_ACCESS_KEY_ID", "testkey");
-        Environment.SetEnvironmentVariable("AWS_SECRET_ACCESS_KEY", "testsecret");
-        Environment.SetEnvironmentVariable("AWS_SESSION_TOKEN", null);
-        Environment.SetEnvironmentVariable("AWS_PROFILE", null);
-        Environment.SetEnvironmentVariable("no_proxy", "127.0.0.1,localhost");
-    }
+    internal static void IsolateAwsSdk() => MinioServer.IsolateAwsSdk();
 
     private async Task KillAsync()
     {
+        if (_minio is not null)
+            await _minio.KillAsync();
         foreach (var process in _processes.Values)
         {
             process.Kill();
@@ -89,24 +83,9 @@ public sealed class Servers : IAsyncDisposable
 
     private async Task<string[]> StartMinioAsync()
     {
-        var address = $"127.0.0.1:{FreePorts.Next()}";
-        await StartAsync(
-            new Launch(
-                "minio",
-                "API: http",
-                [DataTools.Server("minio"), "server", "--certs-dir", Path.Join(_directory, "certs"), "--address", address, Path.Join(_directory, "minio")],
-                ["MINIO_ROOT_USER=testkey", "MINIO_ROOT_PASSWORD=testsecret", "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CALLHOME_ENABLE=off"]
-            )
-        );
-        var config = new AmazonS3Config
-        {
-            ServiceURL = $"http://{address}",
-            ForcePathStyle = true,
-            MaxErrorRetry = 10,
-        };
-        using var client = new AmazonS3Client(new BasicAWSCredentials("testkey", "testsecret"), config);
-        await client.PutBucketAsync("lake");
-        return [$"store.url=http://{address}", "s3.bucket.name=lake", "aws.access.key.id=testkey", "aws.secret.access.key=testsecret"];
+        _minio = new(checksRegion: false);
+        await _minio.StartAsync();
+        return [$"store.url={_minio.Url}", "s3.bucket.name=lake", "aws.access.key.id=testkey", "aws.secret.access.key=testsecret"];
     }
 
     private async Task<string[]> StartHdfsAsync()

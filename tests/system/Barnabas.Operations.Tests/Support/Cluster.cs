@@ -117,7 +117,8 @@ internal sealed class Cluster : IAsyncDisposable
             Directory.Delete(Folder, recursive: true);
     }
 
-    private string Warnings() =>
+    /// <summary>The last warnings and errors of each node.</summary>
+    public string Warnings() =>
         string.Join(
             '\n',
             _nodes.SelectMany(node =>

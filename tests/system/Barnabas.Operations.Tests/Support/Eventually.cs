@@ -10,7 +10,9 @@ internal static class Eventually
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Polls until <paramref name="findProblem"/> returns null. A failed request counts as a problem; a timeout reports the last one.</summary>
-    public static async Task NoProblemAsync(Func<Task<string?>> findProblem)
+    public static Task NoProblemAsync(Func<Task<string?>> findProblem) => NoProblemAsync(findProblem, Timeout);
+
+    public static async Task NoProblemAsync(Func<Task<string?>> findProblem, TimeSpan timeout)
     {
         var started = Stopwatch.GetTimestamp();
         while (true)
@@ -26,7 +28,7 @@ internal static class Eventually
             }
             if (problem is null)
                 return;
-            Assert.True(Stopwatch.GetElapsedTime(started) < Timeout, $"After {Timeout.TotalSeconds} s: {problem}");
+            Assert.True(Stopwatch.GetElapsedTime(started) < timeout, $"After {timeout.TotalSeconds} s: {problem}");
             await Task.Delay(PollInterval, TestContext.Current.CancellationToken);
         }
     }
