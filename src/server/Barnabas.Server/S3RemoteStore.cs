@@ -22,7 +22,7 @@ internal sealed class S3RemoteStore : IRemoteStore
     private readonly S3CredentialSource _credentials;
     private readonly S3Remedies _remedies;
     private readonly RemoteCalls _calls;
-    private readonly AmazonS3Client _client;
+    private readonly UnsignedPayloadClient _client;
     private readonly TimeProvider _time;
     private volatile bool _usesMd5;
 
@@ -153,8 +153,6 @@ internal sealed class S3RemoteStore : IRemoteStore
             AutoCloseStream = false,
             ContentType = "application/octet-stream",
             StorageClass = _settings.StorageClass is { } name ? S3StorageClass.FindValue(name) : null,
-            // The signature covers the checksum header. DisablePayloadSigning would have the same effect, but requires HTTPS.
-            Headers = { ["x-amz-content-sha256"] = "UNSIGNED-PAYLOAD" },
             UseChunkEncoding = false,
             DisableDefaultChecksumValidation = true,
         };
