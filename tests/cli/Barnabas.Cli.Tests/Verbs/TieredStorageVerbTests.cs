@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
@@ -8,12 +9,14 @@ using Barnabas.Client.Consumer;
 using Barnabas.Client.Producer;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
+using Barnabas.Server;
 using Barnabas.Testing;
+using Barnabas.Tests.Support.Processes;
 
 namespace Barnabas.Cli.Tests.Verbs;
 
 /// <summary>Restores the topics of a broker that no longer exists into one whose defaults would reject or change their records.</summary>
-public sealed class TieredStorageVerbTests(TieredStorageVerbTests.Clusters clusters) : IClassFixture<TieredStorageVerbTests.Clusters>
+public sealed class TieredStorageVerbTests(TieredStorageVerbTests.Clusters clusters, MinioFixture minio) : IClassFixture<TieredStorageVerbTests.Clusters>
 {
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -48,6 +51,30 @@ public sealed class TieredStorageVerbTests(TieredStorageVerbTests.Clusters clust
         Assert.Contains("retention.ms=-1", configs.Out);
         Assert.DoesNotContain("CreateTime", configs.Out);
         Assert.Equal(before, clusters.DescribeFiles());
+    }
+
+    [Fact]
+    public async Task Restore_reads_a_bucket_with_the_settings_of_the_old_broker()
+    {
+        var (location, file) = ($"s3://{MinioServer.Bucket}/lost", clusters.Remote + ".properties");
+        var settings = new Dictionary<string, string>
+        {
+            ["storage.s3.endpoint.url"] = (await minio.GetAsync()).Url,
+            ["storage.s3.region"] = MinioServer.Region,
+        };
+        await File.WriteAllLinesAsync(file, settings.Select(setting => $"rsm.config.{setting.Key}={setting.Value}"), Cancellation);
+        using var store = S3RemoteStore.Create(new RemoteStorageOptions(location, settings, "rsm.config."), TimeProvider.System);
+        foreach (var path in Directory.EnumerateFiles(clusters.Remote, "*", SearchOption.AllDirectories))
+        {
+            await using var content = File.OpenRead(path);
+            await store.WriteAsync("lost/" + Path.GetRelativePath(clusters.Remote, path), content, Cancellation);
+        }
+        string[] source = ["--from", location, "--storage-config", file, "--topic", "orders"];
+
+        var run = await VerbRun.RunAsync(["tiered-storage", "restore", .. source, "--target-topic", "from-s3", "--bootstrap-server", clusters.Servers]);
+
+        Assert.True(run.Status == 0, run.Error);
+        Assert.Equal(clusters.Committed["orders"], await ReadAsync(clusters.Servers, "from-s3"));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Framework;
 using Barnabas.Configuration;
+using Barnabas.Server;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
 using Barnabas.Tiering.Reading;
@@ -37,7 +38,7 @@ internal sealed class SourceStore : IDisposable
         _workers = new(context.Time, ToolEnvironment.Loggers(context).CreateLogger("Barnabas.TieredStorage"), Threads);
         _store = options.Directory is { } directory
             ? new DirectoryStore(new PhysicalDisk { IsReadOnly = true }, RootOf(directory), _workers)
-            : throw new VerbException("This build cannot read S3. Copy the objects to a directory, and pass it to --from.");
+            : S3RemoteStore.Create(options, context.Time);
         _keyPrefix = options.KeyPrefix;
         _cache = new(RestoreSource.CacheBytes, context.Time);
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(context.Stop);
