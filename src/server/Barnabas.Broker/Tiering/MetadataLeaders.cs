@@ -25,6 +25,9 @@ internal sealed class MetadataLeaders(ReplicaManager replicas, BrokerNetwork bro
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
+    // Reads do not wait at the leader. If it loses power, nothing is read from it until the request in flight has timed out, even after its restart.
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(10);
+
     /// <summary>Returns the earliest offset or the high watermark of each partition that has no error.</summary>
     public async Task<Dictionary<int, long>> ListOffsetsAsync(int leader, List<MetadataReplay> partitions, long timestamp, CancellationToken cancellation)
     {
@@ -41,9 +44,7 @@ internal sealed class MetadataLeaders(ReplicaManager replicas, BrokerNetwork bro
         }
 
         var request = ListOffsetsRequests.Create(ConsumerReplicaId, partitions.Select(static replay => (replay.Id, -1)), timestamp);
-        var results = (await brokers.SendAsFetcherAsync(leader, ConnectionId, request, RequestTimeout, cancellation)).Topics.SelectMany(topic =>
-            topic.Partitions
-        );
+        var results = (await brokers.SendAsFetcherAsync(leader, ConnectionId, request, ReadTimeout, cancellation)).Topics.SelectMany(topic => topic.Partitions);
         return results.Any(static result => result.ErrorCode == ErrorCode.TopicAuthorizationFailed)
             ? throw Failure(ErrorCode.TopicAuthorizationFailed)
             : results.Where(static result => result.ErrorCode == ErrorCode.None).ToDictionary(result => result.PartitionIndex, result => result.Offset);
@@ -69,7 +70,7 @@ internal sealed class MetadataLeaders(ReplicaManager replicas, BrokerNetwork bro
             PartitionMaxBytes = PartitionFetchBytes,
         });
         var request = new FetchRequest { MaxBytes = FetchBytes, Topics = [new() { TopicId = partitions[0].Id.TopicId, Partitions = positions }] };
-        using var pooled = await brokers.FetchAsync(leader, ConnectionId, request, RequestTimeout, CancellationToken.None, cancellation);
+        using var pooled = await brokers.FetchAsync(leader, ConnectionId, request, ReadTimeout, CancellationToken.None, cancellation);
         if (pooled.Response.ErrorCode != ErrorCode.None)
             throw Failure(pooled.Response.ErrorCode);
         foreach (var data in pooled.Response.Responses.SelectMany(static topic => topic.Partitions))
