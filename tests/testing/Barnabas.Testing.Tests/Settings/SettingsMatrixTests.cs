@@ -24,7 +24,8 @@ public sealed class SettingsMatrixTests
             .. from table in (string[])["broker", "topic", "group"]
             from columns in ImplementedKeys(table)
             from value in Values(type: columns[1], validValues: columns[3])
-            where value != columns[2]
+            // The workload compacts a topic, which rules out tiered storage. That has its own scenarios.
+            where value != columns[2] && columns[0] != "remote.storage.enable"
             select (table, $"{columns[0]}={value}"),
         ];
 

@@ -66,15 +66,17 @@ internal sealed class PartitionHistory(Trial trial, int index)
             using var read = log.Read(offset, 1 << 20, FetchIsolation.LogEnd, minOneMessage: true);
             trial.Hold(read.Records.Length > 0, $"partition {index} on node {nodeId} has no batch at offset {offset}");
             foreach (var batch in RecordBatches.Enumerate(read.Records))
-                Add(nodeId, batch, EndingAt(log, batch.BaseOffset));
+                replica.Last = Add(nodeId, batch, EndingAt(replica, batch.BaseOffset));
             offset = read.NextOffset;
         }
-        (replica.EndOffset, replica.Last) = (log.LogEndOffset, EndingAt(log, log.LogEndOffset));
+        (replica.EndOffset, replica.Last) = (log.LogEndOffset, EndingAt(replica, log.LogEndOffset));
     }
 
-    private KnownBatch? EndingAt(UnifiedLog log, long offset) => _batches.GetValueOrDefault((log.WithEpoch(offset - 1).LeaderEpoch, offset));
+    // A log has no leader epochs below its start offset.
+    private KnownBatch? EndingAt(Replica replica, long offset) =>
+        _batches.GetValueOrDefault((replica.Log.WithEpoch(offset - 1).LeaderEpoch, offset)) ?? (replica.Last?.Batch.NextOffset == offset ? replica.Last : null);
 
-    private void Add(int nodeId, RecordBatch batch, KnownBatch? previous)
+    private KnownBatch Add(int nodeId, RecordBatch batch, KnownBatch? previous)
     {
         if (Find(batch) is not { } known)
         {
@@ -83,6 +85,7 @@ internal sealed class PartitionHistory(Trial trial, int index)
         }
         if (previous is not null && (known.Previous ??= previous) != previous)
             trial.Hold(false, $"partition {index} on node {nodeId} has {known} after {previous} instead of {known.Previous}");
+        return known;
     }
 
     private sealed record Replica(UnifiedLog Log, int Truncations)
