@@ -51,12 +51,13 @@ internal static class LogConfigs
     private static TieredLogConfig Tiering(TopicConfig topic, IReadOnlyList<string> policy)
     {
         var isCopyDisabled = topic.GetBoolean("remote.log.copy.disable") || policy.Contains("compact");
-        return new(LocalLimit("retention.ms"), LocalLimit("retention.bytes"), isCopyDisabled);
+        var (localMs, localBytes) = (topic.GetLong("local.retention.ms"), topic.GetLong("local.retention.bytes"));
+        return new(LocalLimit("retention.ms", localMs), LocalLimit("retention.bytes", localBytes), isCopyDisabled);
 
-        long LocalLimit(string key)
+        long LocalLimit(string totalKey, long local)
         {
             const long SameAsTotal = -2;
-            var (total, local) = (policy.Contains("delete") ? topic.GetLong(key) : -1, topic.GetLong("local." + key));
+            var total = policy.Contains("delete") ? topic.GetLong(totalKey) : -1;
             return isCopyDisabled || local == SameAsTotal || (total >= 0 && (local < 0 || local > total)) ? total : local;
         }
     }

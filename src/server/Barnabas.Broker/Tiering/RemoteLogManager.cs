@@ -72,9 +72,9 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         };
         _cache = new(MemoryBudgets.OfProcess.RemoteCache(core.Config), time);
         var segments = new SegmentReader(new(Context.Layout, _cache, _stopping.Token));
-        Reads = new(Context, segments, QuotaOf(core.Config, "fetch", time), MemoryBudgets.OfProcess.FetchResponses / 2);
+        Reads = new(Context, segments, FetchQuotaOf(core.Config, time), MemoryBudgets.OfProcess.FetchResponses / 2);
         Restorer = new(Context, segments, brokers);
-        _copyLimits = new(new(() => core.DynamicConfig.Current.GetInt("remote.log.manager.copier.thread.pool.size")), QuotaOf(core.Config, "copy", time));
+        _copyLimits = new(new(() => core.DynamicConfig.Current.GetInt("remote.log.manager.copier.thread.pool.size")), CopyQuotaOf(core.Config, time));
         _deleter = new(Context);
         _cleaner = new(Context, _deleter);
         _wake = new(time);
@@ -181,11 +181,11 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         Context.Workers.Stop();
     }
 
-    private static ByteRateLimiter QuotaOf(BrokerConfig config, string kind, TimeProvider time) =>
-        new(
-            new(config.GetInt($"remote.log.manager.{kind}.quota.window.num"), config.GetInterval($"remote.log.manager.{kind}.quota.window.size.seconds")),
-            time
-        );
+    private static ByteRateLimiter CopyQuotaOf(BrokerConfig config, TimeProvider time) =>
+        new(new(config.GetInt("remote.log.manager.copy.quota.window.num"), config.GetInterval("remote.log.manager.copy.quota.window.size.seconds")), time);
+
+    private static ByteRateLimiter FetchQuotaOf(BrokerConfig config, TimeProvider time) =>
+        new(new(config.GetInt("remote.log.manager.fetch.quota.window.num"), config.GetInterval("remote.log.manager.fetch.quota.window.size.seconds")), time);
 
     private void RequestScan()
     {
