@@ -287,7 +287,7 @@ public sealed partial class UnifiedLog
     /// </summary>
     private BatchMetadata? FindInLog(BatchHeader batch, long before)
     {
-        var offset = Math.Max(_logStartOffset, before - OffsetsToSearch);
+        var offset = Math.Max(LocalLogStartOffset, before - OffsetsToSearch);
         for (var searched = 0; offset < before && searched < BytesToSearch; )
         {
             using var read = Read(offset, BytesToSearch, FetchIsolation.LogEnd, minOneMessage: true);

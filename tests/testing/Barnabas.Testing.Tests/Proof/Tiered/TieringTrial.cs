@@ -17,8 +17,8 @@ internal sealed class TieringTrial : Trial
 {
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromMinutes(4);
 
-    // A replica with outdated metadata can try to use a segment that the leader has deleted.
-    private static readonly string[] ExpectedErrors = [SimulatedStore.FailureText, "does not exist", "No remote segment of"];
+    // A replica with outdated metadata can try to use a segment that the leader has deleted. A topic cannot be created while a broker is stopping.
+    private static readonly string[] ExpectedErrors = [SimulatedStore.FailureText, "does not exist", "No remote segment of", "Failed to auto-create"];
 
     private readonly bool _isFlushed;
     private string? _unexpectedError;

@@ -12,11 +12,12 @@ internal sealed class TimestampWriter(Trial trial) : Actor(trial, "writer")
 {
     private readonly List<(int Partition, long Offset, string Key)> _acknowledged = [];
 
-    /// <summary>Checks that a log has no duplicates, and all acknowledged records at and after an offset.</summary>
+    /// <summary>Checks that a log has all acknowledged records at and after an offset, each once.</summary>
     internal void Check(int partition, List<KnownBatch> log, long startOffset)
     {
         var keys = log.SelectMany(known => known.Records()).ToDictionary(record => record.Offset, record => Encoding.UTF8.GetString(record.Key));
-        var own = log.Where(known => !known.Batch.IsTransactional).SelectMany(known => known.Records()).Select(record => keys[record.Offset]).ToList();
+        var retained = log.Where(known => !known.Batch.IsTransactional && known.Batch.BaseOffset >= startOffset);
+        var own = retained.SelectMany(known => known.Records()).Select(record => keys[record.Offset]).ToList();
         Trial.Hold(own.Distinct().Count() == own.Count, $"partition {partition} has duplicates");
         foreach (var (_, offset, key) in _acknowledged.Where(record => record.Partition == partition && record.Offset >= startOffset))
             Trial.Hold(keys.GetValueOrDefault(offset) == key, $"record {key} was acknowledged at offset {offset} of partition {partition} but is missing");
