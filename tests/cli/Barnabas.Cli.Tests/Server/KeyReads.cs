@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using Barnabas.Broker.Node;
+using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Verbs.Server;
 using Barnabas.Server;
 
@@ -27,6 +28,7 @@ internal sealed class KeyReads
         "Barnabas.Raft",
         "Barnabas.Server",
         "Barnabas.Storage",
+        "Barnabas.Tiering",
         "Barnabas.Transport",
     ];
 
@@ -69,7 +71,8 @@ internal sealed class KeyReads
 
     public KeyReads()
     {
-        Type[] commands = [typeof(NodeRunner), typeof(NodeConfiguration), typeof(StartVerb)];
+        // StartupValidation calls TieringActivation, and the node runs with its result.
+        Type[] commands = [typeof(NodeRunner), typeof(NodeConfiguration), typeof(StartVerb), typeof(TieringActivation)];
         _reachable = FindReachable(commands.SelectMany(type => type.GetMethods(Declared)), followsVirtualCalls: true);
         _literals = _reachable
             .Values.SelectMany(method => BodyOf(method).Select(instruction => instruction.Operand).OfType<string>().Select(text => (method.Module, Text: text)))
