@@ -64,7 +64,7 @@ internal sealed class DeleteRecordsApi(ReplicaManager replicas, LogManager logs,
         CancellationToken cancellation
     )
     {
-        if (TopicNames.IsInternal(topic))
+        if (TopicNames.IsInternal(topic) || (replicas.Tiering is not null && topic == Barnabas.Tiering.Metadata.RemoteLogRecords.Topic))
             throw new KafkaException(ErrorCode.InvalidTopicException, $"Cannot delete records of internal topic {topic}");
         var partition = replicas.GetLeader(new TopicPartition(topic, requested.PartitionIndex));
         var log = partition.Log;

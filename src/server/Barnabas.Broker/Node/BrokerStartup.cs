@@ -9,6 +9,7 @@ using Barnabas.Broker.Tiering;
 using Barnabas.Broker.Topics;
 using Barnabas.Broker.Transactions;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Metadata.Controller;
 using Barnabas.Metadata.Publishing;
 using Barnabas.Protocol.Threading;
 
@@ -193,7 +194,7 @@ internal sealed class BrokerStartup(
         if (!hasAllLogs)
             request.PreviousBrokerEpoch = -1;
         if (remoteStorage is not null)
-            request.Features.Add(new() { Name = MetadataTopicCreator.Feature, MaxSupportedVersion = 1 });
+            request.Features.Add(new() { Name = RemoteLogMetadataGuard.BrokerFeature, MaxSupportedVersion = 1 });
         var lifecycle = new BrokerLifecycle(request, epoch, Config, core.Controller, Loader, core.Metadata, core.Logs, publisher, Time, core.Logger);
         // Runs after the handler that cordons log directories, so that the heartbeat reports them.
         core.DynamicConfig.Changed += _ => lifecycle.Wake();

@@ -14,16 +14,13 @@ namespace Barnabas.Broker.Tiering;
 /// </summary>
 internal sealed class MetadataTopicCreator(TieringContext context)
 {
-    /// <summary>The feature with which a broker registers if it has remote storage. It is never finalized.</summary>
-    public const string Feature = "barnabas.tiered.storage";
-
     private readonly LogLimiter<bool> _warnings = new(context.Time, maxPerMinute: 2);
 
     public async Task TryCreateAsync(MetadataImage image, CancellationToken cancellation)
     {
         var lacking = image
             .Cluster.Brokers.Values.Where(static broker =>
-                !broker.Fenced && LeaderNomination.IsSupportedBy(broker) && !broker.SupportedFeatures.ContainsKey(Feature)
+                !broker.Fenced && LeaderNomination.IsSupportedBy(broker) && !broker.SupportedFeatures.ContainsKey(RemoteLogMetadataGuard.BrokerFeature)
             )
             .Select(static broker => broker.Id)
             .ToList();

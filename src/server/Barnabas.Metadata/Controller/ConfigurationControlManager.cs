@@ -74,6 +74,7 @@ internal sealed class ConfigurationControlManager(ControllerState state)
         try
         {
             ResourceConfigValidation.Validate(resource, configs, existing, state.Options.Config);
+            RemoteLogMetadataGuard.CheckConfigs(state.Image, resource, configs);
         }
         catch (ConfigException e)
         {

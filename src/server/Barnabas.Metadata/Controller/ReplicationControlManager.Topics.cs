@@ -20,6 +20,11 @@ internal sealed partial class ReplicationControlManager
         var records = new RecordList();
         foreach (var (id, name) in targets)
         {
+            if (RemoteLogMetadataGuard.CheckDeletion(state.Image, name) is { } rejection)
+            {
+                AddDeletionResult(response, name, id, rejection);
+                continue;
+            }
             try
             {
                 countPartitionChanges?.Invoke(state.Image.Topics.Find(id)!.PartitionCount);
@@ -165,6 +170,7 @@ internal sealed partial class ReplicationControlManager
                 $"The topic {topic.Name} currently has {start} partition(s); {topic.Count} would not be an increase."
             );
         }
+        RemoteLogMetadataGuard.CheckNewPartitions(state.Image, topic.Name);
         var additional = topic.Count - start;
         if (topic.Assignments is { } given && given.Count != additional)
         {
