@@ -71,4 +71,25 @@ public sealed class LocalClusterTests
 
         string LogOf(int node) => Path.Combine(data, $"s{node}", "logs", "server.log");
     }
+
+    [Fact]
+    public async Task A_local_cluster_reports_the_error_with_which_its_nodes_exit()
+    {
+        var root = Directory.CreateTempSubdirectory("barnabas-cluster-").FullName;
+        var (file, port) = (Path.Combine(root, "file"), FreePorts.Next(pairs: 2) - 10_000);
+        try
+        {
+            await File.WriteAllTextAsync(file, "", TestContext.Current.CancellationToken);
+            string[] arguments = ["start", "--nodes", "2", "--port", $"{port}", "--data", $"{root}/data", "--tiered-storage", $"{file}/remote"];
+
+            var run = await Command.RunAsync(Path.Combine(Distribution.Barnabas.Home, "bin", "barnabas"), arguments);
+
+            Assert.Equal(1, run.ExitCode);
+            Assert.Contains("Tiered storage cannot create the directory", run.Error);
+        }
+        finally
+        {
+            Directory.Delete(root, recursive: true);
+        }
+    }
 }

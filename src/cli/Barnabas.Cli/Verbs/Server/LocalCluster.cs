@@ -297,12 +297,15 @@ internal sealed class LocalCluster(
                         ?? $"Node s{ended + 1} exited with code {processes[ended].ExitCode}; see {Path.Combine(folder, $"s{ended + 1}", "logs", "server.log")}"
                 );
             }
+            // The client would otherwise keep retrying after the nodes have exited.
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2), context.Time);
+            using var attempt = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, context.Stop);
             try
             {
-                if ((await admin.DescribeClusterAsync(cancellationToken: context.Stop)).Nodes.Count == nodes)
+                if ((await admin.DescribeClusterAsync(cancellationToken: attempt.Token)).Nodes.Count == nodes)
                     return;
             }
-            catch (KafkaException) when (context.Time.GetElapsedTime(startedAt) < StartTimeout)
+            catch (Exception error) when (error is KafkaException or OperationCanceledException && !context.Stop.IsCancellationRequested)
             {
                 // The nodes are not listening yet.
             }
