@@ -143,12 +143,10 @@ internal sealed class RemoteStorageOptions
                 .Order(StringComparer.Ordinal),
         ];
 
+        // Deployments size the metadata topic in advance, like the other internal topics.
         bool IsEffective(string key) =>
-            options is not null
-            && (
-                ConfigDefinitions.BrokerExtras.Contains(key)
-                || (key.StartsWith(prefix, StringComparison.Ordinal) && options._effective.Contains(key[prefix.Length..]))
-            );
+            ConfigDefinitions.BrokerExtras.Contains(key)
+            || (options is not null && key.StartsWith(prefix, StringComparison.Ordinal) && options._effective.Contains(key[prefix.Length..]));
     }
 
     /// <summary>Rejects a directory in which the node expects only partitions.</summary>
