@@ -60,6 +60,7 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         Context = new()
         {
             LocalId = core.Config.NodeId,
+            LocalPartitions = () => replicas.Partitions,
             Layout = options.CreateLayout(store),
             Segments = new(core.Metadata, new(replicas, brokers, workers, time), time, logger),
             Metadata = core.Metadata,

@@ -2,6 +2,7 @@ using Barnabas.Broker.Cache;
 using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Configuration;
 using Barnabas.Broker.Formation;
+using Barnabas.Broker.Replication;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Storage;
@@ -19,6 +20,8 @@ internal sealed class TieringContext
     private LogLimiter<(string, TopicPartition)> Failures => field ??= new(Time, maxPerMinute: 20);
 
     public required int LocalId { get; init; }
+
+    public required Func<IEnumerable<Partition>> LocalPartitions { get; init; }
 
     public required SegmentLayout Layout { get; init; }
 

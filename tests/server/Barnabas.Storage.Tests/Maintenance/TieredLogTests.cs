@@ -64,6 +64,43 @@ public sealed class TieredLogTests
     }
 
     [Fact]
+    public void Disabling_tiering_voids_an_upload_that_was_verified_before_it()
+    {
+        using var fixture = new StorageFixture();
+        using var log = Fill(fixture);
+        var state = log.LocalTier.Describe();
+
+        log.UpdateConfig(StorageFixture.Small);
+        log.UpdateConfig(Tiered);
+        log.SetUploadedEndOffset(Records, state);
+
+        Assert.Equal(0, log.DeleteOldSegments());
+    }
+
+    [Fact]
+    public void A_retried_batch_is_found_in_the_local_records_after_a_restart()
+    {
+        using var fixture = new StorageFixture();
+        using (var log = fixture.Open(Tiered))
+        {
+            for (var i = 0; i < Records; i++)
+                Append(log, i);
+            log.UpdateHighWatermark(Records);
+            DeleteUploaded(log, 20);
+            log.Close();
+        }
+
+        using var restarted = fixture.Open(Tiered, new LogOpenOptions(HadCleanShutdown: true));
+        var retry = Append(restarted, Records - 2);
+
+        Assert.True(restarted.LocalLogStartOffset > restarted.LogStartOffset);
+        Assert.Equal((true, Records - 2), (retry.IsDuplicate, retry.FirstOffset));
+
+        LogAppendInfo Append(UnifiedLog log, int sequence) =>
+            log.AppendAsLeader(Batches.Idempotent(Producer, 0, sequence, transactional: false, fixture.Time.NowMs, Value), 1);
+    }
+
+    [Fact]
     public void A_truncation_into_the_remote_records_restarts_the_log_at_its_start_offset()
     {
         using var fixture = new StorageFixture();

@@ -40,12 +40,15 @@ public sealed class TieredRetentionTests
         scenario.CreateOffloaded([1], 2);
         scenario.Store.IsDown = true;
         scenario.Append(4);
-        scenario.Cluster.Nodes[0].Disk.IsFullAt = path => path == "/data" || path.EndsWith(".room.tmp", StringComparison.Ordinal);
-        scenario.Await(() => scenario.Log(1).LogDirectory.IsFull);
+        // The directory fails the test write, but its reserve has space.
+        var (node, directory) = (scenario.Cluster.Nodes[0], scenario.Log(1).LogDirectory);
+        node.Disk.IsFullAt = path => path.EndsWith(".room.tmp", StringComparison.Ordinal);
+        node.Process.Do(() => directory.MarkFull("test", hasWriteFailed: false));
 
         scenario.Store.Heal();
 
         scenario.AwaitLocalStart(5);
+        Assert.True(directory.IsFull);
         Assert.Equal(Range(0, 6), scenario.Consume());
     }
 

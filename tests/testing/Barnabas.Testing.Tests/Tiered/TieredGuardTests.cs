@@ -1,0 +1,96 @@
+using Barnabas.Client.Admin;
+using Barnabas.Protocol;
+using Barnabas.Tiering.Metadata;
+using static Barnabas.Testing.Tests.Tiered.TieredScenario;
+
+namespace Barnabas.Testing.Tests.Tiered;
+
+/// <summary>Tests the operator's mistakes that would make remote records unreadable.</summary>
+public sealed class TieredGuardTests
+{
+    private const string Metadata = RemoteLogRecords.Topic;
+
+    [Fact]
+    public void The_metadata_topic_can_be_deleted_only_after_the_tiered_topics()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 3);
+
+        Assert.Equal(ErrorCode.PolicyViolation, ErrorOf(scenario, admin => admin.DeleteTopicsAsync([Metadata])));
+
+        scenario.Delete(Topic);
+        scenario.Await(() => scenario.StoredOffsets.Count == 0);
+        scenario.Delete(Metadata);
+    }
+
+    [Fact]
+    public void The_metadata_topic_keeps_its_partitions_and_records()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 3);
+
+        var counts = new Dictionary<string, NewPartitions> { [Metadata] = new(2) };
+        Assert.Equal(ErrorCode.InvalidPartitions, ErrorOf(scenario, admin => admin.CreatePartitionsAsync(counts)));
+        var offsets = new Dictionary<TopicPartition, long> { [new(Metadata, 0)] = 2 };
+        Assert.Equal(ErrorCode.InvalidTopicException, ErrorOf(scenario, admin => admin.DeleteRecordsAsync(offsets)));
+        foreach (var config in (string[])["retention.ms=2000", "retention.bytes=1", "cleanup.policy=compact", "remote.storage.enable=true"])
+        {
+            var changes = new Dictionary<ConfigResource, IReadOnlyList<AlterConfig>>
+            {
+                [new(ConfigResourceType.Topic, Metadata)] = [new(config.Split('=')[0], AlterConfigOperation.Set, config.Split('=')[1])],
+            };
+            Assert.Equal(ErrorCode.InvalidConfig, ErrorOf(scenario, admin => admin.IncrementalAlterConfigsAsync(changes)));
+        }
+        scenario.ConfigureTopic(Metadata, "segment.ms=3600000", "retention.ms=-1");
+
+        scenario.Restart(1);
+        Assert.Equal(Range(0, 3), scenario.Consume());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Nothing_is_uploaded_to_a_store_without_the_earlier_segments(int partition)
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateTiered([1], partitions: 2);
+        scenario.Append(3);
+        scenario.AwaitLocalStart(2);
+        var objects = scenario.Store.Objects.ToList();
+        scenario.Store.Objects.Clear();
+        scenario.Restart(1);
+
+        scenario.Append(3, partition);
+        scenario.Await(() => scenario.HasLogged("the store lacks earlier segments"));
+        scenario.Advance(5);
+        Assert.Empty(scenario.StoredOffsets);
+
+        objects.ForEach(stored => scenario.Store.Objects.Add(stored.Key, stored.Value));
+        var end = partition == 0 ? 6 : 3;
+        scenario.AwaitLocalStart(end - 1, partition);
+        Assert.Equal(Range(0, end), scenario.Consume(partition));
+    }
+
+    [Fact]
+    public void Uploads_resume_after_the_lost_records_are_skipped()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 3);
+        scenario.Store.Objects.Clear();
+        scenario.Restart(1);
+        scenario.Append(3);
+        scenario.Await(() => scenario.HasLogged("the store lacks earlier segments"));
+
+        scenario.DeleteRecords(2);
+
+        scenario.AwaitLocalStart(5);
+        Assert.Equal(Range(2, 6), scenario.Consume());
+    }
+
+    private static ErrorCode? ErrorOf<TKey, TValue>(TieredScenario scenario, Func<AdminClient, Task<IReadOnlyDictionary<TKey, Outcome<TValue>>>> work)
+    {
+        ErrorCode? error = null;
+        scenario.Await(scenario.StartAdmin(async admin => error = (await work(admin)).Values.Single().Error?.ErrorCode));
+        return error;
+    }
+}
