@@ -18,6 +18,9 @@ internal readonly record struct OffsetLimits(long Start, long End)
 /// <param name="Warnings">Descriptions of the stored or absent data that the ranges leave out.</param>
 internal sealed record PartitionPlan(TopicIdPartition Partition, IReadOnlyList<RemoteRange> Ranges, bool IsLimited, IReadOnlyList<string> Warnings)
 {
+    /// <summary>Parts of the ranges that another segment has in the same leader epochs. The records differ only if the history has forked.</summary>
+    public IReadOnlyList<(RemoteRange Range, RemoteSegment Other)> Overlaps { get; private init; } = [];
+
     public long StartOffset => Ranges.Count == 0 ? 0 : Ranges[0].StartOffset;
 
     public long EndOffset => Ranges.Count == 0 ? 0 : Ranges[^1].EndOffset;
@@ -78,7 +81,17 @@ internal sealed record PartitionPlan(TopicIdPartition Partition, IReadOnlyList<R
             warnings.Add($"Offsets {from} to {first - 1} are not in the store. Retention has deleted them, or their objects are lost.");
         if (finished.Count(segment => HasDiverged(segment, lineage)) is > 0 and var diverged)
             warnings.Add($"Ignored records in {diverged} segment(s) that a later leader had truncated, as after an unclean election.");
-        return new(partition, ranges, to < lineage.EndOffset, warnings);
+        return new(partition, ranges, to < lineage.EndOffset, warnings) { Overlaps = [.. ranges.SelectMany(range => FindOverlaps(range, remote, lineage))] };
+    }
+
+    private static IEnumerable<(RemoteRange, RemoteSegment)> FindOverlaps(RemoteRange range, RemotePartition remote, Lineage lineage)
+    {
+        foreach (var other in remote.Readable(range.StartOffset, range.EndOffset).Where(other => other != range.Segment))
+        {
+            var from = Math.Max(range.StartOffset, other.StartOffset);
+            if (Math.Min(range.EndOffset, lineage.AgreesUntil(other, from)) is var to && to > from)
+                yield return (new(range.Segment, from, to), other);
+        }
     }
 
     private static bool HasDiverged(RemoteSegment segment, Lineage lineage) =>

@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Tiering.Metadata;
 
 namespace Barnabas.Tiering.Restore;
 
@@ -10,4 +11,11 @@ internal sealed class RestoreException(string message, Exception? innerException
 
     public static RestoreException Damaged(Uuid segmentId, Exception error) =>
         new($"{error.Message.TrimEnd('.')}. To restore without this segment, add --skip-segment {segmentId}", error);
+
+    public static RestoreException Forked(RemoteRange range, RemoteSegment other) =>
+        new(
+            $"Two segments have different records at offset {range.EndOffset - 1}, as after the cluster was restored from a backup: {range.Segment} with the "
+                + $"largest timestamp {range.Segment.MaxTimestamp}, and {other} with {other.MaxTimestamp}. "
+                + "Add --skip-segment ID for each segment of the abandoned history"
+        );
 }

@@ -1,5 +1,7 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Records;
 using Barnabas.Storage.Epochs;
+using Barnabas.Tiering.Metadata;
 using Barnabas.Tiering.Reading;
 
 namespace Barnabas.Tiering.Restore;
@@ -21,7 +23,7 @@ internal sealed class RestoreSource
 
     public StoredTopic Topic { get; }
 
-    /// <exception cref="RestoreException">The partition has a gap, or a missing, corrupt or encrypted object.</exception>
+    /// <exception cref="RestoreException">The partition has a gap, two histories, or a missing, corrupt or encrypted object.</exception>
     /// <exception cref="IOException">The store failed.</exception>
     public async Task<PartitionPlan> PlanAsync(int partition, OffsetLimits limits, Func<Uuid, bool> isSkipped, CancellationToken cancellation)
     {
@@ -39,7 +41,15 @@ internal sealed class RestoreSource
                 throw RestoreException.Damaged(newest.Id, error);
             }
         }
-        return PartitionPlan.Create(id, stored, epochs, limits);
+        var plan = PartitionPlan.Create(id, stored, epochs, limits);
+        foreach (var (range, other) in plan.Overlaps)
+        {
+            // Histories that have forked do not rejoin, so the last common batch decides.
+            var last = range with { StartOffset = range.EndOffset - 1 };
+            if (await TryReadCrcAsync(last) is { } crc && await TryReadCrcAsync(last with { Segment = other }) is { } otherCrc && crc != otherCrc)
+                throw RestoreException.Forked(range, other);
+        }
+        return plan;
     }
 
     /// <summary>Checks that the objects of a plan have the sizes that their manifests state.</summary>
@@ -64,4 +74,18 @@ internal sealed class RestoreSource
         );
 
     public CommittedReader Open(PartitionPlan plan) => new(plan, _downloads, _segments);
+
+    // A damaged segment is reported later, if the restore needs it.
+    private async Task<uint?> TryReadCrcAsync(RemoteRange range)
+    {
+        try
+        {
+            using var data = (await _segments.ReadAsync(range, maxBytes: 1, following: []))?.Data;
+            return data is null ? null : new RecordBatch(data.Records).Crc;
+        }
+        catch (Exception error) when (RestoreException.IsDamage(error))
+        {
+            return null;
+        }
+    }
 }

@@ -38,6 +38,22 @@ public sealed class RestorePlanTests
         Assert.Contains("2 segment(s) that a later leader had truncated", Assert.Single(reader.Plan.Warnings));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Two_histories_in_the_same_leader_epoch_are_an_error(bool hasLocalLayout)
+    {
+        using var log = new StoredLog(hasLocalLayout);
+        await log.UploadAsync(0, Plain(2));
+        var abandoned = await log.UploadAsync(2, "t7 t7 t7 c7");
+        var live = await log.UploadAsync(2, Plain(2));
+
+        var message = (await Assert.ThrowsAsync<RestoreException>(() => log.PlanAsync())).Message;
+
+        Assert.All([$"{abandoned.Id}", $"{live.Id}", "--skip-segment"], text => Assert.Contains(text, message));
+        Assert.Equal("0@0 1@0 2@0 3@0", (await log.ReadAsync(skipped: abandoned)).Values);
+    }
+
     [Fact]
     public async Task A_segment_of_an_earlier_lineage_does_not_fill_a_gap()
     {
