@@ -80,6 +80,8 @@ spec:
             - { name: KAFKA_DEFAULT_REPLICATION_FACTOR, value: "3" }
             - { name: KAFKA_MIN_INSYNC_REPLICAS, value: "2" }
             - { name: KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR, value: "3" }
+            - { name: KAFKA_RLMM_CONFIG_REMOTE_LOG_METADATA_TOPIC_MIN_ISR, value: "2" }
+            - { name: KAFKA_RLMM_CONFIG_REMOTE_LOG_METADATA_TOPIC_REPLICATION_FACTOR, value: "3" }
             - { name: KAFKA_SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR, value: "2" }
             - { name: KAFKA_SHARE_COORDINATOR_STATE_TOPIC_REPLICATION_FACTOR, value: "3" }
             - { name: KAFKA_TRANSACTION_STATE_LOG_MIN_ISR, value: "2" }
