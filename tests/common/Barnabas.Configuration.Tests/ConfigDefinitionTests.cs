@@ -109,7 +109,7 @@ public sealed class ConfigDefinitionTests
         new()
         {
             { "broker", 340 },
-            { "broker-extras", 5 },
+            { "broker-extras", 9 },
             { "topic", 33 },
             { "group", 17 },
             { "client-metrics", 3 },
