@@ -94,7 +94,7 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
             cache.MarkPassed(new(segment.Id, number));
     }
 
-    /// <summary>Forgets what has been downloaded of a corrupt segment, so that a repair of its objects takes effect.</summary>
+    /// <summary>Evicts the cached blocks of a corrupt segment, so that a repair of its objects takes effect.</summary>
     public void Discard(RemoteSegment segment)
     {
         _objects.Remove(segment.Id);
