@@ -13,6 +13,7 @@ namespace Barnabas.Broker.Tiering;
 /// </summary>
 internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStore store, int nodeId, TimeProvider time, ILogger logger)
 {
+    private const int MaxWrites = 3;
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     private string TestKey => string.Create(CultureInfo.InvariantCulture, $"{options.KeyPrefix}.barnabas-check-{nodeId}");
@@ -78,12 +79,21 @@ internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStor
     private async Task ProbeAsync(CancellationToken cancellation)
     {
         var key = TestKey;
-        await store.WriteAsync(key, new MemoryStream([1]), cancellation);
-        if (await store.ReadAsync(key, 0, new byte[1], cancellation) != 1)
-            throw new IOException($"{store.NameOf(key)} was written but cannot be read");
+        // After a quick restart, a delayed request of the previous process can delete the object.
+        for (var writes = 1; !await WriteAndReadAsync(key, cancellation); writes++)
+        {
+            if (writes == MaxWrites)
+                throw new IOException($"{store.NameOf(key)} was written but cannot be read");
+        }
         await store.DeleteAsync(key, cancellation);
         // Without the permission to list, S3 reports a missing object as a denied request.
         await store.SizeAsync(key, cancellation);
+    }
+
+    private async Task<bool> WriteAndReadAsync(string key, CancellationToken cancellation)
+    {
+        await store.WriteAsync(key, new MemoryStream([1]), cancellation);
+        return await store.ReadAsync(key, 0, new byte[1], cancellation) == 1;
     }
 
     private async Task ReportAsync(Task probe)
