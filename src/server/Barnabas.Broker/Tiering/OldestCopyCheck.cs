@@ -1,7 +1,6 @@
 using Barnabas.Broker.Replication;
 using Barnabas.Protocol.Threading;
 using Barnabas.Tiering.Metadata;
-using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Broker.Tiering;
 
@@ -25,11 +24,7 @@ internal sealed class OldestCopyCheck(Partition partition, TieringContext contex
         var state = await context.Workers.RunAsync(log.LocalTier.Describe);
         if (context.Segments.Find(partition.Id) is not { } remote || remote.Find(state.LocalLogStartOffset, Lineage.Of(state)) is not { } oldest)
             return false;
-        try
-        {
-            await context.Layout.VerifyAsync(oldest.Segment, cancellation);
-        }
-        catch (Exception error) when (error is MissingObjectException or InvalidDataException)
+        if (await context.Layout.FindDamageAsync(oldest.Segment, cancellation) is not null)
         {
             // The copier names the missing objects, and on the leader uploads them again.
             remote.Readable(state.LocalLogStartOffset).ForEach(static segment => segment.IsPresent = null);

@@ -5,7 +5,6 @@ using Barnabas.Protocol.Records;
 using Barnabas.Storage;
 using Barnabas.Storage.Tiered;
 using Barnabas.Tiering.Metadata;
-using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Broker.Tiering;
 
@@ -136,18 +135,11 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
 
     private async Task<bool> TryVerifyAsync(RemoteSegment segment, CancellationToken cancellation)
     {
-        try
-        {
-            await context.Layout.VerifyAsync(segment, cancellation);
-            segment.IsPresent = true;
-        }
-        catch (Exception error) when (error is MissingObjectException or InvalidDataException)
-        {
-            if (_reported != segment && segment.State == RemoteSegmentState.CopyFinished)
-                TieringLogMessages.SegmentNotVerified(context.Logger, _reported = segment, error.Message);
-            segment.IsPresent = false;
-        }
-        return segment.IsPresent == true;
+        var damage = await context.Layout.FindDamageAsync(segment, cancellation);
+        if (damage is not null && _reported != segment && segment.State == RemoteSegmentState.CopyFinished)
+            TieringLogMessages.SegmentNotVerified(context.Logger, _reported = segment, damage.Message);
+        segment.IsPresent = damage is null;
+        return damage is null;
     }
 
     private async Task CopyAsync(UnifiedLog log, LocalLogState state, LocalSegment local, CancellationToken cancellation)

@@ -55,17 +55,7 @@ internal sealed class StoreHistoryCheck(TieringContext context)
             ? [segments[^1], segments[0]]
             : [];
 
-    private async Task<MissingObjectException?> FindMissingAsync(RemoteSegment segment, CancellationToken cancellation)
-    {
-        try
-        {
-            await context.Layout.VerifyAsync(segment, cancellation);
-            return null;
-        }
-        catch (Exception error) when (error is MissingObjectException or InvalidDataException)
-        {
-            // A damaged segment also shows that this is the right store. Its readers report it.
-            return error as MissingObjectException;
-        }
-    }
+    // A corrupt segment also shows that this is the right store. Its readers report it.
+    private async Task<MissingObjectException?> FindMissingAsync(RemoteSegment segment, CancellationToken cancellation) =>
+        await context.Layout.FindDamageAsync(segment, cancellation) as MissingObjectException;
 }

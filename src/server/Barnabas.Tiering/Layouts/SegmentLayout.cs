@@ -41,6 +41,21 @@ internal abstract class SegmentLayout(IRemoteStore store)
     /// <exception cref="IOException">The store failed.</exception>
     public abstract Task<SegmentObjects> OpenAsync(RemoteSegment segment, CancellationToken cancellation);
 
+    /// <summary>Like <see cref="VerifyAsync"/>, but returns the exception for a missing or corrupt object. Returns null for an intact segment.</summary>
+    /// <exception cref="IOException">The store failed.</exception>
+    public async Task<Exception?> FindDamageAsync(RemoteSegment segment, CancellationToken cancellation)
+    {
+        try
+        {
+            await VerifyAsync(segment, cancellation);
+            return null;
+        }
+        catch (Exception error) when (error is MissingObjectException or InvalidDataException)
+        {
+            return error;
+        }
+    }
+
     /// <summary>Like <see cref="OpenAsync"/>, but also checks that each object exists and has the expected size.</summary>
     public async Task VerifyAsync(RemoteSegment segment, CancellationToken cancellation)
     {
