@@ -26,7 +26,7 @@ internal sealed record IneffectiveSetting(string Problem, bool IsWarning = true)
     {
         if (config.FindKey(name) is not { } key)
             return null;
-        if (name == "log.cleanup.policy" && value.Contains("compact", StringComparison.Ordinal) && config.GetString("barnabas.tiered.storage").Length > 0)
+        if (name == "log.cleanup.policy" && value.Contains("compact", StringComparison.Ordinal) && RequestsTiering(config))
             return new("does not enable compaction for topics with remote.storage.enable=true");
         var isPerListener = key.Name == "max.connections" || ListenerKeyPrefixes.Any(prefix => key.Name.StartsWith(prefix, StringComparison.Ordinal));
         return OfStatus(key, value) ?? (key.Name == name || isPerListener ? null : new("has no effect: this key cannot be set for a single listener"));
@@ -74,6 +74,9 @@ internal sealed record IneffectiveSetting(string Problem, bool IsWarning = true)
                 ? $"is unknown and has no effect (did you mean {meant}?)"
                 : "is unknown and has no effect"
         );
+
+    private static bool RequestsTiering(BrokerConfig config) =>
+        config.GetString("barnabas.tiered.storage").Length > 0 || config.GetBoolean("remote.log.storage.system.enable");
 
     private static IneffectiveSetting? OfStatus(ConfigKey key, string value) =>
         key.Status switch
