@@ -2,8 +2,8 @@
 # Builds the compressed packages that users install, and runs ./test.sh --all on them.
 # usage: packages.sh [PROJECT...]
 set -euo pipefail
-BARNABAS_PACKAGES=$(mktemp -d)
-export BARNABAS_PACKAGES
-trap 'rm -rf "$BARNABAS_PACKAGES"' EXIT
-tools/package.sh linux-x64 deb container nuget
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+export BARNABAS_PACKAGES=${BARNABAS_PACKAGES:-$work}
+compgen -G "$BARNABAS_PACKAGES/*.tar.gz" > /dev/null || tools/package.sh linux-x64 deb container nuget
 ./test.sh --all "$@"
