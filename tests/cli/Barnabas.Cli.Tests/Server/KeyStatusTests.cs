@@ -61,6 +61,17 @@ public sealed class KeyStatusTests
     }
 
     [Theory]
+    [InlineData("barnabas.tiered.storage", "/tiered", true)]
+    [InlineData("remote.log.storage.system.enable", "true", true)]
+    [InlineData("remote.log.storage.system.enable", "false", false)]
+    public void A_compacting_default_causes_a_warning_on_a_broker_with_tiered_storage(string key, string value, bool warns)
+    {
+        var config = BrokerConfig.Create(new Dictionary<string, string>(LoadShipped("server.properties")) { [key] = value });
+
+        Assert.Equal(warns, IneffectiveSetting.OfStatic(config, "log.cleanup.policy", "compact") is { IsWarning: true });
+    }
+
+    [Theory]
     [InlineData("server.properties")]
     [InlineData("kafka-server.properties")]
     [InlineData("broker.properties")]
@@ -71,13 +82,18 @@ public sealed class KeyStatusTests
     [InlineData("kraft/controller.properties")]
     public void The_shipped_configuration_files_cause_no_warnings(string file)
     {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "config", "server.properties")) || !Directory.Exists(Path.Combine(root.FullName, "src")))
-            root = root.Parent!;
-        var config = BrokerConfig.Create(PropertiesFile.Load(Path.Combine(root.FullName, "config", file)));
+        var config = BrokerConfig.Create(LoadShipped(file));
 
         Assert.Empty(UnknownBrokerKeys.Describe(config));
         Assert.DoesNotContain(config.StaticProperties, pair => IneffectiveSetting.OfStatic(config, pair.Key, pair.Value) is { IsWarning: true });
+    }
+
+    private static Dictionary<string, string> LoadShipped(string file)
+    {
+        var root = new DirectoryInfo(AppContext.BaseDirectory);
+        while (!File.Exists(Path.Combine(root.FullName, "config", "server.properties")) || !Directory.Exists(Path.Combine(root.FullName, "src")))
+            root = root.Parent!;
+        return new(PropertiesFile.Load(Path.Combine(root.FullName, "config", file)));
     }
 
     private static bool IsImplemented(ConfigKey key) => key.Status is ConfigKeyStatus.Implemented or ConfigKeyStatus.ImplementedStatically;
