@@ -173,8 +173,9 @@ internal sealed class DirectoryJobs(
     private bool DeleteFirstExpiredSegment(UnifiedLog log)
     {
         // If a crash reverted the log start offset of a tiered log, a deleted segment that was never uploaded would leave a gap between the tiers.
-        if (log is { Config.Tiering: not null, IsFuture: false, LogDirectory.IsFull: false })
-            directory.LogStartOffsets.Advance(log);
+        // So would the outdated entry of a log whose tiering is enabled before it is loaded next.
+        if (log is { IsFuture: false, LogDirectory.IsFull: false })
+            directory.LogStartOffsets.Advance(log, isRequired: log.Config.Tiering is not null);
         return log.DeleteFirstExpiredSegment();
     }
 

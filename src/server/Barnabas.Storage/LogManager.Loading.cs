@@ -42,6 +42,9 @@ public sealed partial class LogManager
         var highWatermarks = directory.HighWatermarks.Load();
         var partitionDirs = new List<(string Name, TopicPartition Partition)>();
         var entries = _services.Disk.List(directory.Path);
+        // Kafka replaces a missing checkpoint with an empty file.
+        var hasStartOffsets =
+            !directory.LogStartOffsets.WasDamaged && entries.Any(static entry => entry is { Name: LogFileNames.LogStartOffsetCheckpoint, Length: > 0 });
         foreach (var entry in entries)
         {
             if (entry.IsDirectory && IsPartitionDirectory(directory, entry.Name, out var partition))
@@ -60,7 +63,7 @@ public sealed partial class LogManager
                 cleanerOffsets.GetValueOrDefault(partition)
             )
             {
-                IsStartOffsetUnlisted = !startOffsets.ContainsKey(partition),
+                IsStartOffsetUnlisted = hasStartOffsets && !startOffsets.ContainsKey(partition),
             };
             LoadLog(directory, Path.Combine(directory.Path, name), partition, configOf?.Invoke(partition) ?? _options.DefaultConfig, options, isStray);
             _services.Loading?.Report(new LogsLoaded(Interlocked.Increment(ref loaded), partitionDirs.Count));

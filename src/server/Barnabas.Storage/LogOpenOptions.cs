@@ -9,7 +9,7 @@ namespace Barnabas.Storage;
 /// <param name="CleanerOffset">The offset below which the log has been compacted, so that offset gaps are expected.</param>
 public sealed record LogOpenOptions(long RecoveryPoint = 0, long LogStartOffset = 0, bool HadCleanShutdown = false, long CleanerOffset = 0)
 {
-    /// <summary>Whether the log start offset checkpoint has no entry for the log.</summary>
+    /// <summary>Whether the log start offset checkpoint is intact, and has no entry for the log.</summary>
     internal bool IsStartOffsetUnlisted { get; init; }
 
     /// <summary>The other copies of the log.</summary>

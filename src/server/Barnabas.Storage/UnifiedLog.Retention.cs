@@ -108,6 +108,8 @@ public sealed partial class UnifiedLog
             return false;
         if (next.BaseOffset > LogStartOffset)
             LocalTier.PersistStateBefore(next.BaseOffset);
+        else if (Config.Tiering is null)
+            PersistUnlistedStartOffset();
         lock (_flusher.FlushLock)
         {
             // The next segment and its producer snapshot must be durable first, or a crash could reset the log's offsets.

@@ -58,8 +58,8 @@ public sealed partial class UnifiedLog
     {
         using (_local.EnterLock())
         {
-            if (Config.Tiering is null)
-                IncrementLogStartOffset(_localStartOffset, "tiered storage is disabled");
+            if (Config.Tiering is null && IncrementLogStartOffset(_localStartOffset, "tiered storage is disabled"))
+                PersistUnlistedStartOffset();
         }
     }
 
@@ -79,6 +79,9 @@ public sealed partial class UnifiedLog
 
         Truncated?.Invoke(this);
     }
+
+    // If the log is tiered when it is loaded next, its first segment no longer shows where it starts. The first leader epoch does.
+    private void PersistUnlistedStartOffset() => _local.OnDisk("flushing", () => _local.WriteUnlessDiskFull(_epochs.Flush));
 
     private void RestartAfterUnderLock(RemotePrefix prefix)
     {

@@ -49,7 +49,12 @@ internal static class RemoteRetention
         var (start, localStart) = (log.LogStartOffset, log.LocalLogStartOffset);
         if (start == localStart)
             return start;
-        var firstStored = remote.Readable(start, localStart) is [var first, ..] ? first.StartOffset : localStart;
+        // A segment has no epochs for the records that were deleted before its upload.
+        var firstStored = remote
+            .Readable(start, localStart)
+            .Select(static segment => Math.Max(segment.StartOffset, segment.Epochs[0].StartOffset))
+            .Append(localStart)
+            .Min();
         var knownStart = Math.Max(log.Epochs is [var epoch, ..] ? epoch.StartOffset : localStart, remote.DeletedEndOffset);
         start = Math.Max(start, Math.Min(firstStored, knownStart));
         var next = start;

@@ -111,6 +111,14 @@ public sealed class RemoteRetentionTests
     }
 
     [Fact]
+    public void A_reverted_log_start_offset_skips_the_records_that_were_deleted_before_the_first_upload()
+    {
+        Add(50, 100, epochs: [new(0, 60)]);
+
+        Assert.Equal(60, RemoteRetention.SkipDeleted(_remote, Log(start: 0, [100, 200]) with { Epochs = [new(0, 60)] }));
+    }
+
+    [Fact]
     public void A_replica_that_lost_its_epochs_recovers_them_and_does_not_skip_the_remote_records()
     {
         Add(50, 100, epochs: [new(1, 50)]);

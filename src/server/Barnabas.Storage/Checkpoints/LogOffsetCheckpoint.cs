@@ -28,6 +28,9 @@ internal sealed class LogOffsetCheckpoint(
     private readonly Lock _lock = new();
     private Dictionary<TopicPartition, long> _stored = [];
 
+    /// <summary>Whether <see cref="Load"/> could not parse the file.</summary>
+    public bool WasDamaged { get; private set; }
+
     /// <summary>Reads the file; a damaged file counts as empty.</summary>
     public IReadOnlyDictionary<TopicPartition, long> Load()
     {
@@ -39,6 +42,7 @@ internal sealed class LogOffsetCheckpoint(
             }
             catch (InvalidDataException e)
             {
+                WasDamaged = true;
                 StorageLogMessages.CheckpointDamaged(logger, file.Path, e.Message);
             }
 
@@ -74,13 +78,13 @@ internal sealed class LogOffsetCheckpoint(
         }
     }
 
-    /// <summary>Rewrites the file if its entry for a log is missing or below the log's offset.</summary>
+    /// <summary>Rewrites the file if its entry for a log is below the log's offset, or is missing and required.</summary>
     /// <exception cref="KafkaStorageException">The disk failed or is full.</exception>
-    public void Advance(UnifiedLog log)
+    public void Advance(UnifiedLog log, bool isRequired)
     {
         lock (_lock)
         {
-            if (_stored.GetValueOrDefault(log.TopicPartition) >= offsetOf(log))
+            if (_stored.TryGetValue(log.TopicPartition, out var stored) ? stored >= offsetOf(log) : !isRequired)
                 return;
         }
         Write();

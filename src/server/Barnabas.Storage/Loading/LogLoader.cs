@@ -50,7 +50,8 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         var hadSegments = _segments.Count > 0;
         ReadMarkers();
         LoadEpochs();
-        var isLocalOnly = config.Tiering is null || WasClosedUntiered();
+        // The checkpoint omits an untiered log. If tiering has been enabled since, the stored epochs show where the log starts.
+        var epochStart = _options.IsStartOffsetUnlisted ? _epochs.EarliestEntry?.StartOffset ?? 0 : 0;
         _producers = new ProducerStateManager(partition, services.Time, () => services.Producers, OpenSnapshots());
         var recovery = new LogRecovery(services, directory, partition, config, _options, _segments);
         var end = DropSegmentsBeforeStart(Recover(recovery));
@@ -59,7 +60,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         if (config.Tiering is not null)
             DropLeadingEmptySegments(recovery);
         // If the checkpoint of a tiered log is too low, the leader corrects it from the remote log metadata.
-        var start = isLocalOnly ? Math.Max(_options.LogStartOffset, _segments[0].BaseOffset) : _options.LogStartOffset;
+        var start = Math.Max(_options.LogStartOffset, config.Tiering is null ? _segments[0].BaseOffset : Math.Min(epochStart, _segments[0].BaseOffset));
         var active = _segments[^1];
         active.Offsets.BecomeActive(config.SegmentIndexBytes);
         active.Times.BecomeActive(config.SegmentIndexBytes);
@@ -73,12 +74,6 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
             : Math.Min(_options.RecoveryPoint, Math.Min(end, _checkedFrom));
         return new LoadedLog(partition, id, [.. _segments], _epochs, _producers, start, end, recoveryPoint, recovery.FoundOffsetGaps, hadSegments);
     }
-
-    // Tiering can be enabled while a broker is down. A clean shutdown lists every tiered log, but that file can be lost, so the stored epochs must agree.
-    private bool WasClosedUntiered() =>
-        _options is { HadCleanShutdown: true, IsStartOffsetUnlisted: true }
-        && _segments is [var first, ..]
-        && _epochs.EarliestEntry?.StartOffset >= first.BaseOffset;
 
     /// <summary>Verifies the whole log if an earlier process found it corrupt or an operator has asked for a repair.</summary>
     private void ReadMarkers()

@@ -204,9 +204,11 @@ public sealed class TieredRetentionTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Enabling_again_while_the_leader_is_down_does_not_revert_its_log_start_offset(bool restartsWhileDisabled)
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    public void Enabling_again_while_the_leader_is_down_does_not_revert_its_log_start_offset(bool restartsWhileDisabled, bool losesPower)
     {
         var scenario = new TieredScenario(3);
         scenario.CreateOffloaded([1], 4);
@@ -217,13 +219,46 @@ public sealed class TieredRetentionTests
         scenario.Await(() => scenario.Log(1).LogStartOffset == 3);
         if (restartsWhileDisabled)
             scenario.Restart(1);
-        scenario.Stop(scenario.Cluster.Nodes[0]);
+        if (losesPower)
+            scenario.Cluster.Nodes[0].PowerOff();
+        else
+            scenario.Stop(scenario.Cluster.Nodes[0]);
 
         scenario.ConfigureTopic(Topic, "remote.storage.enable=true");
         scenario.Start(scenario.Cluster.Nodes[0]);
 
-        Assert.True(scenario.HasLogged("log start offset 3 and log end offset 4."));
+        Assert.True(scenario.HasLogged("log start offset 3 and log end offset"));
         Assert.Equal(3, scenario.Log(1).LogStartOffset);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Crash_after_enabling_tiering_does_not_revert_the_earlier_retention(bool hasOldUploads)
+    {
+        var scenario = new TieredScenario(1);
+        scenario.Create(Topic, [1], 1, [$"internal.segment.bytes={SegmentBytes}", "flush.messages=1"]);
+        scenario.Append(3);
+        if (hasOldUploads)
+        {
+            scenario.ConfigureTopic(Topic, "remote.storage.enable=true");
+            scenario.Await(() => scenario.Log(1).UploadedEndOffset == 2);
+            scenario.Store.IsDown = true;
+            scenario.DeleteRecords(1);
+            scenario.ConfigureTopic(Topic, Disabled);
+        }
+        scenario.Append(1);
+        scenario.ConfigureTopic(Topic, "retention.bytes=1");
+        scenario.Await(() => scenario.Log(1).FirstSegmentBaseOffset == 3);
+        scenario.ConfigureTopic(Topic, "retention.bytes=-1");
+        scenario.ConfigureTopic(Topic, "remote.storage.enable=true");
+        scenario.Await(() => scenario.Log(1).Config.Tiering is not null);
+
+        scenario.Cluster.Nodes[0].PowerOff();
+        scenario.Restart(1);
+
+        scenario.Await(() => scenario.Log(1).LogStartOffset == 3);
+        Assert.Equal([3], scenario.Consume());
     }
 
     [Theory]
