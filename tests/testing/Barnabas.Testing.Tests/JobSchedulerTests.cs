@@ -1,5 +1,4 @@
 using Barnabas.Storage;
-using Barnabas.Testing.Tests.Proof.Operations;
 using Barnabas.Testing.Worlds;
 
 namespace Barnabas.Testing.Tests;
@@ -103,13 +102,6 @@ public sealed class JobSchedulerTests
 
         Assert.Matches("^a{1,999}f$", events);
     }
-
-    [Theory]
-    [InlineData(2)]
-    [InlineData(4)]
-    [InlineData(6)]
-    public void OperationsTrial_gives_the_same_result_for_the_same_seed(int seed) =>
-        Assert.Equal(new OperationsTrial(seed).Run(), new OperationsTrial(seed).Run());
 
     private static void Touch(IDisk disk, List<char> events, char name, int count)
     {

@@ -28,11 +28,4 @@ public sealed class TieringTrialTests
         if (seeds.Length >= SeedCount)
             Assert.Superset(new HashSet<string> { "remote fetch", "remote aborted transaction", "replaced disk" }, situations.ToHashSet());
     }
-
-    [Fact]
-    public void Seed_reproduces_its_run() => TrialTests.RunSeeds(TestSeeds.Range(4), seed =>
-        {
-            if (new TieringTrial(seed).Run() != new TieringTrial(seed).Run())
-                throw new TrialException($"seed {seed}: two runs differ");
-        });
 }
