@@ -123,10 +123,14 @@ internal sealed class TestFlow : IAsyncDisposable
         List<SourceOffset> positions = [.. offsets.Select(offset => new SourceOffset(partition, offset))];
         var translator = new OffsetTranslator(CreateSession());
         Dictionary<SourceOffset, TranslatedOffset> translated = [];
+        var reported = "";
         await Worker.WaitUntilAsync("the translation is exact", async () =>
         {
             translated = await translator.TranslateAsync(positions, CancellationToken.None);
-            return positions.All(position => translated.GetValueOrDefault(position).IsExact);
+            var inexact = string.Join(", ", positions.Where(position => !translated.GetValueOrDefault(position).IsExact).Select(position => position.Offset));
+            if (inexact != reported)
+                TestContext.Current.TestOutputHelper?.WriteLine($"Inexact source offsets: [{reported = inexact}]");
+            return inexact.Length == 0;
         });
         return [.. positions.Select(position => translated[position].Offset)];
     }
