@@ -211,7 +211,7 @@ public sealed class TieredRetentionTests
     public void Enabling_again_while_the_leader_is_down_does_not_revert_its_log_start_offset(bool restartsWhileDisabled, bool losesPower)
     {
         var scenario = new TieredScenario(3);
-        scenario.CreateOffloaded([1], 4);
+        scenario.CreateOffloaded([1], 4, losesPower ? ["flush.messages=1"] : []);
         scenario.Reassign(RemoteLogRecords.Topic, 1);
         scenario.Await(() => scenario.Registration(RemoteLogRecords.Topic).Replicas is [1]);
         scenario.Store.IsDown = true;
@@ -227,7 +227,7 @@ public sealed class TieredRetentionTests
         scenario.ConfigureTopic(Topic, "remote.storage.enable=true");
         scenario.Start(scenario.Cluster.Nodes[0]);
 
-        Assert.True(scenario.HasLogged("log start offset 3 and log end offset"));
+        Assert.True(scenario.HasLogged("log start offset 3 and log end offset 4."));
         Assert.Equal(3, scenario.Log(1).LogStartOffset);
     }
 
