@@ -45,6 +45,40 @@ public sealed class JobSchedulerTests
         Assert.Equal(["aaa", "bbb", "ccc"], events.Chunk(3).Select(chunk => new string(chunk)).Order());
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(150)]
+    public void Waiters_get_a_lock_in_order_however_much_real_time_passes(int sleepMs)
+    {
+        var gate = new Lock();
+        var events = Run(
+            (process, disk, events) =>
+            {
+                process.PostBlocking(() =>
+                {
+                    foreach (var name in "bc")
+                    {
+                        lock (gate)
+                        {
+                            process.PostBlocking(() => TouchUnderLock(name));
+                            Touch(disk, events, 'a', 5);
+                            Thread.Sleep(sleepMs);
+                        }
+                    }
+                    TouchUnderLock('a');
+                });
+
+                void TouchUnderLock(char name)
+                {
+                    lock (gate)
+                        Touch(disk, events, name, 1);
+                }
+            }
+        );
+
+        Assert.Matches("^a{11}bc$", events);
+    }
+
     [Fact]
     public void Monitor_Wait_lets_a_suspended_job_run_and_pulse_the_monitor()
     {

@@ -10,6 +10,8 @@ namespace Barnabas.Testing.Worlds;
 /// <remarks>
 /// The runtime reports a blocking wait to <see cref="SynchronizationContext.Wait"/>, so locks exclude as they do in production: a job that blocks is
 /// suspended, and any other caller that blocks resumes the suspended jobs until it can continue.
+/// A lock becomes fair once a waiter has waited 100 ms of real time. Two rules hide that: a caller polls before it blocks, so it always gets a free lock,
+/// and a spurious wakeup, which only an unfair lock causes, leaves the schedule unchanged.
 /// </remarks>
 internal sealed class JobScheduler : IDisposable
 {
@@ -94,7 +96,6 @@ internal sealed class JobScheduler : IDisposable
     /// <summary>Implements <see cref="SynchronizationContext.Wait"/> for a process, or for an observer if <paramref name="process"/> is null.</summary>
     internal int Wait(SimulatedProcess? process, nint[] handles, bool waitAll, int timeoutMs)
     {
-        // Polling first also hides the runtime's lock fairness, which depends on real time.
         var result = ObserverContext.WaitInRealTime(handles, waitAll, 0);
         if (result != WaitHandle.WaitTimeout || timeoutMs == 0)
             return result;
@@ -103,7 +104,10 @@ internal sealed class JobScheduler : IDisposable
             if (job.Process.IsDead)
                 throw new JobAbortedException();
             (job.Handles, job.WaitsForAll, job.WaitResult) = (handles, waitAll, WaitHandle.WaitTimeout);
-            Suspend(job, TimeSpan.FromMilliseconds(timeoutMs));
+            if (job.Wakeup is { } wakeup && wakeup.Handles.SequenceEqual(handles))
+                Park(job, wakeup.Timer, wakeup.Position);
+            else
+                Suspend(job, TimeSpan.FromMilliseconds(timeoutMs));
             return job.WaitResult;
         }
         while (ResumeOne(process))
@@ -139,7 +143,6 @@ internal sealed class JobScheduler : IDisposable
     private void Suspend(Job job, TimeSpan duration)
     {
         Suspensions++;
-        _suspended.Add(job);
         ITimer? timer = null;
         timer = job.Process.Time.CreateTimer(
             _ =>
@@ -152,27 +155,41 @@ internal sealed class JobScheduler : IDisposable
             duration,
             Timeout.InfiniteTimeSpan
         );
+        Park(job, timer, _suspended.Count);
+    }
+
+    private void Park(Job job, ITimer timer, int position)
+    {
+        _suspended.Insert(position, job);
         job.Timer = timer;
         SwitchTo(job.Strand.Resumer);
         if (job.Process.IsDead)
             throw new JobAbortedException();
     }
 
-    private void Resume(Job job)
+    /// <returns>False if the wakeup was spurious: the job has blocked on the same handles again.</returns>
+    private bool Resume(Job job)
     {
-        _suspended.Remove(job);
-        job.Timer!.Dispose();
+        var (timer, position) = (job.Timer!, _suspended.IndexOf(job));
+        _suspended.RemoveAt(position);
+        job.Wakeup = job is { Handles: { } handles, WaitResult: not WaitHandle.WaitTimeout } ? (handles, timer, position) : null;
         (job.Timer, job.Handles) = (null, null);
         job.Strand.Resumer = _running;
         SwitchTo(job.Strand);
+        if (job.Timer == timer)
+            return false;
+        timer.Dispose();
+        return true;
     }
 
     private bool ResumeOne(SimulatedProcess? process)
     {
-        var job = _suspended.Find(job => (process is null || job.Process == process) && (job.Process.IsDead || job.Handles is null || job.Poll()));
-        if (job is not null)
-            Resume(job);
-        return job is not null;
+        while (_suspended.Find(job => (process is null || job.Process == process) && (job.Process.IsDead || job.Handles is null || job.Poll())) is { } job)
+        {
+            if (Resume(job))
+                return true;
+        }
+        return false;
     }
 
     private void ResumeUnblockedJobs()
@@ -273,6 +290,9 @@ internal sealed class JobScheduler : IDisposable
 
         /// <summary>The handles that the job is blocked on; null if it waits only for the disk.</summary>
         internal nint[]? Handles { get; set; }
+
+        /// <summary>The wait from which a signal has last resumed the job; null if something else resumed it.</summary>
+        internal (nint[] Handles, ITimer Timer, int Position)? Wakeup { get; set; }
 
         internal bool WaitsForAll { get; set; }
 
