@@ -215,6 +215,36 @@ public sealed class MySqlTests(Servers servers)
 
     [Theory]
     [MemberData(nameof(Both))]
+    public async Task Only_connectors_with_the_same_name_share_a_server_ID_and_are_warned(string server)
+    {
+        var database = await servers.CreateAsync(server, Table);
+        await using var first = await StartAsync("first");
+        await using var second = await StartAsync("second");
+        await using var third = await StartAsync("second");
+
+        await second.PollUntilAsync(() => second.Warnings?.Contains("Set database.server.id", StringComparison.Ordinal) == true);
+
+        Assert.DoesNotContain("database.server.id", first.Warnings ?? "", StringComparison.Ordinal);
+
+        async Task<TestCapture> StartAsync(string name)
+        {
+            var capture = await TestCapture.StartAsync(database, $"name={name}");
+            await database.QueryAsync("insert into t select count(*), 0 from t");
+            await capture.PollUntilAsync(() => capture.Changes.Exists(change => change[0] == 'c'));
+            return capture;
+        }
+    }
+
+    private static Microsoft.Extensions.Logging.ILogger Logger => Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
+}
+
+/// <summary>These tests change the whole server.</summary>
+[Collection(Alone.Name)]
+public sealed class MySqlServerChangeTests(Servers servers)
+{
+    // Every connector of the server that starts between an XA PREPARE and its commit reports a warning.
+    [Theory]
+    [MemberData(nameof(MySqlTests.Both), MemberType = typeof(MySqlTests))]
     public async Task An_XA_transaction_has_events_only_after_its_commit(string server)
     {
         var database = await servers.CreateAsync(server, "create table t (id int primary key, v longtext);");
@@ -248,35 +278,6 @@ public sealed class MySqlTests(Servers servers)
         }
     }
 
-    [Theory]
-    [MemberData(nameof(Both))]
-    public async Task Only_connectors_with_the_same_name_share_a_server_ID_and_are_warned(string server)
-    {
-        var database = await servers.CreateAsync(server, Table);
-        await using var first = await StartAsync("first");
-        await using var second = await StartAsync("second");
-        await using var third = await StartAsync("second");
-
-        await second.PollUntilAsync(() => second.Warnings?.Contains("Set database.server.id", StringComparison.Ordinal) == true);
-
-        Assert.DoesNotContain("database.server.id", first.Warnings ?? "", StringComparison.Ordinal);
-
-        async Task<TestCapture> StartAsync(string name)
-        {
-            var capture = await TestCapture.StartAsync(database, $"name={name}");
-            await database.QueryAsync("insert into t select count(*), 0 from t");
-            await capture.PollUntilAsync(() => capture.Changes.Exists(change => change[0] == 'c'));
-            return capture;
-        }
-    }
-
-    private static Microsoft.Extensions.Logging.ILogger Logger => Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
-}
-
-/// <summary>These tests change the whole server.</summary>
-[Collection(Alone.Name)]
-public sealed class MySqlServerChangeTests(Servers servers)
-{
     [Theory]
     [MemberData(nameof(MySqlTests.Both), MemberType = typeof(MySqlTests))]
     public async Task A_purged_binlog_stops_the_task_until_a_snapshot_is_allowed(string server)
