@@ -100,6 +100,20 @@ public sealed class OffsetIndexTests
         Assert.Empty(recorder.Take(Log));
     }
 
+    [Fact]
+    public void Each_gap_is_covered_while_later_records_are_in_flight()
+    {
+        var recorder = new RunRecorder(0);
+        recorder.AddGap(1, 2);
+        recorder.AddGap(1, 5);
+        recorder.AddGap(6, 9);
+
+        recorder.Add(0, 0);
+        Assert.Equal(5, recorder.Take(Log).Single().To);
+        recorder.Add(5, 1);
+        Assert.Equal(9, recorder.Take(Log).Single().To);
+    }
+
     [Theory]
     [InlineData(false, 5)]
     [InlineData(true, 10)]

@@ -7,14 +7,14 @@ namespace Barnabas.Connect.Mirror.Source;
 /// <param name="targetEnd">The lowest target offset that a record can receive.</param>
 internal sealed class RunRecorder(long start, long targetEnd = 0)
 {
-    /// <summary>The limit on blocks that wait to be written. Losing one makes translation inexact for its offsets, but not unsafe.</summary>
+    /// <summary>The limit on pending blocks, and on pending gaps. Losing one makes translation inexact for its offsets, but not unsafe.</summary>
     public const int MaxPendingBlocks = 4096;
 
     private readonly List<OffsetRun> _runs = [];
     private readonly Queue<(long From, long To, OffsetRun[] Runs)> _closed = [];
+    private readonly Queue<(long From, long To)> _gaps = [];
     private long _from = start;
     private long _to = start;
-    private (long From, long To) _gap;
     private long _downstreamEnd = targetEnd;
     private bool _isOpenChanged;
 
@@ -42,7 +42,7 @@ internal sealed class RunRecorder(long start, long targetEnd = 0)
         }
 
         (_to, _downstreamEnd, _isOpenChanged) = (upstream + 1, downstream + 1, true);
-        CrossGap();
+        CrossGaps();
         return isInOrder;
     }
 
@@ -52,8 +52,10 @@ internal sealed class RunRecorder(long start, long targetEnd = 0)
     /// <summary>Records that a range of source offsets has no records to replicate. It is covered once all earlier records are acknowledged.</summary>
     public void AddGap(long from, long to)
     {
-        _gap = (from, to);
-        CrossGap();
+        _gaps.Enqueue((from, to));
+        if (_gaps.Count > MaxPendingBlocks)
+            _gaps.Dequeue();
+        CrossGaps();
     }
 
     /// <summary>Drops everything that is not written yet, because it refers to a remote log that no longer exists.</summary>
@@ -75,10 +77,15 @@ internal sealed class RunRecorder(long start, long targetEnd = 0)
         return blocks;
     }
 
-    private void CrossGap()
+    // The stored source offset can be the end of any gap, and the next task's first block starts there.
+    private void CrossGaps()
     {
-        if (_to >= _gap.From && _to < _gap.To)
-            (_to, _isOpenChanged) = (_gap.To, true);
+        while (_gaps.TryPeek(out var gap) && gap.From <= _to)
+        {
+            _gaps.Dequeue();
+            if (gap.To > _to)
+                (_to, _isOpenChanged) = (gap.To, true);
+        }
     }
 
     private void CloseBlock(long next)
