@@ -17,7 +17,7 @@ internal static class AvroDefaults
         {
             foreach (var field in type.Fields)
             {
-                if (field.Default is { } value && !Matches(field.Type, value, checksStrings: false, budget, 0))
+                if (field.Default is { } value && !Matches(field.Type, value, declaring: type, budget, 0))
                     throw new InvalidSchemaException(
                         $"Invalid default for field '{field.Name}' of {type}: {SchemaJson.Abbreviate(value)} is not of type {field.Type}."
                     );
@@ -26,7 +26,7 @@ internal static class AvroDefaults
     }
 
     /// <summary>Whether a default is a value of its type, so that a reader can use it for a missing field.</summary>
-    public static bool IsUsable(AvroType type, JsonElement value, WorkBudget budget) => Matches(type, value, checksStrings: true, budget, 0);
+    public static bool IsUsable(AvroType type, JsonElement value, WorkBudget budget) => Matches(type, value, declaring: null, budget, 0);
 
     /// <summary>Converts a floating-point field's default, such as <c>"1.5"</c>, to a number.</summary>
     public static JsonElement UnquoteNumber(AvroType type, JsonElement value) =>
@@ -41,7 +41,20 @@ internal static class AvroDefaults
     private static bool AreBytes(AvroType type, string text) =>
         !text.AsSpan().ContainsAnyExceptInRange('\0', '\u00ff') && (type.Kind == AvroKind.Bytes || text.Length == type.Size);
 
-    private static bool Matches(AvroType type, JsonElement value, bool checksStrings, WorkBudget budget, int depth)
+    // Java checks a default as soon as it has parsed the field, and fails on a record whose definition has not ended.
+    private static void EnsureComplete(AvroType record, AvroType? declaring)
+    {
+        for (var open = declaring; open is not null; open = open.Enclosing)
+        {
+            if (open == record)
+                throw new InvalidSchemaException(
+                    $"Invalid default in {declaring}: it cannot be a value of the enclosing {record}. In a union, put the default's branch first."
+                );
+        }
+    }
+
+    // With the record that declares the field, this is the check of Java's parser. Without it, strings are checked too.
+    private static bool Matches(AvroType type, JsonElement value, AvroType? declaring, WorkBudget budget, int depth)
     {
         budget.Spend(1 + (JsonValues.SizeOf(value) / 16), depth);
         switch (type.Kind, value.ValueKind)
@@ -52,9 +65,9 @@ internal static class AvroDefaults
             case (AvroKind.String, JsonValueKind.String):
                 return true;
             case (AvroKind.Enum, JsonValueKind.String):
-                return !checksStrings || type.IndexOfSymbol(value.GetString()!) >= 0;
+                return declaring is not null || type.IndexOfSymbol(value.GetString()!) >= 0;
             case (AvroKind.Bytes or AvroKind.Fixed, JsonValueKind.String):
-                return !checksStrings || AreBytes(type, value.GetString()!);
+                return declaring is not null || AreBytes(type, value.GetString()!);
             case (AvroKind.Float or AvroKind.Double, JsonValueKind.String):
                 return value.GetString() is "NaN" or "Infinity" or "-Infinity";
             case (AvroKind.Int, JsonValueKind.Number):
@@ -62,16 +75,17 @@ internal static class AvroDefaults
             case (AvroKind.Long, JsonValueKind.Number):
                 return value.TryGetInt64(out _);
             case (AvroKind.Array, JsonValueKind.Array):
-                return value.EnumerateArray().All(item => Matches(type.Items, item, checksStrings, budget, depth + 1));
+                return value.EnumerateArray().All(item => Matches(type.Items, item, declaring, budget, depth + 1));
             case (AvroKind.Map, JsonValueKind.Object):
-                return value.EnumerateObject().All(entry => Matches(type.Items, entry.Value, checksStrings, budget, depth + 1));
+                return value.EnumerateObject().All(entry => Matches(type.Items, entry.Value, declaring, budget, depth + 1));
             case (AvroKind.Union, _):
-                return type.Branches.Any(branch => Matches(branch, value, checksStrings, budget, depth + 1));
+                return type.Branches.Any(branch => Matches(branch, value, declaring, budget, depth + 1));
             case (AvroKind.Record, JsonValueKind.Object):
+                EnsureComplete(type, declaring);
                 var members = SchemaJson.Members(value);
                 return type.Fields.All(field =>
                     (members.TryGetValue(field.Name, out var given) ? given : field.Default) is { } member
-                    && Matches(field.Type, member, checksStrings, budget, depth + 1)
+                    && Matches(field.Type, member, declaring, budget, depth + 1)
                 );
             default:
                 return false;

@@ -108,6 +108,7 @@ internal sealed class AvroParser(Dictionary<string, AvroType> names, bool valida
         {
             IsError = FindText(json, "type") == "error",
             IsImported = isImport,
+            Enclosing = _field?.Record,
             Doc = FindText(json, "doc"),
             Aliases = [.. ParseAliases(json).Select(alias => Qualify(alias, space)).Distinct()],
             EnumDefault = kind == AvroKind.Enum ? FindText(json, "default") : null,

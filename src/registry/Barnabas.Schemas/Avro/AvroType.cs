@@ -44,6 +44,9 @@ internal sealed class AvroType(AvroKind kind, string name, string? space = null)
     /// <summary>Whether the type is defined in a referenced schema.</summary>
     public bool IsImported { get; init; }
 
+    /// <summary>The record in whose field this named type is defined, or null.</summary>
+    public AvroType? Enclosing { get; init; }
+
     public string? Doc { get; init; }
 
     /// <summary>The aliases as full names.</summary>

@@ -23,7 +23,9 @@ public sealed class AvroSchemaTests
     [InlineData("{'name':'a','type':'int'},{'name':'a','type':'int'}", "Duplicate field")]
     [InlineData("{'name':'a-b','type':'int'}", "The name 'a-b'")]
     [InlineData("{'name':'\\ud800','type':'int'}", "not valid JSON")]
-    [InlineData("{'name':'a','type':'R','default':{}}", "nested too deeply")]
+    [InlineData("{'name':'a','type':'R','default':{}}", "the enclosing record R")]
+    [InlineData("{'name':'b','type':'int'},{'name':'a','type':['R',{'type':'map','values':'int'}],'default':{}}", "the enclosing record R")]
+    [InlineData("{'name':'a','type':['null',{'type':'record','name':'N','fields':[{'name':'b','type':'R','default':{'a':null}}]}]}", "the enclosing record R")]
     [InlineData("{'name':'a','type':{'type':'record','name':'n.R','fields':[{'name':'b','type':'.R'}]}}", "hidden by 'n.R'")]
     public void Invalid_schema_is_rejected_with_the_reason(string fields, string expected) =>
         Assert.Contains(expected, Assert.Throws<InvalidSchemaException>(() => ParseAvro(AvroRecord("R", fields))).Message);
@@ -33,6 +35,21 @@ public sealed class AvroSchemaTests
     {
         var text = Quoted(AvroRecord("R", "{'name':'a-b','type':'string','default':null}"));
         Assert.Equal(text, SchemaParser.Parse(SchemaType.Avro, text, [], validate: false).CanonicalText);
+    }
+
+    [Fact]
+    public void Default_may_match_a_branch_before_the_enclosing_record()
+    {
+        var text = AvroRecord("R", "{'name':'a','type':[{'type':'map','values':'int'},'R'],'default':{}}");
+        Assert.Equal(Quoted(text), ParseAvro(text).CanonicalText);
+    }
+
+    [Fact]
+    public void Infinite_default_of_a_stored_schema_reaches_the_depth_limit()
+    {
+        var reader = SchemaParser.Parse(SchemaType.Avro, Quoted(AvroRecord("R", "{'name':'a','type':'R','default':{}}")), [], validate: false);
+        var error = Assert.Throws<InvalidSchemaException>(() => reader.CheckCanRead(ParseAvro(AvroRecord("R", "")), lenient: false));
+        Assert.Contains("nested too deeply", error.Message);
     }
 
     [Fact]
