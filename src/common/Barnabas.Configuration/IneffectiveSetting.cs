@@ -27,7 +27,7 @@ internal sealed record IneffectiveSetting(string Problem, bool IsWarning = true)
         if (config.FindKey(name) is not { } key)
             return null;
         if (name == "log.cleanup.policy" && value.Contains("compact", StringComparison.Ordinal) && RequestsTiering(config))
-            return new("does not enable compaction for topics with remote.storage.enable=true");
+            return new("does not enable compaction for tiered topics");
         var isPerListener = key.Name == "max.connections" || ListenerKeyPrefixes.Any(prefix => key.Name.StartsWith(prefix, StringComparison.Ordinal));
         return OfStatus(key, value) ?? (key.Name == name || isPerListener ? null : new("has no effect: this key cannot be set for a single listener"));
     }

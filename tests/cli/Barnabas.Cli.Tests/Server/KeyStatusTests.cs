@@ -88,13 +88,7 @@ public sealed class KeyStatusTests
         Assert.DoesNotContain(config.StaticProperties, pair => IneffectiveSetting.OfStatic(config, pair.Key, pair.Value) is { IsWarning: true });
     }
 
-    private static Dictionary<string, string> LoadShipped(string file)
-    {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "config", "server.properties")) || !Directory.Exists(Path.Combine(root.FullName, "src")))
-            root = root.Parent!;
-        return new(PropertiesFile.Load(Path.Combine(root.FullName, "config", file)));
-    }
+    private static Dictionary<string, string> LoadShipped(string file) => new(PropertiesFile.Load(Path.Combine(Repository.Root, "config", file)));
 
     private static bool IsImplemented(ConfigKey key) => key.Status is ConfigKeyStatus.Implemented or ConfigKeyStatus.ImplementedStatically;
 

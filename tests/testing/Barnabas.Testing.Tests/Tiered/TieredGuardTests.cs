@@ -197,7 +197,7 @@ public sealed class TieredGuardTests
         scenario.CreateOffloaded([1], 3);
 
         scenario.ConfigureBroker(1, $"log.cleanup.policy={policy}");
-        scenario.Await(() => scenario.HasLogged("does not enable compaction for topics with remote.storage.enable=true"));
+        scenario.Await(() => scenario.HasLogged("does not enable compaction for tiered topics"));
         scenario.Append(2);
 
         scenario.AwaitLocalStart(4);
