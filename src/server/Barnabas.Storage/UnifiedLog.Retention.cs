@@ -121,8 +121,9 @@ public sealed partial class UnifiedLog
         _local.OnDisk("deleting segments of", () =>
         {
             RemoveFiles(first);
-            RemoveSnapshot(first.BaseOffset);
             _services.Disk.FlushDirectory(Directory);
+            // A segment that a crash restores needs its snapshot. Loading deletes a snapshot without a segment.
+            RemoveSnapshot(first.BaseOffset);
         });
         return true;
     }

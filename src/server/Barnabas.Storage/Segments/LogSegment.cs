@@ -183,7 +183,7 @@ internal sealed partial class LogSegment : IDisposable
     /// <summary>Renames all files to another suffix, e.g. <c>.deleted</c>.</summary>
     public void ChangeSuffix(string suffix)
     {
-        var oldLog = LogPath;
+        var (oldLog, wasInLog) = (LogPath, Suffix.Length == 0);
         Suffix = suffix;
         lock (_fileLock)
         {
@@ -192,6 +192,8 @@ internal sealed partial class LogSegment : IDisposable
                 _disk.Rename(oldLog, LogPath);
         }
 
+        if (wasInLog)
+            FlushRemovalBeforeTransactionIndex();
         Offsets.Rename(NameOf(LogFileNames.IndexSuffix));
         Times.Rename(NameOf(LogFileNames.TimeIndexSuffix));
         Transactions.Rename(NameOf(LogFileNames.TxnIndexSuffix));
@@ -235,6 +237,8 @@ internal sealed partial class LogSegment : IDisposable
             _disk.DeleteFile(LogPath);
         }
 
+        if (Suffix.Length == 0)
+            FlushRemovalBeforeTransactionIndex();
         Offsets.Delete();
         Times.Delete();
         Transactions.Delete();
@@ -316,6 +320,13 @@ internal sealed partial class LogSegment : IDisposable
     {
         _file?.Dispose();
         Volatile.Write(ref _file, null);
+    }
+
+    // A missing transaction index counts as empty, so a crash must not restore the records without it.
+    private void FlushRemovalBeforeTransactionIndex()
+    {
+        if (Transactions.FileExists)
+            _disk.FlushDirectory(Directory);
     }
 
     private string NameOf(string fileSuffix) => Path.Combine(Directory, LogFileNames.ForOffset(BaseOffset, fileSuffix + Suffix));

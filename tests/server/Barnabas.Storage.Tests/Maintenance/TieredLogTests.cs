@@ -185,6 +185,30 @@ public sealed class TieredLogTests
         );
 
     [Fact]
+    public void A_segment_that_a_crash_restores_keeps_its_transaction_index() =>
+        CrashAtEveryOperation(
+            fixture =>
+            {
+                var log = fixture.Open(Tiered);
+                for (var i = 0; i < Records / 2; i++)
+                {
+                    log.AppendAsLeader(Batches.Idempotent(Producer, 0, i, transactional: true, fixture.Time.NowMs, Value), 1);
+                    log.AppendAsLeader(Batches.Marker(commit: false, Producer, 0, fixture.Time.NowMs), 1, AppendOrigin.Coordinator);
+                }
+                log.UpdateHighWatermark(Records);
+                log.Flush();
+                return log;
+            },
+            log => DeleteUploaded(log, 30),
+            log =>
+                Assert.Equal(
+                    Enumerable.Range(0, Records / 2).Select(i => 2L * i).Where(first => first + 1 >= log.LocalLogStartOffset),
+                    log.AbortedTransactionsIn(log.LocalLogStartOffset, Records).Select(aborted => aborted.FirstOffset)
+                ),
+            keepsRecoveryPoint: true
+        );
+
+    [Fact]
     public void A_crash_while_a_replica_restarts_after_remote_records_leaves_all_of_their_state_or_none()
     {
         var snapshot = ProducerSnapshotFile.Encode([ProducerStateEntry.Restore(9, 0, 0, new ManualTime().NowMs, 95, new(0, 95, 0, 0))]);
@@ -219,15 +243,22 @@ public sealed class TieredLogTests
         );
     }
 
-    private static void CrashAtEveryOperation(Func<StorageFixture, UnifiedLog> prepare, Action<UnifiedLog> change, Action<UnifiedLog> verify)
+    private static void CrashAtEveryOperation(
+        Func<StorageFixture, UnifiedLog> prepare,
+        Action<UnifiedLog> change,
+        Action<UnifiedLog> verify,
+        bool keepsRecoveryPoint = false
+    )
     {
-        foreach (var seed in TestSeeds.Range(4))
+        foreach (var seed in TestSeeds.Range(4, 175438574))
         {
             for (var (operation, hasCrashed) = (1, true); hasCrashed; operation++)
             {
                 using var fixture = new StorageFixture(seed);
+                long recoveryPoint;
                 using (var log = prepare(fixture))
                 {
+                    recoveryPoint = keepsRecoveryPoint ? log.RecoveryPoint : 0;
                     fixture.Disk.CrashAtOperation = fixture.Disk.OperationCount + operation;
                     var error = Xunit.Record.Exception(() => change(log));
                     hasCrashed = error?.GetBaseException() is SimulatedCrashException;
@@ -236,7 +267,7 @@ public sealed class TieredLogTests
                     fixture.Disk.Crash();
                 }
 
-                using var recovered = fixture.Open(Tiered);
+                using var recovered = fixture.Open(Tiered, new() { RecoveryPoint = recoveryPoint });
                 Assert.True(
                     Xunit.Record.Exception(() => verify(recovered)) is var failure && failure is null,
                     $"Seed {seed}, operation {operation}: {failure}"
