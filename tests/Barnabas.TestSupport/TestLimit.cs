@@ -17,14 +17,18 @@ public sealed class TestLimitAttribute : BeforeAfterTestAttribute
     private static readonly Timer s_idle = new(_ => EndIdleRun());
     private static string s_last = "";
 
+    /// <summary>Restarts the timeout of the current test, which has completed one of a configurable number of steps. Thread-safe.</summary>
+    public static void ReportProgress()
+    {
+        lock (s_running)
+            Watch((IXunitTest)TestContext.Current.Test!);
+    }
+
     public override void Before(MethodInfo methodUnderTest, IXunitTest test)
     {
         s_last = test.TestDisplayName;
         s_idle.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        var ended = new CancellationTokenSource();
-        s_running[test.UniqueID] = ended;
-        if (test.Timeout == 0)
-            _ = WatchAsync(TestContext.Current, test.TestDisplayName, ended.Token);
+        Watch(test);
     }
 
     public override void After(MethodInfo methodUnderTest, IXunitTest test)
@@ -33,6 +37,14 @@ public sealed class TestLimitAttribute : BeforeAfterTestAttribute
             ended.Cancel();
         if (s_running.IsEmpty)
             s_idle.Change(s_untilEnded, Timeout.InfiniteTimeSpan);
+    }
+
+    private static void Watch(IXunitTest test)
+    {
+        s_running.GetValueOrDefault(test.UniqueID)?.Cancel();
+        var ended = s_running[test.UniqueID] = new CancellationTokenSource();
+        if (test.Timeout == 0)
+            _ = WatchAsync(TestContext.Current, test.TestDisplayName, ended.Token);
     }
 
     // Shared fixtures, such as a real broker, are disposed after the last test, which can also hang.
