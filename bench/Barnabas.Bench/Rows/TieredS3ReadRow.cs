@@ -45,13 +45,15 @@ internal sealed class TieredS3ReadRow : IRow
             $"rsm.config.storage.aws.secret.access.key={MinioServer.SecretKey}",
         ]);
         var topic = await TieredTopics.FillAsync(context, broker, records);
+        var warmUpTopic = await TieredTopics.FillAsync(context, broker, records / 2);
         PageCache.WriteAll();
 
-        await DownloadAsync(minio, cancellation);
-        var (download, megabytes) = (await DownloadAsync(minio, cancellation), records * (TieredTopics.RecordBytes / 1e6));
+        await DownloadAsync(minio, topic, cancellation);
+        var (download, megabytes) = (await DownloadAsync(minio, topic, cancellation), records * (TieredTopics.RecordBytes / 1e6));
         context.Report(Side.Kafka, Throughput, download);
         context.Report(Side.Kafka, Consumed, download);
-        await PlainFetcher.ReadAsync(broker.Port, new(topic, 0), records, cancellation);
+        // The broker's cache keeps the first blocks that fill it, so these must not be the measured topic's.
+        await PlainFetcher.ReadAsync(broker.Port, new(warmUpTopic, 0), records / 2, cancellation);
         var begin = Stopwatch.GetTimestamp();
         await PlainFetcher.ReadAsync(broker.Port, new(topic, 0), records, cancellation);
         context.Report(Side.Barnabas, Throughput, megabytes / Stopwatch.GetElapsedTime(begin).TotalSeconds);
@@ -70,7 +72,7 @@ internal sealed class TieredS3ReadRow : IRow
     }
 
     /// <returns>The throughput in MB/s.</returns>
-    private static async Task<double> DownloadAsync(MinioServer minio, CancellationToken cancellation)
+    private static async Task<double> DownloadAsync(MinioServer minio, string topic, CancellationToken cancellation)
     {
         var config = new AmazonS3Config
         {
@@ -79,7 +81,7 @@ internal sealed class TieredS3ReadRow : IRow
             AuthenticationRegion = "us-east-1",
         };
         using var s3 = new AmazonS3Client(new BasicAWSCredentials(MinioServer.AccessKey, MinioServer.SecretKey), config);
-        var listed = await s3.ListObjectsV2Async(new() { BucketName = MinioServer.Bucket }, cancellation);
+        var listed = await s3.ListObjectsV2Async(new() { BucketName = MinioServer.Bucket, Prefix = $"{topic}-" }, cancellation);
         var segments = listed.S3Objects.FindAll(item => item.Key.EndsWith(".log", StringComparison.Ordinal));
         var parts = segments.SelectMany(item =>
             Enumerable
