@@ -256,6 +256,7 @@ internal sealed class SimulatedQuorum : IRaftNetwork, IDisposable
                 waiting.TrySetResult(null);
             _inFlight.Clear();
             _log.Crash();
+            (_disk as SimulatedDisk)?.EndProcess();
         }
 
         /// <summary>Resigns leadership, as in a clean shutdown.</summary>
