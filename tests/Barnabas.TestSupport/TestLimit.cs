@@ -11,24 +11,21 @@ namespace Barnabas.Tests.Support;
 [AttributeUsage(AttributeTargets.Assembly)]
 public sealed class TestLimitAttribute : BeforeAfterTestAttribute
 {
-    private static readonly TimeSpan s_untilCancelled = TimeSpan.FromMinutes(4);
-    private static readonly TimeSpan s_untilEnded = TimeSpan.FromMinutes(5);
+    // Many tests run a whole seed range.
+    private static readonly TimeSpan s_untilCancelled = TimeSpan.FromMinutes(4) * Math.Max(1, TestSeeds.Factor);
+    private static readonly TimeSpan s_untilEnded = s_untilCancelled + TimeSpan.FromMinutes(1);
     private static readonly ConcurrentDictionary<string, CancellationTokenSource> s_running = new();
     private static readonly Timer s_idle = new(_ => EndIdleRun());
     private static string s_last = "";
-
-    /// <summary>Restarts the timeout of the current test, which has completed one of a configurable number of steps. Thread-safe.</summary>
-    public static void ReportProgress()
-    {
-        lock (s_running)
-            Watch((IXunitTest)TestContext.Current.Test!);
-    }
 
     public override void Before(MethodInfo methodUnderTest, IXunitTest test)
     {
         s_last = test.TestDisplayName;
         s_idle.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Watch(test);
+        var ended = new CancellationTokenSource();
+        s_running[test.UniqueID] = ended;
+        if (test.Timeout == 0)
+            _ = WatchAsync(TestContext.Current, test.TestDisplayName, ended.Token);
     }
 
     public override void After(MethodInfo methodUnderTest, IXunitTest test)
@@ -37,14 +34,6 @@ public sealed class TestLimitAttribute : BeforeAfterTestAttribute
             ended.Cancel();
         if (s_running.IsEmpty)
             s_idle.Change(s_untilEnded, Timeout.InfiniteTimeSpan);
-    }
-
-    private static void Watch(IXunitTest test)
-    {
-        s_running.GetValueOrDefault(test.UniqueID)?.Cancel();
-        var ended = s_running[test.UniqueID] = new CancellationTokenSource();
-        if (test.Timeout == 0)
-            _ = WatchAsync(TestContext.Current, test.TestDisplayName, ended.Token);
     }
 
     // Shared fixtures, such as a real broker, are disposed after the last test, which can also hang.

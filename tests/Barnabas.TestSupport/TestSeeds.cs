@@ -14,6 +14,9 @@ public static class TestSeeds
     /// <summary>The seed of a test that runs only one.</summary>
     public static int First => (int)(Setting("BARNABAS_SEED") ?? Setting("BARNABAS_FIRST_SEED") ?? 1);
 
+    /// <summary>The factor by which every range is scaled.</summary>
+    public static double Factor => Setting("BARNABAS_SEED_FACTOR") ?? 1;
+
     /// <summary>Returns consecutive seeds, followed by the regression seeds that are not among them.</summary>
     /// <param name="count">The number of consecutive seeds in <c>./test.sh --all</c>.</param>
     /// <param name="regressions">Seeds that have found a fault.</param>
@@ -27,7 +30,7 @@ public static class TestSeeds
         Range(LongScenario.IsIncluded || Setting("BARNABAS_SEED_FACTOR") is not null ? count : (count + 3) / 4, regressions);
 
     /// <summary>Returns the length of a range that has the given length in <c>./test.sh --all</c>.</summary>
-    public static int Count(int count) => IsReplay ? 1 : (int)(Setting("BARNABAS_SEEDS") ?? Math.Ceiling(count * (Setting("BARNABAS_SEED_FACTOR") ?? 1)));
+    public static int Count(int count) => IsReplay ? 1 : (int)(Setting("BARNABAS_SEEDS") ?? Math.Ceiling(count * Factor));
 
     private static double? Setting(string variable) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? double.Parse(text, CultureInfo.InvariantCulture) : null;

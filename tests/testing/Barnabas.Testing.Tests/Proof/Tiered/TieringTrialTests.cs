@@ -7,11 +7,15 @@ public sealed class TieringTrialTests
 {
     private const int SeedCount = 30;
 
-    [Fact]
-    public void Tiered_topic_keeps_its_records_readable_and_leaves_no_objects_under_faults()
+    /// <summary>The seeds, in batches small enough for each test to finish well within its timeout.</summary>
+    public static TheoryData<int[]> Seeds() =>
+        [.. TestSeeds.Range(SeedCount, 205, 266, 457, 529, 656, 672, 673, 820, 1278, 1474, 1633, 2447, 3982, 5073, 5302, 5958).Chunk(2 * SeedCount)];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Tiered_topic_keeps_its_records_readable_and_leaves_no_objects_under_faults(int[] seeds)
     {
         var situations = new ConcurrentBag<string>();
-        var seeds = TestSeeds.Range(SeedCount, 205, 266, 457, 529, 656, 672, 673, 820, 1278, 1474, 1633, 2447, 3982, 5073, 5302, 5958);
 
         TrialTests.RunSeeds(seeds, seed =>
         {
