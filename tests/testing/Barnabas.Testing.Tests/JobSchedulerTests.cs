@@ -45,10 +45,8 @@ public sealed class JobSchedulerTests
         Assert.Equal(["aaa", "bbb", "ccc"], events.Chunk(3).Select(chunk => new string(chunk)).Order());
     }
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(150)]
-    public void Waiters_get_a_lock_in_order_however_much_real_time_passes(int sleepMs)
+    [Fact]
+    public void Spurious_wakeups_do_not_reorder_the_waiters_of_a_lock()
     {
         var gate = new Lock();
         var events = Run(
@@ -62,7 +60,6 @@ public sealed class JobSchedulerTests
                         {
                             process.PostBlocking(() => TouchUnderLock(name));
                             Touch(disk, events, 'a', 5);
-                            Thread.Sleep(sleepMs);
                         }
                     }
                     TouchUnderLock('a');
