@@ -5,37 +5,37 @@ using System.Net.Sockets;
 namespace Barnabas.Tests.Support;
 
 /// <summary>
-/// Allocates ports for processes that tests start. The ports are below the ephemeral range and above those of Apache Kafka's suites, and each test process has
-/// a separate range, so nothing takes a port before it is bound.
+/// Allocates ports for processes that tests start. The ports are below the ephemeral range and above those of Apache Kafka's suites. Each test process claims
+/// separate ranges and allocates a port only once, so nothing takes the port of a server that is starting or that a test has stopped.
 /// </summary>
 public static class FreePorts
 {
     private const int First = 28_000;
-    private const int RangeSize = 200;
-    private const int Ranges = 20;
-    private const int Remembered = RangeSize / 4;
+    private const int RangeSize = 100;
+    private const int Ranges = 47;
     private static readonly Lock s_gate = new();
-    private static readonly Queue<int> s_recent = new();
-    private static FileStream? s_claim;
-    private static int s_first;
+    private static readonly List<FileStream> s_claims = [];
+    private static int s_next;
+    private static int s_end;
 
     /// <summary>Returns a currently free port whose successor is also free, for Apache Kafka's controller.</summary>
     /// <param name="pairs">The number of consecutive port pairs.</param>
     public static int Next(int pairs = 1)
     {
+        var count = 2 * pairs;
         lock (s_gate)
         {
-            s_claim ??= ClaimRange();
             while (true)
             {
-                var port = s_first + (2 * Random.Shared.Next((RangeSize / 2) - pairs + 1));
-                var ports = Enumerable.Range(0, pairs).Select(pair => port + (2 * pair)).ToList();
-                if (ports.Exists(first => s_recent.Contains(first) || !IsFree(first) || !IsFree(first + 1)))
-                    continue;
-                ports.ForEach(s_recent.Enqueue);
-                while (s_recent.Count > Remembered)
-                    s_recent.Dequeue();
-                return port;
+                if (s_next + count > s_end)
+                {
+                    s_next = ClaimRange();
+                    s_end = s_next + RangeSize;
+                }
+                var port = s_next;
+                s_next += count;
+                if (Enumerable.Range(port, count).All(IsFree))
+                    return port;
             }
         }
     }
@@ -46,29 +46,25 @@ public static class FreePorts
     /// </summary>
     public static int NextLocalCluster() => Next(pairs: 2) - 10_000;
 
-    // The file lock is released when the process exits.
-    private static FileStream ClaimRange()
+    // Returns the first port of the range. The file lock is released when the process exits.
+    private static int ClaimRange()
     {
         var folder = Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), "barnabas-test-ports")).FullName;
-        for (var range = 0; range < Ranges; range++)
+        for (var first = First; first < First + (Ranges * RangeSize); first += RangeSize)
         {
-            s_first = First + (range * RangeSize);
             try
             {
-                return new FileStream(
-                    Path.Combine(folder, s_first.ToString(CultureInfo.InvariantCulture)),
-                    FileMode.OpenOrCreate,
-                    FileAccess.ReadWrite,
-                    FileShare.None
-                );
+                var path = Path.Combine(folder, first.ToString(CultureInfo.InvariantCulture));
+                s_claims.Add(new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+                return first;
             }
             catch (IOException)
             {
-                // Another process owns this range.
+                // The range is already claimed, by this process or another.
             }
         }
 
-        throw new InvalidOperationException($"All {Ranges} port ranges are in use by other test processes.");
+        throw new InvalidOperationException($"All {Ranges} port ranges are in use, {s_claims.Count} of them by this process.");
     }
 
     private static bool IsFree(int port)
