@@ -7,8 +7,7 @@ namespace Barnabas.Testing.Tests.Proof;
 /// Repeats the trials that interleave jobs. Like a replay, they run alone: the scheduler suspends a job that blocks, even if another test holds the lock, such
 /// as that of a shared buffer pool.
 /// </summary>
-[Collection(typeof(ReplayTests))]
-[CollectionDefinition(DisableParallelization = true)]
+[Collection(Alone.Name)]
 public sealed class ReplayTests
 {
     public static TheoryData<int> TieringSeeds => [.. TestSeeds.Range(4)];
