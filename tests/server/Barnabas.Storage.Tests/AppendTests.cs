@@ -8,6 +8,7 @@ namespace Barnabas.Storage.Tests;
 
 public sealed class AppendTests : IDisposable
 {
+    private const long NoTimestamp = long.MinValue;
     private const int RecordBatchHeaderBytes = 61;
     private readonly StorageFixture _fixture = new();
 
@@ -97,6 +98,23 @@ public sealed class AppendTests : IDisposable
         log.UpdateConfig(StorageFixture.Small with { TimestampBeforeMaxMs = 10 });
         Assert.Equal(ErrorCode.InvalidTimestamp, AssertRejected(log, Batches.Compressed(compression, _fixture.Time.NowMs - 11, "v")).ErrorCode);
         log.AppendAsLeader(Batches.Compressed(compression, _fixture.Time.NowMs - 10, "v"), 0);
+    }
+
+    [Theory]
+    [InlineData(new long[] { 0, -11, 0 }, new[] { 1 })]
+    [InlineData(new long[] { 0, 11, 0, 12 }, new[] { 1, 3 })]
+    [InlineData(new long[] { 0, NoTimestamp, -10, 10 }, new int[0])]
+    [InlineData(new long[] { 0, NoTimestamp, -11 }, new[] { 2 })]
+    public void Timestamp_validation_lists_exactly_the_records_that_are_out_of_range(long[] offsetsFromNow, int[] invalid)
+    {
+        using var log = _fixture.Open(StorageFixture.Small with { TimestampBeforeMaxMs = 10, TimestampAfterMaxMs = 10 });
+        using var builder = new RecordBatchBuilder(new RecordBatchOptions());
+        foreach (var offset in offsetsFromNow)
+            builder.Append(offset == NoTimestamp ? RecordBatchLayout.NoTimestamp : _fixture.Time.NowMs + offset, null, null);
+
+        var error = Record.Exception(() => log.AppendAsLeader(builder.Build(), 0));
+
+        Assert.Equal(invalid, error is null ? [] : Assert.IsType<RecordValidationException>(error).RecordErrors.Select(record => record.BatchIndex));
     }
 
     [Fact]

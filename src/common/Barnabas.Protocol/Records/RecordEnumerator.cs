@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using Barnabas.Protocol.Compression;
 
 namespace Barnabas.Protocol.Records;
@@ -36,19 +37,31 @@ public struct RecordEnumerator : IDisposable
     /// <exception cref="InvalidRecordException">The record is malformed, or the batch's size does not match its record count.</exception>
     public bool MoveNext()
     {
-        var payload = _payload.Span;
         if (_remaining == 0)
             return false;
-        var position = _position;
-        if (!Varint.TryRead(payload, ref position, out int bodyBytes))
-            throw new InvalidRecordException("Incorrect declared batch size, premature EOF reached");
-        if ((uint)bodyBytes > (uint)(payload.Length - position))
-            throw WrongSize(bodyBytes, payload.Length - position);
-        _position = position + bodyBytes;
-        _current.Read(payload.Slice(position, bodyBytes), position);
-        if (--_remaining == 0 && _position != _payload.Length)
-            throw new InvalidRecordException("Incorrect declared batch size, records still remaining in file");
+        _position = Read(_payload.Span, _position, isLast: --_remaining == 0, ref _current);
         return true;
+    }
+
+    /// <summary>Reads and validates the remaining records. Unlike a loop over <see cref="MoveNext"/>, it stores none of their fields.</summary>
+    /// <exception cref="InvalidRecordException">A record is malformed, or the batch's size does not match its record count.</exception>
+    internal readonly RecordsSummary Summarize()
+    {
+        var payload = _payload.Span;
+        var (record, position, count) = (_current, _position, _remaining);
+        var (minTimestamp, maxTimestamp, areConsecutive, haveKeys) = (long.MaxValue, RecordBatchLayout.NoTimestamp, true, true);
+        for (var index = 0; index < count; index++)
+        {
+            position = Read(payload, position, isLast: index == count - 1, ref record);
+            areConsecutive &= record.OffsetDelta == index;
+            haveKeys &= record.HasKey;
+            var timestamp = record.Timestamp;
+            if (timestamp < minTimestamp)
+                minTimestamp = timestamp;
+            if (timestamp > maxTimestamp)
+                maxTimestamp = timestamp;
+        }
+        return new(minTimestamp, maxTimestamp, areConsecutive, haveKeys);
     }
 
     /// <summary>Returns the decompression buffer to the pool.</summary>
@@ -58,6 +71,20 @@ public struct RecordEnumerator : IDisposable
             return;
         _rented = null;
         _pool.Return(rented);
+    }
+
+    /// <returns>The position of the next record.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static int Read(ReadOnlySpan<byte> payload, int position, bool isLast, ref RecordView record)
+    {
+        if (!Varint.TryRead(payload, ref position, out int bodyBytes))
+            throw new InvalidRecordException("Incorrect declared batch size, premature EOF reached");
+        if ((uint)bodyBytes > (uint)(payload.Length - position))
+            throw WrongSize(bodyBytes, payload.Length - position);
+        record.Read(payload.Slice(position, bodyBytes), position);
+        if (isLast && position + bodyBytes != payload.Length)
+            throw new InvalidRecordException("Incorrect declared batch size, records still remaining in file");
+        return position + bodyBytes;
     }
 
     private static InvalidRecordException WrongSize(int expected, int remaining) =>
@@ -74,3 +101,10 @@ public struct RecordEnumerator : IDisposable
         return rented.AsMemory(0, length);
     }
 }
+
+/// <summary>The properties of a batch's records that its validation depends on.</summary>
+/// <param name="MinTimestamp">The smallest timestamp. A record without a timestamp counts as -1.</param>
+/// <param name="MaxTimestamp">The largest timestamp, and at least -1.</param>
+/// <param name="AreConsecutive">Whether the offset deltas start at 0 and have no gaps.</param>
+/// <param name="HaveKeys">Whether every record has a key.</param>
+internal readonly record struct RecordsSummary(long MinTimestamp, long MaxTimestamp, bool AreConsecutive, bool HaveKeys);

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
@@ -44,33 +43,51 @@ internal static class LogValidator
     /// <exception cref="BufferPoolExhaustedException">All of the pool's memory is in use.</exception>
     private static RecordsSummary CheckRecords(RecordBatch batch, TopicPartition partition, LogConfig config, long nowMs, BufferPool pool)
     {
-        List<RecordError>? errors = null;
-        var timestampErrors = false;
-        var maxTimestamp = RecordBatchLayout.NoTimestamp;
-        var areConsecutive = true;
-        var index = 0;
         var keysRequired = config.Compact && !batch.IsControl;
-        var isCreateTime = config.TimestampType == TimestampType.CreateTime;
         var isLogAppendTimeBatch = batch.TimestampType == TimestampType.LogAppendTime;
-        foreach (ref readonly var record in batch.Records(pool))
+        using var records = batch.Records(pool).GetEnumerator();
+        var summary = records.Summarize();
+        // The range check can overflow for a negative timestamp.
+        var hasValidTimestamps =
+            summary.MinTimestamp >= RecordBatchLayout.NoTimestamp
+            && !IsOutOfRange(summary.MinTimestamp, config, nowMs)
+            && !IsOutOfRange(summary.MaxTimestamp, config, nowMs);
+        if (!hasValidTimestamps || isLogAppendTimeBatch || (keysRequired && !summary.HaveKeys))
+            CheckEachRecord(records, partition, config, nowMs, keysRequired, isLogAppendTimeBatch);
+        return summary;
+    }
+
+    // The caller disposes the enumerator.
+    private static void CheckEachRecord(
+        RecordEnumerator records,
+        TopicPartition partition,
+        LogConfig config,
+        long nowMs,
+        bool keysRequired,
+        bool isLogAppendTimeBatch
+    )
+    {
+        List<RecordError> errors = [];
+        var timestampErrors = false;
+        for (var index = 0; records.MoveNext(); index++)
         {
-            areConsecutive &= record.OffsetDelta == index;
+            ref readonly var record = ref records.Current;
             var timestamp = record.Timestamp;
             if (keysRequired && !record.HasKey)
             {
-                (errors ??= []).Add(new RecordError(index, $"Compacted topic cannot accept message without key in topic partition {partition}"));
+                errors.Add(new RecordError(index, $"Compacted topic cannot accept message without key in topic partition {partition}"));
             }
-            else if (isCreateTime && timestamp != RecordBatchLayout.NoTimestamp)
+            else if (config.TimestampType == TimestampType.CreateTime && timestamp != RecordBatchLayout.NoTimestamp)
             {
                 if (IsOutOfRange(timestamp, config, nowMs))
                 {
-                    (errors ??= []).Add(new RecordError(index, OutOfRange(timestamp, record.Offset, config, nowMs)));
+                    errors.Add(new RecordError(index, OutOfRange(timestamp, record.Offset, config, nowMs)));
                     timestampErrors = true;
                 }
             }
             else if (isLogAppendTimeBatch)
             {
-                (errors ??= []).Add(
+                errors.Add(
                     new RecordError(
                         index,
                         $"Invalid timestamp type in message at offset {record.Offset}. Producer should not set timestamp type to LogAppendTime."
@@ -78,15 +95,10 @@ internal static class LogValidator
                 );
                 timestampErrors = true;
             }
-
-            if (timestamp > maxTimestamp)
-                maxTimestamp = timestamp;
-            index++;
         }
 
-        if (errors is not null)
+        if (errors.Count > 0)
             throw CreateValidationException(errors, timestampErrors);
-        return new RecordsSummary(maxTimestamp, areConsecutive);
     }
 
     private static BatchHeader SingleBatch(ReadOnlySpan<byte> bytes, TopicPartition partition, LogConfig config, AppendOrigin origin)
@@ -140,7 +152,6 @@ internal static class LogValidator
         return batch;
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool IsOutOfRange(long timestamp, LogConfig config, long nowMs)
     {
         var difference = nowMs - timestamp;
@@ -170,6 +181,4 @@ internal static class LogValidator
     }
 
     private static long AppendTime(LogConfig config, long nowMs) => config.TimestampType == TimestampType.LogAppendTime ? nowMs : -1;
-
-    private readonly record struct RecordsSummary(long MaxTimestamp, bool AreConsecutive);
 }
