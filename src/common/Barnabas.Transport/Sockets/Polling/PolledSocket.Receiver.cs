@@ -40,7 +40,19 @@ internal sealed partial class PolledSocket
             }
         }
 
-        /// <summary>Continues after an event or an interruption.</summary>
+        /// <summary>Continues after an event. A receive without a buffer only waits for the event, so it needs no system call.</summary>
+        public void OnReadable()
+        {
+            if (!_buffer.IsEmpty || _cancellation.IsCancellationRequested)
+            {
+                Execute();
+                return;
+            }
+            _isDrained = false;
+            _source.SetResult(0);
+        }
+
+        /// <summary>Retries the receive after an event or an interruption.</summary>
         public void Execute()
         {
             int received;

@@ -126,7 +126,7 @@ internal sealed partial class PolledSocket
                 Interrupt(_awaited);
         }
         if (next == SocketEvents.Readable)
-            _reader.Execute();
+            _reader.OnReadable();
         else if (next == SocketEvents.Writable)
             _writer.Execute();
     }

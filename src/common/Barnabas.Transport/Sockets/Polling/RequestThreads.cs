@@ -188,9 +188,8 @@ internal sealed partial class RequestThreads
             do
             {
                 ReplaceSlowThreads();
-#pragma warning disable RS0030 // The monitor samples the threads; a timer would depend on the thread pool.
-                Thread.Sleep(Tick);
-#pragma warning restore RS0030
+                // A timer would depend on the thread pool, and Thread.Sleep takes two system calls.
+                _ = Sleep((uint)Tick.TotalMicroseconds);
             } while (IsAnyPollerBusy || !TryStopMonitoring());
         }
     }
