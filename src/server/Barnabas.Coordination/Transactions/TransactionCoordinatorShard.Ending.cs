@@ -31,6 +31,9 @@ internal sealed partial class TransactionCoordinatorShard
                 return Prepare(prepared, Response(prepared.Completed(_context.NowMs)));
             case TransactionDecision.Repeat:
                 return new([], Response(metadata!));
+            // The Java producer can send a commit ahead of the transaction's first batch. It sends the batches before it retries.
+            case TransactionDecision.InvalidTxnState when kind == TransactionRequest.CommitV2 && _earlyCommits.Add(request.TransactionalId):
+                return Reject(request.TransactionalId, TransactionDecision.ConcurrentTransactions, Failed);
             case var decision:
                 if (decision == TransactionDecision.InvalidTxnState)
                     _context.Logger.InvalidTransition(request.TransactionalId, metadata!.State, request.IsCommit ? "commit" : "abort");

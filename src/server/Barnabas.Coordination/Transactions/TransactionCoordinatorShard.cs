@@ -25,6 +25,9 @@ internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
     // The requests that wait for the markers of a transactional id share one reply.
     private readonly Dictionary<string, ParkedReply<bool>> _markerWaiters = new(StringComparer.Ordinal);
 
+    // The transactional ids whose commit of an empty transaction has had a retriable error since their last record.
+    private readonly HashSet<string> _earlyCommits = new(StringComparer.Ordinal);
+
     /// <summary>Creates an empty shard.</summary>
     /// <param name="context">The runtime services available to the shard.</param>
     /// <param name="config">The broker's configuration.</param>
@@ -50,6 +53,7 @@ internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
     public void Replay(long offset, long producerId, CoordinatorRecord record)
     {
         var transactionalId = ((TransactionLogKey)record.Key).TransactionalId;
+        _earlyCommits.Remove(transactionalId);
         if (record.Value is not TransactionLogValue value)
             _transactions.Remove(transactionalId);
         else

@@ -77,6 +77,10 @@ internal sealed class TransactionHarness : ITransactionEffects
     public List<ErrorCode> Verify(ProducerIdAndEpoch producer, string id = "x", params TopicPartition[] partitions) =>
         Run(shard => shard.VerifyPartitions(id, producer, partitions.Length == 0 ? [Tp] : partitions), e => [e]);
 
+    /// <summary>Ends a transaction, and retries once after CONCURRENT_TRANSACTIONS.</summary>
+    public ProducerAnswer EndWithRetry(ProducerAnswer producer, bool isCommit = true) =>
+        End(producer, isCommit) is { Error: not ErrorCode.ConcurrentTransactions } first ? first : End(producer, isCommit);
+
     public ProducerAnswer End(ProducerAnswer producer, bool isCommit = true, short? clientVersion = null) =>
         RunWithProducerId((shard, fresh) => shard.End(new EndTransaction("x", Of(producer), isCommit, clientVersion ?? Version), fresh));
 

@@ -129,12 +129,27 @@ public sealed class TransactionStateTests
         var next = harness.End(producer, committed);
         harness.CompleteMarkers();
 
-        var answer = harness.End(isRetry ? producer : next, commits);
+        var answer = harness.EndWithRetry(isRetry ? producer : next, commits);
         Assert.Equal(expected, answer.Error);
         if (expected != ErrorCode.None)
             return;
         Assert.Equal(isRetry ? next.ProducerEpoch : next.ProducerEpoch + 1, answer.ProducerEpoch);
         Assert.Equal(isRetry ? 0 : 1, harness.Markers.Count);
+    }
+
+    [Fact]
+    public void With_version_2_a_commit_that_overtakes_the_first_batch_succeeds_when_it_is_retried()
+    {
+        var harness = new TransactionHarness();
+        var producer = harness.Init();
+        for (var transaction = 0; transaction < 3; transaction++)
+        {
+            Assert.Equal(ErrorCode.ConcurrentTransactions, harness.End(producer).Error);
+            Assert.Equal(ErrorCode.None, harness.Add(producer));
+            producer = harness.End(producer);
+            Assert.Equal(ErrorCode.None, producer.Error);
+            harness.CompleteMarkers();
+        }
     }
 
     [Fact]
@@ -144,7 +159,7 @@ public sealed class TransactionStateTests
         var first = harness.Init();
         var second = harness.Init();
         Assert.Equal(ErrorCode.ProducerFenced, harness.End(first, isCommit: false).Error);
-        Assert.Equal(ErrorCode.InvalidTxnState, harness.End(second).Error);
+        Assert.Equal(ErrorCode.InvalidTxnState, harness.EndWithRetry(second).Error);
         Assert.Equal(2, harness.End(second, isCommit: false).ProducerEpoch);
         Assert.Empty(harness.Markers.Peek().Partitions);
         harness.CompleteMarkers();

@@ -111,7 +111,7 @@ public sealed class TransactionTableTests
             TransactionRequest.VerifyPartitions => harness.Verify(TransactionHarness.Of(producer))[0],
             TransactionRequest.CommitV1 => harness.End(producer, isCommit: true, clientVersion: 0).Error,
             TransactionRequest.AbortV1 => harness.End(producer, isCommit: false, clientVersion: 0).Error,
-            TransactionRequest.CommitV2 => harness.End(producer, isCommit: true).Error,
+            TransactionRequest.CommitV2 => harness.EndWithRetry(producer).Error,
             _ => harness.End(producer, isCommit: false).Error,
         };
 }
