@@ -20,7 +20,10 @@ internal sealed partial class TransactionCoordinatorShard
             (false, true) => TransactionRequest.AbortV2,
             (false, false) => TransactionRequest.AbortV1,
         };
-        switch (Decide(metadata, kind, request.Producer))
+        var decision = Decide(metadata, kind, request.Producer);
+        if (decision == TransactionDecision.RetryOnce)
+            decision = _earlyCommits.Add(request.TransactionalId) ? TransactionDecision.ConcurrentTransactions : TransactionDecision.InvalidTxnState;
+        switch (decision)
         {
             case TransactionDecision.Accept:
                 var needsProducerId = bumpsEpoch && metadata!.IsEpochExhausted;
@@ -31,10 +34,7 @@ internal sealed partial class TransactionCoordinatorShard
                 return Prepare(prepared, Response(prepared.Completed(_context.NowMs)));
             case TransactionDecision.Repeat:
                 return new([], Response(metadata!));
-            // The Java producer can send a commit ahead of the transaction's first batch. It sends the batches before it retries.
-            case TransactionDecision.InvalidTxnState when kind == TransactionRequest.CommitV2 && _earlyCommits.Add(request.TransactionalId):
-                return Reject(request.TransactionalId, TransactionDecision.ConcurrentTransactions, Failed);
-            case var decision:
+            default:
                 if (decision == TransactionDecision.InvalidTxnState)
                     _context.Logger.InvalidTransition(request.TransactionalId, metadata!.State, request.IsCommit ? "commit" : "abort");
                 return Reject(request.TransactionalId, decision, Failed);

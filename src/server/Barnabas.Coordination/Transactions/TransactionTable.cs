@@ -50,6 +50,9 @@ internal enum TransactionDecision
 
     /// <summary>Abort the open transaction. The producer must retry the request.</summary>
     AbortFirst,
+
+    /// <summary>Return CONCURRENT_TRANSACTIONS, and INVALID_TXN_STATE if the state is unchanged when the producer retries.</summary>
+    RetryOnce,
     ConcurrentTransactions,
     ProducerFenced,
     InvalidProducerIdMapping,
@@ -83,6 +86,8 @@ internal static class TransactionTable
             (Ongoing, _, _) or (_, AddPartitions or VerifyPartitions, _) => Accept,
             // An empty transaction can be aborted, because the producer may not know whether its writes added a partition.
             (_, AbortV2, _) => Accept,
+            // The Java producer can send a commit ahead of the transaction's first batch. It sends the batches before it retries.
+            (_, CommitV2, _) => RetryOnce,
             // Before version 2, all of a producer's transactions share one epoch, so only the state identifies a retry.
             (CompleteCommit, CommitV1, _) or (CompleteAbort, AbortV1, _) => Repeat,
             _ => InvalidTxnState,

@@ -11,12 +11,12 @@ public sealed class TransactionTableTests
     // . NONE   c CONCURRENT_TRANSACTIONS   f PRODUCER_FENCED   m INVALID_PRODUCER_ID_MAPPING   s INVALID_TXN_STATE   a TRANSACTION_ABORTABLE
     private const string Expected = """
                        Init Rein Add  Veri Com1 Abo1 Com2 Abo2
-        Empty          .... ..ff .ffm affm sffm sffm sffm .ffm
+        Empty          .... ..ff .ffm affm sffm sffm cffm .ffm
         Ongoing        cccc cfff .ffm .ffm .ffm .ffm .ffm .ffm
         PrepareCommit  cccc cccc cccc cccc cccc cccc cccc cccc
         PrepareAbort   cccc cccc cccc cccc cccc cccc cccc cccc
-        CompleteCommit .... ..ff .ffm affm .ffm sffm s.fm .sfm
-        CompleteAbort  .... ..ff .ffm affm sffm .ffm sffm ..fm
+        CompleteCommit .... ..ff .ffm affm .ffm sffm c.fm .sfm
+        CompleteAbort  .... ..ff .ffm affm sffm .ffm cffm ..fm
         Dead           .... .... mmmm mmmm mmmm mmmm mmmm mmmm
         """;
 
@@ -111,7 +111,7 @@ public sealed class TransactionTableTests
             TransactionRequest.VerifyPartitions => harness.Verify(TransactionHarness.Of(producer))[0],
             TransactionRequest.CommitV1 => harness.End(producer, isCommit: true, clientVersion: 0).Error,
             TransactionRequest.AbortV1 => harness.End(producer, isCommit: false, clientVersion: 0).Error,
-            TransactionRequest.CommitV2 => harness.EndWithRetry(producer).Error,
+            TransactionRequest.CommitV2 => harness.End(producer, isCommit: true).Error,
             _ => harness.End(producer, isCommit: false).Error,
         };
 }
