@@ -43,30 +43,25 @@ internal static class LogValidator
     /// <exception cref="BufferPoolExhaustedException">All of the pool's memory is in use.</exception>
     private static RecordsSummary CheckRecords(RecordBatch batch, TopicPartition partition, LogConfig config, long nowMs, BufferPool pool)
     {
-        var keysRequired = config.Compact && !batch.IsControl;
-        var isLogAppendTimeBatch = batch.TimestampType == TimestampType.LogAppendTime;
-        using var records = batch.Records(pool).GetEnumerator();
-        var summary = records.Summarize();
+        RecordsSummary summary;
+        using (var records = batch.Records(pool).GetEnumerator())
+            summary = records.Summarize();
         // The range check can overflow for a negative timestamp.
         var hasValidTimestamps =
             summary.MinTimestamp >= RecordBatchLayout.NoTimestamp
             && !IsOutOfRange(summary.MinTimestamp, config, nowMs)
             && !IsOutOfRange(summary.MaxTimestamp, config, nowMs);
-        if (!hasValidTimestamps || isLogAppendTimeBatch || (keysRequired && !summary.HaveKeys))
-            CheckEachRecord(records, partition, config, nowMs, keysRequired, isLogAppendTimeBatch);
+        if (!hasValidTimestamps || batch.TimestampType == TimestampType.LogAppendTime || (RequiresKeys(batch, config) && !summary.HaveKeys))
+            CheckEachRecord(batch, partition, config, nowMs, pool);
         return summary;
     }
 
-    // The caller disposes the enumerator.
-    private static void CheckEachRecord(
-        RecordEnumerator records,
-        TopicPartition partition,
-        LogConfig config,
-        long nowMs,
-        bool keysRequired,
-        bool isLogAppendTimeBatch
-    )
+    private static bool RequiresKeys(RecordBatch batch, LogConfig config) => config.Compact && !batch.IsControl;
+
+    private static void CheckEachRecord(RecordBatch batch, TopicPartition partition, LogConfig config, long nowMs, BufferPool pool)
     {
+        var keysRequired = RequiresKeys(batch, config);
+        using var records = batch.Records(pool).GetEnumerator();
         List<RecordError> errors = [];
         var timestampErrors = false;
         for (var index = 0; records.MoveNext(); index++)
@@ -85,7 +80,7 @@ internal static class LogValidator
                     timestampErrors = true;
                 }
             }
-            else if (isLogAppendTimeBatch)
+            else if (batch.TimestampType == TimestampType.LogAppendTime)
             {
                 errors.Add(
                     new RecordError(
