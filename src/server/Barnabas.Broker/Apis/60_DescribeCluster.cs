@@ -34,7 +34,7 @@ internal sealed class DescribeClusterApi(BrokerIdentity identity, MetadataCache 
         if (served == Brokers)
             AddBrokers(response, image, context.ListenerName, request.IncludeFencedBrokers);
         else
-            AddControllers(response, image, context.ListenerName);
+            AddControllers(response, image, context.ListenerName, activeController());
         return new(response);
     }
 
@@ -79,8 +79,12 @@ internal sealed class DescribeClusterApi(BrokerIdentity identity, MetadataCache 
         response.ControllerId = BrokerEndpoints.Find(image, identity.NodeId, listenerName) is null ? -1 : identity.NodeId;
     }
 
-    private void AddControllers(DescribeClusterResponse response, MetadataImage image, string listenerName)
+    internal static void AddControllers(DescribeClusterResponse response, MetadataImage image, string listenerName, int? activeId)
     {
+        response.ControllerId = -1;
+        // The Java admin client retries after an empty list. After a list without the active controller, it waits until its call times out.
+        if (activeId is { } id && !image.Cluster.Controllers.ContainsKey(id))
+            return;
         foreach (var controller in image.Cluster.Controllers.Values)
         {
             foreach (var endpoint in controller.Listeners)
@@ -96,7 +100,8 @@ internal sealed class DescribeClusterApi(BrokerIdentity identity, MetadataCache 
                     );
             }
         }
-        response.ControllerId = activeController() ?? -1;
+        if (response.Brokers.Find(controller => controller.BrokerId == activeId) is { } active)
+            response.ControllerId = active.BrokerId;
     }
 
     private static string Name(sbyte type) => type == Brokers ? "BROKER" : "CONTROLLER";
