@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Reflection;
 using Xunit.v3;
 
@@ -11,8 +12,11 @@ namespace Barnabas.Tests.Support;
 [AttributeUsage(AttributeTargets.Assembly)]
 public sealed class TestLimitAttribute : BeforeAfterTestAttribute
 {
-    // Many tests run a whole seed range.
-    private static readonly TimeSpan s_untilCancelled = TimeSpan.FromMinutes(4) * Math.Max(1, TestSeeds.Factor);
+    // Many tests run a whole seed range, so their duration grows with its length.
+    private static readonly double s_factor = Environment.GetEnvironmentVariable("BARNABAS_TIMEOUT_FACTOR") is { Length: > 0 } factor
+        ? double.Parse(factor, CultureInfo.InvariantCulture)
+        : Math.Max(1, TestSeeds.Factor);
+    private static readonly TimeSpan s_untilCancelled = TimeSpan.FromMinutes(4) * s_factor;
     private static readonly TimeSpan s_untilEnded = s_untilCancelled + TimeSpan.FromMinutes(1);
     private static readonly ConcurrentDictionary<string, CancellationTokenSource> s_running = new();
     private static readonly Timer s_idle = new(_ => EndIdleRun());
