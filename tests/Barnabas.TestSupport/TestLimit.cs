@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Reflection;
 using Xunit.v3;
 
@@ -13,9 +12,7 @@ namespace Barnabas.Tests.Support;
 public sealed class TestLimitAttribute : BeforeAfterTestAttribute
 {
     // Many tests run a whole seed range, so their duration grows with its length.
-    private static readonly double s_factor = Environment.GetEnvironmentVariable("BARNABAS_TIMEOUT_FACTOR") is { Length: > 0 } factor
-        ? double.Parse(factor, CultureInfo.InvariantCulture)
-        : Math.Max(1, TestSeeds.Factor);
+    private static readonly double s_factor = TestSeeds.Setting("BARNABAS_TIMEOUT_FACTOR") ?? Math.Max(1, TestSeeds.Factor);
     private static readonly TimeSpan s_untilCancelled = TimeSpan.FromMinutes(4) * s_factor;
     private static readonly TimeSpan s_untilEnded = s_untilCancelled + TimeSpan.FromMinutes(1);
     private static readonly ConcurrentDictionary<string, CancellationTokenSource> s_running = new();

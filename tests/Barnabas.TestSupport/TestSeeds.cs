@@ -32,6 +32,6 @@ public static class TestSeeds
     /// <summary>Returns the length of a range that has the given length in <c>./test.sh --all</c>.</summary>
     public static int Count(int count) => IsReplay ? 1 : (int)(Setting("BARNABAS_SEEDS") ?? Math.Ceiling(count * Factor));
 
-    private static double? Setting(string variable) =>
+    internal static double? Setting(string variable) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? double.Parse(text, CultureInfo.InvariantCulture) : null;
 }

@@ -60,6 +60,22 @@ public sealed class TransactionTableTests
         }
     }
 
+    [Theory]
+    [InlineData(false, ErrorCode.InvalidTxnState)]
+    [InlineData(true, ErrorCode.RequestTimedOut)]
+    public void The_retry_of_an_empty_commit_is_rejected_only_by_a_coordinator_that_can_write(bool isCommitLate, ErrorCode expected)
+    {
+        foreach (var state in new[] { TransactionState.Empty, TransactionState.CompleteCommit, TransactionState.CompleteAbort })
+        {
+            var (harness, producer) = Arrange(state, ProducerIdentity.Current, previousEpoch: 5);
+            var before = harness["x"];
+            Assert.Equal((state, ErrorCode.ConcurrentTransactions), (state, Send(harness, TransactionRequest.CommitV2, producer)));
+            harness.IsCommitLate = isCommitLate;
+            Assert.Equal((state, expected), (state, Send(harness, TransactionRequest.CommitV2, producer)));
+            Assert.Equal(before, harness["x"]);
+        }
+    }
+
     private static IEnumerable<(TransactionState State, TransactionRequest Request, ProducerIdentity Identity, ErrorCode Error)> Cells() =>
         from row in Expected.Split('\n').Skip(1).Select(line => line.Trim().Split(' ', StringSplitOptions.RemoveEmptyEntries))
         from request in Enum.GetValues<TransactionRequest>()
