@@ -1,3 +1,5 @@
 #!/usr/bin/env bash
-# Runs all of Apache Kafka's integration tests that Apache Kafka itself passes.
-tests/suites.sh
+# Runs all of Apache Kafka's integration tests that Apache Kafka itself passes on the native binary, with one job per processor.
+set -euo pipefail
+. tests/runner/native.sh
+tests/suites.sh --home "$BARNABAS_DISTRIBUTION" --jobs "$(nproc)"
