@@ -29,10 +29,11 @@ internal sealed record OfflinePartition(
     public int MostComplete => MostCompleteOf(Available);
 
     /// <summary>Whether the ISR and ELR are empty, and the last known leader has returned with its log.</summary>
+    /// <remarks>An emptied replica and one that is only behind are both reported as lost. Only their own broker can distinguish them.</remarks>
     public bool HasLogOfLastLeader =>
         Registration.UnverifiedLeader is { } last
         && Ends.TryGetValue(last, out var end)
-        && (end.Offset > 0 || !IsLost(last) || (last == LocalId && Local.IsTruncated));
+        && (end.Offset > 0 || !IsLost(last) || (last == LocalId && (Local.IsTruncated || Local.Reasons == Ineligibility.Behind)));
 
     /// <summary>
     /// The leader that this broker nominates once no further log can be expected. Null if the last known leader decides, or if committed records may be only

@@ -49,6 +49,19 @@ public sealed class OfflinePartitionTests
     }
 
     [Fact]
+    public void An_empty_last_leader_keeps_its_nominee_after_reporting_itself_as_behind()
+    {
+        foreach (var ends in AllEnds.Where(ends => ends.TryGetValue(1, out var end) && end.Offset == 0 && ends.Values.Any(other => other.Offset > 0)))
+        {
+            var view = ViewOf(1, ends, elr: []);
+            var behind = view with { Local = view.Local.With(Ineligibility.Behind, true) };
+            Assert.True(behind.IsBehind);
+            Assert.Equal(view.MostComplete, behind.Nominee);
+            Assert.Null((behind with { Local = behind.Local.With(Ineligibility.Emptied, true) }).Nominee);
+        }
+    }
+
+    [Fact]
     public void A_missing_ELR_member_is_replaced_only_by_the_best_of_two_logs_of_which_one_was_eligible()
     {
         foreach (var ends in AllEnds.Where(ends => ends.ContainsKey(1) && !ends.ContainsKey(3)))
