@@ -136,7 +136,8 @@ internal sealed class GroupWorkload(LoadedShard<GroupCoordinatorShard> coordinat
             GroupId = groupId,
             MemberId = memberId,
             GroupInstanceId = instanceId,
-            SessionTimeoutMs = 45_000,
+            // Never expires together with a KIP-848 member's session. The undefined order of equal deadlines would decide on a downgrade.
+            SessionTimeoutMs = 44_500,
             RebalanceTimeoutMs = 20_000,
             ProtocolType = "consumer",
             Protocols = [new() { Name = "range", Metadata = GroupClient.Subscription("t0") }],
