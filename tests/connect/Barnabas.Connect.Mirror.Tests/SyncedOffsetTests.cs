@@ -13,12 +13,38 @@ public sealed class SyncedOffsetTests
     {
         var state = new SyncedOffset();
         if (isRestarted)
-            state.Restore(At(7), [At(5)], new(2));
+            state.Restore(At(7), new([At(5)], Replaced: 5), new(2));
         else
             state.OnCommitted(At(7));
 
         Assert.False(state.TryBeginCommit(At(7), isExact: true, new(2)));
         Assert.True(state.TryBeginCommit(At(8), isExact: true, new(2)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_checkpoint_that_is_written_again_replaces_a_client_commit_only_once(bool wasCommitted)
+    {
+        var state = new SyncedOffset();
+        if (wasCommitted)
+            state.OnCommitted(At(7));
+
+        for (var restarts = 0; restarts < 3; restarts++)
+        {
+            var headers = state.HeadersOf(At(7), new(2));
+            (state = new SyncedOffset()).Restore(At(7), headers, new(2));
+            Assert.Equal(!wasCommitted, state.TryBeginCommit(At(7), isExact: true, new(2)));
+        }
+    }
+
+    [Fact]
+    public void A_reset_on_the_target_is_kept_after_a_checkpoint_without_the_replaced_offset()
+    {
+        var state = new SyncedOffset();
+        state.Restore(At(7), new([]), new(2));
+
+        Assert.False(state.TryBeginCommit(At(7), isExact: true, new(2)));
     }
 
     [Fact]
@@ -27,13 +53,13 @@ public sealed class SyncedOffsetTests
         for (var seed = 0; seed < 500; seed++)
         {
             var (random, state) = (new Random(seed), new SyncedOffset());
-            var (latest, headers) = (At(5), state.Candidates);
+            var (latest, headers) = (At(5), new SyncedHeaders([]));
             OffsetAndMetadata? target = null;
             for (var step = 0; step < 40; step++)
             {
                 var action = random.Next(5);
                 if (action == 0)
-                    (latest, headers) = (At(random.Next(6)) with { Metadata = $"{random.Next(2)}" }, state.Candidates);
+                    headers = state.HeadersOf(latest = At(random.Next(6)) with { Metadata = $"{random.Next(2)}" }, target);
                 else if (action == 1)
                     (state = new SyncedOffset()).Restore(latest, headers, random.Next(2) == 0 ? target : null);
                 else

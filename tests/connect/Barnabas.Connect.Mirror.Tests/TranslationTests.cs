@@ -199,7 +199,8 @@ public sealed class TranslationTests
         await checkpoints.RestartAsync();
 
         await AwaitSyncAsync(3);
-        Assert.Equal(7, Assert.Single(SyncedHeaders.Parse(latest.Key, latest.Headers)!).Downstream);
+        Assert.Equal(7, Assert.Single(SyncedHeaders.Parse(latest.Key, latest.Headers)!.Earlier).Downstream);
+        Assert.Equal(7, SyncedHeaders.Parse(latest.Key, latest.Headers)!.Replaced);
 
         Task CommitAsync(long offset) => flow.Source.AlterGroupOffsetsAsync("g", new Dictionary<TopicPartition, OffsetAndMetadata> { [Orders] = new(offset) });
 

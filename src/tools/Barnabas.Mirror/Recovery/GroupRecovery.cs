@@ -27,8 +27,8 @@ internal sealed class GroupRecovery(MirroredFlow flow)
         var remoteNames = topics.ToDictionary(session.Config.RemoteTopic);
         var stored = await ReadCheckpointsAsync(remoteNames.ContainsKey, stop);
         var restore = await sync.BeginRestoreAsync([.. stored?.Keys.Select(key => key.Group).Distinct() ?? []], stop);
-        foreach (var (checkpoint, earlier) in stored?.Values.ToList() ?? [])
-            restore(checkpoint, earlier);
+        foreach (var (checkpoint, headers) in stored?.Values.ToList() ?? [])
+            restore(checkpoint, headers);
 
         var groups = flow.Source is null ? [] : await ReadGroupsAsync(flow.Source, topics, stop);
         List<(string Group, TopicPartition Partition, OffsetAndMetadata Offset)> positions =
@@ -43,7 +43,11 @@ internal sealed class GroupRecovery(MirroredFlow flow)
         var (checkpoints, problems) = await planner.PlanAsync(positions, (_, _) => null, stop);
         // The flow recognizes these commits as its own, as it must after a drill.
         if (stored is not null)
-            await new IndexWriter(session, session.Config.Target).WriteAsync(checkpoints.Select(planned => RecordOf(planned.Checkpoint)), stop);
+        {
+            var written = checkpoints.ConvertAll(planned => planned.Checkpoint);
+            var headersOf = await sync.BeginWriteAsync(written, stop);
+            await new IndexWriter(session, session.Config.Target).WriteAsync(written.Select(checkpoint => RecordOf(checkpoint, headersOf(checkpoint))), stop);
+        }
         var findings = await CommitAsync(session, sync, checkpoints, problems, groups, stop);
         var unlisted = (stored ?? []).Keys.Select(key => key.Group).Except(positions.Select(position => position.Group)).Order(StringComparer.Ordinal);
         if (Summaries.Of(unlisted) is { Length: > 0 } names)
@@ -59,10 +63,10 @@ internal sealed class GroupRecovery(MirroredFlow flow)
         }
         return findings;
 
-        ProducerRecord<byte[]?, byte[]?> RecordOf(Checkpoint checkpoint) =>
+        ProducerRecord<byte[]?, byte[]?> RecordOf(Checkpoint checkpoint, SyncedHeaders headers) =>
             new(session.Config.CheckpointsTopic, checkpoint.Key(), checkpoint.Value())
             {
-                Headers = [.. SyncedHeaders.Create(sync.StateOf(checkpoint).Candidates).Select(header => new RecordHeader(header.Key, (byte[]?)header.Value))],
+                Headers = [.. headers.Serialize().Select(header => new RecordHeader(header.Key, (byte[]?)header.Value))],
             };
     }
 
@@ -174,7 +178,7 @@ internal sealed class GroupRecovery(MirroredFlow flow)
     }
 
     // Returns null if the flow has no checkpoints topic.
-    private async Task<Dictionary<(string Group, TopicPartition Remote), (Checkpoint Checkpoint, List<Checkpoint>? Earlier)>?> ReadCheckpointsAsync(
+    private async Task<Dictionary<(string Group, TopicPartition Remote), (Checkpoint Checkpoint, SyncedHeaders? Headers)>?> ReadCheckpointsAsync(
         Func<string, bool> isSelected,
         CancellationToken stop
     )
@@ -182,7 +186,7 @@ internal sealed class GroupRecovery(MirroredFlow flow)
         var (session, topic) = (flow.Session, flow.Session.Config.CheckpointsTopic);
         if ((await session.Target.DescribeAsync([topic], stop)).Count == 0)
             return null;
-        Dictionary<(string Group, TopicPartition Remote), (Checkpoint, List<Checkpoint>?)> latest = [];
+        Dictionary<(string Group, TopicPartition Remote), (Checkpoint, SyncedHeaders?)> latest = [];
         // A killed task's open transaction would hide the checkpoints of an earlier command. An aborted checkpoint's source offset is still true.
         await using var reader = session.CreateReader(topic, session.Config.Target, IsolationLevel.ReadUncommitted);
         await reader.ReadNewAsync(Add, latest.Clear, stop);

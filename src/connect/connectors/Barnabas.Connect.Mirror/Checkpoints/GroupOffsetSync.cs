@@ -15,22 +15,18 @@ internal sealed class GroupOffsetSync(ClusterAdmin target)
 {
     private readonly Dictionary<(string Group, TopicPartition Partition), SyncedOffset> _offsets = [];
 
-    /// <summary>Returns a handler for the checkpoints of earlier tasks, oldest first, each with the contents of its <see cref="SyncedHeaders"/>.</summary>
-    public async Task<Action<Checkpoint, IReadOnlyList<Checkpoint>?>> BeginRestoreAsync(IReadOnlyCollection<string> groups, CancellationToken cancellationToken)
+    /// <summary>Returns a handler for the checkpoints of earlier tasks, oldest first, each with its <see cref="SyncedHeaders"/>.</summary>
+    public async Task<Action<Checkpoint, SyncedHeaders?>> BeginRestoreAsync(IReadOnlyCollection<string> groups, CancellationToken cancellationToken)
     {
-        var committed = await GroupOffsets.ListAsync(target, groups, cancellationToken);
-        return (checkpoint, earlier) =>
-        {
-            var offsets = committed[checkpoint.Group];
-            StateOf(checkpoint).Restore(checkpoint, earlier, offsets.IsSuccess ? offsets.Value.GetValueOrDefault(checkpoint.Partition) : null);
-        };
+        var committed = await FetchAsync(groups, cancellationToken);
+        return (checkpoint, headers) => StateOf(checkpoint).Restore(checkpoint, headers, committed(checkpoint));
     }
 
-    /// <summary>The state of a checkpoint's group and partition.</summary>
-    public SyncedOffset StateOf(Checkpoint checkpoint)
+    /// <summary>Returns a function that creates the headers for the record of any of the given checkpoints.</summary>
+    public async Task<Func<Checkpoint, SyncedHeaders>> BeginWriteAsync(IEnumerable<Checkpoint> checkpoints, CancellationToken cancellationToken)
     {
-        var key = (checkpoint.Group, checkpoint.Partition);
-        return _offsets.TryGetValue(key, out var state) ? state : _offsets[key] = new SyncedOffset();
+        var committed = await FetchAsync([.. checkpoints.Select(checkpoint => checkpoint.Group).Distinct()], cancellationToken);
+        return checkpoint => StateOf(checkpoint).HeadersOf(checkpoint, committed(checkpoint));
     }
 
     /// <summary>Commits checkpoints, and returns the problems.</summary>
@@ -52,6 +48,19 @@ internal sealed class GroupOffsetSync(ClusterAdmin target)
 
         problems.Sort(StringComparer.Ordinal);
         return problems;
+    }
+
+    private SyncedOffset StateOf(Checkpoint checkpoint)
+    {
+        var key = (checkpoint.Group, checkpoint.Partition);
+        return _offsets.TryGetValue(key, out var state) ? state : _offsets[key] = new SyncedOffset();
+    }
+
+    // An unreadable group counts as having no offsets. RunAsync reports its error.
+    private async Task<Func<Checkpoint, OffsetAndMetadata?>> FetchAsync(IReadOnlyCollection<string> groups, CancellationToken cancellationToken)
+    {
+        var committed = await GroupOffsets.ListAsync(target, groups, cancellationToken);
+        return checkpoint => committed[checkpoint.Group] is { IsSuccess: true } offsets ? offsets.Value.GetValueOrDefault(checkpoint.Partition) : null;
     }
 
     private async Task<KafkaException?> CommitAsync(

@@ -118,12 +118,15 @@ internal sealed class MirrorCheckpointTask : SourceTask
         // A reset deletes a drill's offsets before it writes its handover, so offsets that were fetched earlier must not be used.
         if (_planner.Handovers != handovers)
             return await TranslateAsync(cancellationToken);
+        List<Checkpoint> changed =
+        [
+            .. current.Select(planned => planned.Checkpoint).Where(one => one != _written.GetValueOrDefault((one.Group, one.Partition))),
+        ];
+        var headersOf = SyncsGroups ? await _sync.BeginWriteAsync(changed, cancellationToken) : null;
         var now = _session.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        foreach (var (checkpoint, _, _) in current)
+        foreach (var checkpoint in changed)
         {
             var (group, remote) = (checkpoint.Group, checkpoint.Partition);
-            if (checkpoint == _written.GetValueOrDefault((group, remote)))
-                continue;
             _written[(group, remote)] = checkpoint;
             var key = new Dictionary<string, object?>
             {
@@ -132,7 +135,7 @@ internal sealed class MirrorCheckpointTask : SourceTask
                 ["group"] = group,
             };
             var record = InternalRecords.Create(_session.Config.CheckpointsTopic, checkpoint.Key(), checkpoint.Value(), now, key);
-            _records.Add(SyncsGroups ? record with { Headers = SyncedHeaders.Create(_sync.StateOf(checkpoint).Candidates) } : record);
+            _records.Add(headersOf is null ? record : record with { Headers = headersOf(checkpoint).Serialize() });
         }
 
         _current = current;

@@ -56,7 +56,7 @@ internal sealed class OppositeCommits(FlowSession session)
                 _latest[key] =
                 [
                     checkpoint.Downstream,
-                    .. (SyncedHeaders.Parse(record.KeyBytes, record.Headers.ToArray()) ?? []).Select(earlier => earlier.Downstream),
+                    .. (SyncedHeaders.Parse(record.KeyBytes, record.Headers.ToArray())?.Earlier ?? []).Select(earlier => earlier.Downstream),
                 ];
             }
         }

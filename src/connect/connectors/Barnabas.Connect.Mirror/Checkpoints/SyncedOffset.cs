@@ -17,13 +17,19 @@ internal sealed class SyncedOffset
 
     /// <summary>Restores the state from a record of the checkpoints topic. Records must be passed oldest first.</summary>
     /// <param name="checkpoint">The checkpoint, which its task may or may not have committed.</param>
-    /// <param name="earlier">The candidates when the checkpoint was written, or null if its writer did not record them.</param>
+    /// <param name="headers">The record's headers, or null if its writer did not add them.</param>
     /// <param name="committed">The group's offset on the target, or null if it has none or is unavailable.</param>
-    public void Restore(Checkpoint checkpoint, IReadOnlyList<Checkpoint>? earlier, OffsetAndMetadata? committed)
+    public void Restore(Checkpoint checkpoint, SyncedHeaders? headers, OffsetAndMetadata? committed)
     {
-        Candidates = [.. earlier ?? Matching(committed), checkpoint];
-        _delivered = earlier is null ? null : checkpoint;
+        Candidates = [.. headers?.Earlier ?? Matching(committed), checkpoint];
+        // If the target still has the offset that the checkpoint was to replace, its writer stopped before the commit.
+        _delivered = headers is null || (committed is not null && committed.Offset == headers.Replaced) ? null : checkpoint;
     }
+
+    /// <summary>Returns the headers for a checkpoint's record.</summary>
+    /// <param name="checkpoint">The checkpoint.</param>
+    /// <param name="committed">The group's offset on the target, or null if it has none or is unavailable.</param>
+    public SyncedHeaders HeadersOf(Checkpoint checkpoint, OffsetAndMetadata? committed) => new(Candidates, checkpoint == _delivered ? null : committed?.Offset);
 
     /// <summary>Returns whether to commit a checkpoint. If so, the checkpoint becomes a candidate.</summary>
     /// <param name="checkpoint">The checkpoint.</param>

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Barnabas.Connect.Data;
 using Barnabas.Connect.Records;
 using Barnabas.Protocol;
@@ -6,26 +7,40 @@ using Barnabas.Protocol.Records;
 namespace Barnabas.Connect.Mirror.Formats;
 
 /// <summary>
-/// The headers of a checkpoint record that hold the earlier checkpoints which the target may have as the group's offset. They outlast the compaction of
-/// those checkpoints. Apache Kafka ignores them.
+/// The headers of a checkpoint record that describe the group's offset on the target before the checkpoint. They outlast the compaction of earlier
+/// checkpoints. Apache Kafka ignores them.
 /// </summary>
-internal static class SyncedHeaders
+/// <param name="Earlier">The earlier checkpoints that the target may have as the group's offset.</param>
+/// <param name="Replaced">The offset that the target had and that the checkpoint is to replace, or null if there is none or it is unknown.</param>
+internal sealed record SyncedHeaders(IReadOnlyList<Checkpoint> Earlier, long? Replaced = null)
 {
-    private const string Name = "barnabas.synced";
+    private const string EarlierName = "barnabas.synced";
+    private const string ReplacedName = "barnabas.replaces";
 
-    /// <summary>Returns one header for each checkpoint, or one without a value if there is none.</summary>
-    public static ConnectHeaders Create(IEnumerable<Checkpoint> synced) =>
-        new(synced.DefaultIfEmpty().Select(checkpoint => new ConnectHeader(Name, Schema.OptionalBytes, checkpoint?.Value())));
-
-    /// <summary>Returns null if the record has no such header, or if a header converter other than <c>ByteArrayConverter</c> has encoded it.</summary>
-    public static List<Checkpoint>? Parse(ReadOnlyMemory<byte> key, IEnumerable<RecordHeader> headers)
+    /// <summary>Returns one header for each earlier checkpoint, or one without a value if there is none, and one for the replaced offset.</summary>
+    public ConnectHeaders Serialize()
     {
-        var own = headers.Where(header => header.Key == Name).ToList();
+        var headers = Earlier.DefaultIfEmpty().Select(checkpoint => new ConnectHeader(EarlierName, Schema.OptionalBytes, checkpoint?.Value()));
+        if (Replaced is not { } offset)
+            return new(headers);
+        var value = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(value, offset);
+        return new(headers.Append(new ConnectHeader(ReplacedName, Schema.OptionalBytes, value)));
+    }
+
+    /// <summary>Returns null if the record has no such headers, or if a header converter other than <c>ByteArrayConverter</c> has encoded them.</summary>
+    public static SyncedHeaders? Parse(ReadOnlyMemory<byte> key, IEnumerable<RecordHeader> headers)
+    {
+        var values = headers.ToLookup(header => header.Key, header => header.Value ?? ReadOnlyMemory<byte>.Empty);
+        if (!values.Contains(EarlierName))
+            return null;
+        var replaced = values[ReplacedName].FirstOrDefault();
         try
         {
-            return own.Count == 0
-                ? null
-                : [.. own.Where(header => header.Value is { Length: > 0 }).Select(header => Checkpoint.Parse(key, header.Value!.Value))];
+            return new(
+                [.. values[EarlierName].Where(value => !value.IsEmpty).Select(value => Checkpoint.Parse(key, value))],
+                replaced.Length == sizeof(long) ? BinaryPrimitives.ReadInt64BigEndian(replaced.Span) : null
+            );
         }
         catch (MalformedMessageException)
         {

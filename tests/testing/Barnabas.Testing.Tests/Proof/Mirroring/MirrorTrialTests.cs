@@ -6,7 +6,7 @@ namespace Barnabas.Testing.Tests.Proof.Mirroring;
 public sealed class MirrorTrialTests
 {
     private const int SeedCount = 9;
-    private static readonly int[] s_regressions = [19, 54, 1236, 1323, 1401, 1611];
+    private static readonly int[] s_regressions = [19, 54, 1236, 1323, 1401, 1611, 99426760];
 
     [Fact]
     public void Disaster_recovery_skips_and_loops_no_record_under_faults()
