@@ -20,7 +20,9 @@ internal sealed class LoadedShard<TShard> : IDisposable
     public LoadedShard(CompactableLog log, ICoordinatorRecordSerde serde, Func<CoordinatorShardContext, TShard> create, long elapsedMs = 0)
     {
         Log = log;
-        _runtime = new(new(-1, 5_000, 8_192, CompressionType.None), log, serde, create, _time, new Random(1), _scheduler, NullLogger.Instance);
+        // A shard that loads a longer log must not generate the member IDs of its predecessor again.
+        var random = new Random((int)log.LogEndOffset);
+        _runtime = new(new(-1, 5_000, 8_192, CompressionType.None), log, serde, create, _time, random, _scheduler, NullLogger.Instance);
         Advance(elapsedMs);
         Reload();
     }
