@@ -13,7 +13,7 @@ internal sealed class SyncedOffset
     private Checkpoint? _delivered;
 
     /// <summary>The checkpoints that the target may have as the committed offset, oldest first. There are several if a commit's outcome is unknown.</summary>
-    public IReadOnlyList<Checkpoint> Candidates { get; private set; } = [];
+    private IReadOnlyList<Checkpoint> Candidates { get; set; } = [];
 
     /// <summary>Restores the state from a record of the checkpoints topic. Records must be passed oldest first.</summary>
     /// <param name="checkpoint">The checkpoint, which its task may or may not have committed.</param>
