@@ -85,7 +85,7 @@ public sealed partial class UnifiedLog
         ResetLogEndOffset(active.ReadNextOffset());
         _epochs.TruncateFromEnd(LogEndOffset);
         _producers.TruncateAndReload(ProducerStateManager.SnapshotFloor(Segments[0].BaseOffset, Config), LogEndOffset);
-        RebuildProducerState();
+        _producers.Replay(Segments, LogEndOffset);
         _services.Disk.FlushDirectory(Directory);
         FinishTruncation();
     }
@@ -140,23 +140,5 @@ public sealed partial class UnifiedLog
         SetHighWatermark(Math.Min(_highWatermark, LogEndOffset));
         OnBoundsChanged?.Invoke();
         StorageLogMessages.Truncated(_services.Logger, TopicPartition, LogEndOffset);
-    }
-
-    /// <summary>Rebuilds the producer state by replaying the log from the latest snapshot.</summary>
-    private void RebuildProducerState()
-    {
-        foreach (var segment in Segments)
-        {
-            if (segment != _local.Active && Segments[Array.IndexOf(Segments, segment) + 1].BaseOffset <= _producers.MapEndOffset)
-                continue;
-            using var scanner = segment.Scan(segment.PositionOf(_producers.MapEndOffset));
-            while (scanner.MoveNext())
-            {
-                if (scanner.Header.NextOffset > _producers.MapEndOffset)
-                    segment.Replay(_producers, scanner, _services.Time);
-            }
-        }
-
-        _producers.MapEndOffset = LogEndOffset;
     }
 }

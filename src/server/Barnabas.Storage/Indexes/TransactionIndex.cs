@@ -65,11 +65,11 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
         }
     }
 
-    /// <summary>Whether the abort marker at the offset is indexed.</summary>
-    public bool Contains(long lastOffset)
+    /// <summary>Whether the index extends to the abort marker at the offset. Compaction omits the entry of a marker whose transaction has no batch left.</summary>
+    public bool Covers(long lastOffset)
     {
         lock (_lock)
-            return Entries().Exists(e => e.LastOffset == lastOffset);
+            return Entries() is [.., var last] && last.LastOffset >= lastOffset;
     }
 
     public IReadOnlyList<AbortedTransaction> All()

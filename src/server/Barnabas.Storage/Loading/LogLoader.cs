@@ -386,19 +386,6 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     {
         // Use the first segment's base offset instead of the log start offset, which a crash may revert.
         _producers.TruncateAndReload(ProducerStateManager.SnapshotFloor(_segments[0].BaseOffset, config), end);
-        for (var i = 0; i < _segments.Count; i++)
-        {
-            var segment = _segments[i];
-            if (i + 1 < _segments.Count && _segments[i + 1].BaseOffset <= _producers.MapEndOffset)
-                continue;
-            using var scanner = segment.Scan(segment.PositionOf(_producers.MapEndOffset));
-            while (scanner.MoveNext())
-            {
-                if (scanner.Header.NextOffset > _producers.MapEndOffset)
-                    segment.Replay(_producers, scanner, services.Time);
-            }
-        }
-
-        _producers.MapEndOffset = end;
+        _producers.Replay(_segments, end);
     }
 }

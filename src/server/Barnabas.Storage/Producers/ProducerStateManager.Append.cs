@@ -75,13 +75,6 @@ internal sealed partial class ProducerStateManager
         return completed;
     }
 
-    /// <summary>Replays a data batch from the log.</summary>
-    public CompletedTransaction? ReplayData(BatchHeader batch)
-    {
-        Apply(batch);
-        return null;
-    }
-
     /// <summary>Replays a control batch from the log. Empty control batches are ignored.</summary>
     public CompletedTransaction? ReplayControl(ReadOnlyMemory<byte> bytes)
     {

@@ -53,7 +53,7 @@ internal sealed partial class ProducerStateManager
     public static long SnapshotFloor(long firstSegmentBaseOffset, LogConfig config) =>
         config.Tiering is null ? firstSegmentBaseOffset : Math.Max(0, firstSegmentBaseOffset - 1);
 
-    /// <summary>Loads the latest valid snapshot at or below the log end offset. The caller then replays the log from <see cref="MapEndOffset"/>.</summary>
+    /// <summary>Loads the latest valid snapshot at or below the log end offset. The caller then replays the rest of the log.</summary>
     public void TruncateAndReload(long logStartOffset, long logEndOffset)
     {
         _snapshots.DeleteOutside(logStartOffset, logEndOffset);

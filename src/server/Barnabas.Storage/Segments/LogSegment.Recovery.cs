@@ -1,6 +1,5 @@
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Indexes;
-using Barnabas.Storage.Producers;
 
 namespace Barnabas.Storage.Segments;
 
@@ -95,24 +94,6 @@ internal sealed partial class LogSegment
         FlushAll();
         Offsets.Rename(path);
         _disk.FlushDirectory(Directory);
-    }
-
-    /// <summary>Applies the scanner's current batch to the producer state and this segment's transaction index.</summary>
-    public void Replay(ProducerStateManager producers, BatchScanner scanner, TimeProvider time)
-    {
-        var header = scanner.Header;
-        if (header.HasProducerId)
-        {
-            var completed = header.IsControl ? producers.ReplayControl(scanner.ReadBatch()) : producers.ReplayData(header);
-            if (completed is { } transaction)
-            {
-                if (transaction.IsAborted && !Transactions.Contains(transaction.LastOffset))
-                    Transactions.Append(transaction.ToIndexEntry(producers.LastStableOffset(transaction)));
-                producers.CompleteTransaction(transaction);
-            }
-        }
-
-        producers.MapEndOffset = scanner.Header.NextOffset;
     }
 
     /// <summary>Removes the batches at or above the offset, and their index entries.</summary>

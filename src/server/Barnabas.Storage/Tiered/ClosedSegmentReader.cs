@@ -39,7 +39,7 @@ internal sealed class ClosedSegmentReader(UnifiedLog log, LocalLog local, LogSer
         int ReadAt(Memory<byte> buffer, long position) => ReadClosed(segment, () => segment.LogFile().Read(buffer.Span, position));
     }
 
-    /// <summary>Returns the producer snapshot at a segment's base offset. If recovery has deleted it, replays the log from an earlier snapshot.</summary>
+    /// <summary>Returns the producer snapshot at a segment's base offset. If it is missing or corrupt, replays the log from an earlier snapshot.</summary>
     public byte[] ProducerSnapshotAt(long offset)
     {
         var segments = local.Segments;
@@ -66,12 +66,7 @@ internal sealed class ClosedSegmentReader(UnifiedLog log, LocalLog local, LogSer
             replayed.Restore(ProducerSnapshotFile.Decode(snapshot));
             using var scanner = segment.Scan();
             while (scanner.MoveNext())
-            {
-                if (!scanner.Header.HasProducerId)
-                    continue;
-                if ((scanner.Header.IsControl ? replayed.ReplayControl(scanner.ReadBatch()) : replayed.ReplayData(scanner.Header)) is { } completed)
-                    replayed.CompleteTransaction(completed);
-            }
+                replayed.Replay(scanner, index: null);
             return replayed;
         }
     }

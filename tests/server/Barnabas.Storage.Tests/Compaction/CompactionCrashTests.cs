@@ -10,7 +10,7 @@ public sealed class CompactionCrashTests(ITestOutputHelper output)
     [Fact]
     public void Each_key_keeps_its_latest_value_after_a_crash_at_any_point()
     {
-        var seeds = TestSeeds.Range(300);
+        var seeds = TestSeeds.Range(300, 415123891);
         var crashes = seeds.Sum(Run);
         output.WriteLine($"{crashes} crash points over {seeds.Length} seeds");
         Assert.True(TestSeeds.IsReplay || crashes >= seeds.Length, $"only {crashes} crash points over {seeds.Length} seeds");
@@ -204,7 +204,8 @@ public sealed class CompactionCrashTests(ITestOutputHelper output)
         private void Verify()
         {
             var expected = new SortedDictionary<string, string>(StringComparer.Ordinal);
-            var stable = _log.LastStableOffset;
+            var stable = _history.Where((step, i) => step.IsTransactional && Outcome(i) is null).FirstOrDefault()?.From ?? _log.LogEndOffset;
+            Assert.Equal(stable, _log.LastStableOffset);
             for (var i = 0; i < _history.Count; i++)
             {
                 var step = _history[i];

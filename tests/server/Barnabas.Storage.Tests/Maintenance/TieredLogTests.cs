@@ -142,8 +142,10 @@ public sealed class TieredLogTests
         Assert.Contains(log.Segments[0].LogPath, error.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void An_upload_has_the_same_indexes_and_producer_state_after_recovery_has_deleted_the_snapshots()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_upload_has_the_same_indexes_and_producer_state_after_recovery(bool losesSnapshots)
     {
         using var fixture = new StorageFixture();
         SegmentUpload before;
@@ -155,9 +157,11 @@ public sealed class TieredLogTests
         }
 
         using var recovered = fixture.Open(Tiered);
+        if (losesSnapshots)
+            recovered.ProducerState.Snapshots.DeleteOutside(-1, -1);
         var after = recovered.LocalTier.PrepareUpload(recovered.LocalTier.Describe().Segments[2], recovered.LocalTier.Describe(), CancellationToken.None);
 
-        Assert.Empty(recovered.ProducerState.Snapshots.Offsets);
+        Assert.Equal(losesSnapshots ? 0 : recovered.Segments.Length - 1, recovered.ProducerState.Snapshots.Offsets.Count);
         Assert.Equal(before.Indexes, after.Indexes);
         Assert.Equal(offsetIndex, after.Indexes[(int)IndexKind.Offset]);
         Assert.Equal(0, Assert.Single(ProducerSnapshotFile.Decode(after.Indexes[(int)IndexKind.ProducerSnapshot])).CurrentTransactionFirstOffset);
@@ -168,10 +172,11 @@ public sealed class TieredLogTests
         CrashAtEveryOperation(
             fixture =>
             {
-                // Recovery deletes the producer snapshots, which retention must then rebuild.
                 using (var first = Fill(fixture))
                     first.Flush();
                 var log = fixture.Open(Tiered);
+                // Retention must rebuild missing producer snapshots.
+                log.ProducerState.Snapshots.DeleteOutside(-1, -1);
                 log.UpdateHighWatermark(Records);
                 return log;
             },
