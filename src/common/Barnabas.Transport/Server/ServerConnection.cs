@@ -136,9 +136,10 @@ public sealed class ServerConnection
     /// loop has stopped receiving, because a disconnect would then go unnoticed.
     /// </summary>
     internal bool IsIdleFor(TimeSpan maxIdle) =>
-        _time.GetElapsedTime(Interlocked.Read(ref _lastActivity)) >= maxIdle
+        (InFlight == 0 || _responses.HasUnsent || !_isReceiving)
         && MutedFor() <= TimeSpan.Zero
-        && (InFlight == 0 || _responses.HasUnsent || !_isReceiving);
+        // Read last, because the loops record activity before they change the state above.
+        && _time.GetElapsedTime(Interlocked.Read(ref _lastActivity)) >= maxIdle;
 
     /// <summary>
     /// Whether the peer has held request memory for too long, by not finishing its request or not reading earlier responses. If a request has already used up
@@ -303,7 +304,10 @@ public sealed class ServerConnection
     {
         try
         {
-            _responses.Complete(place, await handling);
+            var response = await handling;
+            // The time that the request has waited does not count as idle time.
+            Touch();
+            _responses.Complete(place, response);
             _responses.Signal();
         }
         catch (Exception e)

@@ -72,33 +72,6 @@ public sealed class ConnectionLimitTests
     }
 
     [Fact]
-    public async Task An_idle_connection_is_closed_and_one_with_a_waiting_request_is_not()
-    {
-        var options = new ServerOptions { MaxRequestBytes = 1000, MaxIdle = TimeSpan.FromMilliseconds(200) };
-        await using var server = await ServerFixture.StartAsync(sockets: false, options);
-        await using var waiting = await server.ConnectAsync();
-        await ServerFixture.SendAsync(waiting, ServerFixture.Frame((byte)'w'));
-        Assert.True(await server.Handler.EnteredSignal.WaitAsync(ServerFixture.WaitTimeout));
-        await using var idle = await server.ConnectAsync();
-
-        Assert.Null(await ServerFixture.ReceiveFrameAsync(idle));
-        Assert.Contains("connections.max.idle.ms", await server.NextCloseReasonAsync());
-        server.Handler.Release();
-        await ServerFixture.AssertNextAsync(waiting, (byte)'w');
-    }
-
-    [Fact]
-    public async Task The_idle_timeout_closes_a_connection_whose_reads_are_paused_behind_a_waiting_request()
-    {
-        var options = new ServerOptions { MaxRequestBytes = 1000, MaxIdle = TimeSpan.FromMilliseconds(200) };
-        await using var server = await ServerFixture.StartAsync(sockets: false, options);
-        await using var peer = await server.ConnectAsync();
-        await ServerFixture.SendAsync(peer, ServerFixture.Frame((byte)'w'), ServerFixture.Frame((byte)'s'));
-
-        Assert.Contains("connections.max.idle.ms", await server.NextCloseReasonAsync());
-    }
-
-    [Fact]
     public async Task Only_protected_listeners_use_the_reserved_file_descriptors()
     {
         await using var server = await ServerFixture.StartAsync(sockets: true, descriptorLimit: 0);

@@ -80,6 +80,13 @@ internal sealed class ServerFixture : IAsyncDisposable
         Assert.Equal(expected, received);
     }
 
+    public static async Task UntilAsync(Func<bool> condition)
+    {
+        using var timeout = new CancellationTokenSource(WaitTimeout);
+        while (!condition())
+            await Task.Delay(5, timeout.Token);
+    }
+
     public async Task<string> NextCloseReasonAsync()
     {
         Assert.True(await Handler.ClosedSignal.WaitAsync(WaitTimeout), "no connection was closed");
