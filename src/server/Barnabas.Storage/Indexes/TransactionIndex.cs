@@ -65,7 +65,7 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
         }
     }
 
-    /// <summary>Whether the index extends to the abort marker at the offset. Compaction omits the entry of a marker whose transaction has no batch left.</summary>
+    /// <summary>Whether the index extends to the abort marker at the offset. Compaction omits the entry of a transaction with no batch left.</summary>
     public bool Covers(long lastOffset)
     {
         lock (_lock)
