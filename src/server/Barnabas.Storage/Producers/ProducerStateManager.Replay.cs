@@ -1,5 +1,6 @@
 using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Segments;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Storage.Producers;
 
@@ -9,7 +10,7 @@ internal sealed partial class ProducerStateManager
     /// Replays the log from <see cref="MapEndOffset"/>, and writes a snapshot at each base offset that it passes. Otherwise a later recovery would start from
     /// an earlier snapshot, whose open transactions may have lost their markers to compaction by then.
     /// </summary>
-    public void Replay(IReadOnlyList<LogSegment> segments, long logEndOffset)
+    public void Replay(IReadOnlyList<LogSegment> segments, long logEndOffset, ILogger logger)
     {
         for (var i = 0; i < segments.Count - 1; i++)
         {
@@ -24,6 +25,7 @@ internal sealed partial class ProducerStateManager
             catch (IOException e) when (e.IsDiskFull())
             {
                 // A log on a full disk must still open, so that retention can free space. The next roll writes a snapshot.
+                StorageLogMessages.SnapshotNotWritten(logger, _partition, nextBaseOffset, e.Message);
             }
         }
 

@@ -66,6 +66,19 @@ public sealed class CompactedRecoveryTests : IDisposable
         Assert.Equal(["a", "b"], KeyedLog.State(_log).Keys);
     }
 
+    [Fact]
+    public void A_log_opens_when_the_disk_has_no_space_for_the_snapshots_of_its_recovery()
+    {
+        FillSegment("b");
+        _fixture.Disk.IsFullAt = static path => path.EndsWith(LogFileNames.SnapshotSuffix, StringComparison.Ordinal);
+
+        Crash();
+
+        Assert.DoesNotContain(_log.LogEndOffset, _log.ProducerState.Snapshots.Offsets);
+        Assert.Equal(_log.LogEndOffset, _log.LastStableOffset);
+        Assert.Equal(["a", "b"], KeyedLog.State(_log).Keys);
+    }
+
     private void Start()
     {
         _fixture.NewServices();
