@@ -45,6 +45,9 @@ update_slots() {
   sampled_at=$SECONDS idle_ticks=$idle total_ticks=$total
 }
 
+# The long scenarios of a system project start many processes and far outlast the idle period, so a third would starve the others.
+fits_extra_slot() { [[ $BARNABAS_LONG_SCENARIOS != 1 || ${1%-*} != @($system_projects) ]]; } # JOB
+
 # Runs in the background, and is replaced by the job's process.
 exec_job() { # JOB
   local command=(tests/runner/lint.sh "$1") project=${1%-*} niceness=0 filter='' class
@@ -73,6 +76,7 @@ run_jobs() { # [LINTER...]
     for index in "${!pending[@]}"; do
       [ ${#running[@]} -lt "$slots" ] || break
       name=${pending[index]}
+      [ ${#running[@]} -lt "$job_limit" ] || fits_extra_slot "$name" || continue
       if is_ready "$name"; then unset "pending[$index]"
       elif can_start_early "$name"; then pending[index]=$name-late name=$name-early
       else continue; fi

@@ -1,6 +1,7 @@
 namespace Barnabas.Pipeline.Tests;
 
 /// <summary>The sample's Python programs without pipeline.sh. Each test runs one class of check_programs.py on a new broker.</summary>
+[Collection(Alone.Name)]
 public sealed class ProgramTests
 {
     [Fact]

@@ -56,7 +56,10 @@ class Program:
         lines: list[str] = []
         deadline = time.monotonic() + TIMEOUT_SECONDS
         while not lines or text not in lines[-1]:
-            line = self._lines.get(timeout=max(deadline - time.monotonic(), 0))
+            try:
+                line = self._lines.get(timeout=max(deadline - time.monotonic(), 0))
+            except queue.Empty:
+                raise TimeoutError(f"The program did not print {text!r} within {TIMEOUT_SECONDS} s, at a load average of {os.getloadavg()}: {lines}") from None
             assert line is not None, f"The program exited without printing {text!r}: {lines}"
             lines.append(line)
         return lines
