@@ -116,7 +116,4 @@ internal static partial class StorageLogMessages
         long recordsKept,
         long elapsedMs
     );
-
-    [LoggerMessage(3559, LogLevel.Warning, "Failed to write the producer snapshot of {Partition} at offset {Offset}: {Reason}")]
-    public static partial void SnapshotNotWritten(ILogger logger, TopicPartition partition, long offset, string reason);
 }

@@ -85,7 +85,7 @@ public sealed partial class UnifiedLog
         ResetLogEndOffset(active.ReadNextOffset());
         _epochs.TruncateFromEnd(LogEndOffset);
         _producers.TruncateAndReload(ProducerStateManager.SnapshotFloor(Segments[0].BaseOffset, Config), LogEndOffset);
-        _producers.Replay(Segments, LogEndOffset, _services.Logger);
+        _producers.Replay(Segments, LogEndOffset, Config.Compact, _services.Logger);
         _services.Disk.FlushDirectory(Directory);
         FinishTruncation();
     }

@@ -386,6 +386,6 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     {
         // Use the first segment's base offset instead of the log start offset, which a crash may revert.
         _producers.TruncateAndReload(ProducerStateManager.SnapshotFloor(_segments[0].BaseOffset, config), end);
-        _producers.Replay(_segments, end, services.Logger);
+        _producers.Replay(_segments, end, config.Compact, services.Logger);
     }
 }

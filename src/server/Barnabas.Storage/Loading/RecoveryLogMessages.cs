@@ -53,4 +53,10 @@ internal static partial class RecoveryLogMessages
         "Found two logs of {Partition}. Using {Kept}, which ends at offset {KeptEndOffset}. Renaming the other, which ends at offset {EndOffset}, to {Stray}."
     )]
     public static partial void DuplicateDiscarded(ILogger logger, TopicPartition partition, string kept, long keptEndOffset, long endOffset, string stray);
+
+    [LoggerMessage(3559, LogLevel.Warning, "Failed to write the producer snapshot of {Partition} at offset {Offset}: {Reason}")]
+    public static partial void SnapshotNotWritten(ILogger logger, TopicPartition partition, long offset, string reason);
+
+    [LoggerMessage(3560, LogLevel.Warning, "Failed to read the transaction of producer {ProducerId} in {Partition}: {Reason}. The transaction stays open.")]
+    public static partial void TransactionNotVerified(ILogger logger, TopicPartition partition, long producerId, string reason);
 }

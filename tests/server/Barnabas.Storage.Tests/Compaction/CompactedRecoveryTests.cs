@@ -40,13 +40,74 @@ public sealed class CompactedRecoveryTests : IDisposable
         Abort(epoch: 1);
         FillSegment("b");
         Crash();
-        for (var pass = 0; pass < 3; pass++)
-            Compact();
-        Assert.DoesNotContain("2:abort", KeyedLog.Records(_log));
+        RemoveMarker();
 
         Crash();
 
         Assert.Equal(_log.LogEndOffset, _log.LastStableOffset);
+    }
+
+    [Fact]
+    public void A_lost_snapshot_does_not_reopen_a_transaction_whose_marker_was_removed()
+    {
+        Abort(epoch: 1);
+        FillSegment("b");
+        RemoveMarker();
+        _log.ProducerState.Snapshots.DeleteOutside(-1, 2);
+
+        Crash();
+
+        Assert.Equal(_log.LogEndOffset, _log.LastStableOffset);
+        Assert.Equal(["a", "b"], KeyedLog.State(_log).Keys);
+    }
+
+    [Fact]
+    public void A_truncation_does_not_reopen_a_transaction_whose_marker_was_removed()
+    {
+        Abort(epoch: 1);
+        FillSegment("b");
+        RemoveMarker();
+
+        _log.TruncateTo(4);
+
+        Assert.Equal(-1, _log.ProducerState.FirstUnstableOffset);
+    }
+
+    [Fact]
+    public void A_lost_snapshot_keeps_the_next_transaction_of_the_producer_open()
+    {
+        Abort(epoch: 1);
+        FillSegment("b");
+        var first = _log.LogEndOffset;
+        AppendTransactional(sequence: 0, epoch: 1);
+        RemoveMarker();
+        _log.ProducerState.Snapshots.DeleteOutside(-1, 2);
+
+        Crash();
+
+        Assert.Equal(first, _log.LastStableOffset);
+        Abort(epoch: 1);
+        Assert.Equal(["a", "b"], KeyedLog.State(_log).Keys);
+    }
+
+    [Theory]
+    [InlineData(7)] // The base offset.
+    [InlineData(8)] // The length.
+    [InlineData(50)] // The producer ID.
+    public void An_open_transaction_stays_open_if_its_first_batch_is_corrupt(int position)
+    {
+        _log.Roll();
+        var (first, path) = (_log.LogEndOffset, _log.Segments[^1].LogPath);
+        AppendTransactional(sequence: 1);
+        FillSegment("b");
+        FillSegment("c");
+        FillSegment("d");
+        using (var file = _fixture.Disk.Open(path, DiskFileMode.OpenExisting))
+            file.Write([0xff], position);
+
+        _log.TruncateTo(_log.LogEndOffset - 1);
+
+        Assert.Equal(first, _log.LastStableOffset);
     }
 
     [Fact]
@@ -103,6 +164,13 @@ public sealed class CompactedRecoveryTests : IDisposable
         Assert.True(_manager.Cleaner.CleanFilthiest());
     }
 
+    private void RemoveMarker()
+    {
+        for (var pass = 0; pass < 3; pass++)
+            Compact();
+        Assert.DoesNotContain("2:abort", KeyedLog.Records(_log));
+    }
+
     // The record is too large for compaction to merge two such segments.
     private void FillSegment(string key)
     {
@@ -110,12 +178,12 @@ public sealed class CompactedRecoveryTests : IDisposable
         _log.Roll();
     }
 
-    private void AppendTransactional(int sequence)
+    private void AppendTransactional(int sequence, short epoch = 0)
     {
         var options = new RecordBatchOptions
         {
             ProducerId = 7,
-            ProducerEpoch = 0,
+            ProducerEpoch = epoch,
             BaseSequence = sequence,
             IsTransactional = true,
         };

@@ -46,6 +46,7 @@ public sealed class CompactionCrashTests(ITestOutputHelper output)
         };
 
         private readonly Random _random = new(seed);
+        private readonly Random _losses = new(~seed);
         private readonly StorageFixture _fixture = new(seed);
         private readonly List<Step> _history = [];
         private readonly Dictionary<long, int> _sequences = [];
@@ -167,6 +168,7 @@ public sealed class CompactionCrashTests(ITestOutputHelper output)
             {
                 _manager.Dispose();
                 _fixture.Disk.Crash();
+                LoseSnapshots();
                 Trace.Add($"crash: {string.Join(", ", _fixture.Disk.List("/data/t-0").Select(e => $"{e.Name}:{e.Length}"))}");
                 if (_random.Next(3) == 0)
                     _fixture.Disk.CrashAtOperation = _fixture.Disk.OperationCount + _random.Next(1, 60);
@@ -188,6 +190,15 @@ public sealed class CompactionCrashTests(ITestOutputHelper output)
             _sequences.Clear();
             foreach (var producer in _log.ActiveProducers())
                 _sequences[producer.ProducerId] = producer.LastSequence + 1;
+        }
+
+        // Recovery then starts from an earlier snapshot, which can precede a compaction.
+        private void LoseSnapshots()
+        {
+            var names = _fixture.Disk.List("/data/t-0").Select(static e => e.Name).Order(StringComparer.Ordinal);
+            var snapshots = names.Where(static name => name.EndsWith(".snapshot", StringComparison.Ordinal));
+            foreach (var name in snapshots.TakeLast(_losses.Next(3) == 0 ? _losses.Next(8) : 0))
+                _fixture.Disk.DeleteFile($"/data/t-0/{name}");
         }
 
         private void Start()
