@@ -48,12 +48,12 @@ internal sealed class TieredS3ReadRow : IRow
         var warmUpTopic = await TieredTopics.FillAsync(context, broker, records / 2);
         PageCache.WriteAll();
 
-        await DownloadAsync(minio, topic, cancellation);
+        await WarmUpAsync(context, broker, "download", () => DownloadAsync(minio, topic, cancellation));
+        // The broker's cache keeps the first blocks that fill it, so these must not be the measured topic's.
+        await WarmUpAsync(context, broker, "fetches", () => PlainFetcher.ReadAsync(broker.Port, new(warmUpTopic, 0), records / 2, cancellation));
         var (download, megabytes) = (await DownloadAsync(minio, topic, cancellation), records * (TieredTopics.RecordBytes / 1e6));
         context.Report(Side.Kafka, Throughput, download);
         context.Report(Side.Kafka, Consumed, download);
-        // The broker's cache keeps the first blocks that fill it, so these must not be the measured topic's.
-        await PlainFetcher.ReadAsync(broker.Port, new(warmUpTopic, 0), records / 2, cancellation);
         var begin = Stopwatch.GetTimestamp();
         await PlainFetcher.ReadAsync(broker.Port, new(topic, 0), records, cancellation);
         context.Report(Side.Barnabas, Throughput, megabytes / Stopwatch.GetElapsedTime(begin).TotalSeconds);
@@ -69,6 +69,21 @@ internal sealed class TieredS3ReadRow : IRow
         await Task.WhenAll(Enumerable.Range(0, Consumers).Select(index => ConsumeAsync(broker, new(topic, 0), index * share, share, cancellation)));
         context.Report(Side.Barnabas, Memory, broker.PeakMegabytes - before);
         context.Report(Side.Kafka, Memory, GoalMegabytes);
+    }
+
+    // The clients and the proxy run in this process, whose JIT compiler would otherwise take up to a quarter of two CPUs from the measurement.
+    private static Task WarmUpAsync(RowContext context, BrokerProcess broker, string load, Func<Task> read)
+    {
+        return SteadyRun.WarmUpAsync(context, PassAsync, load);
+
+        async Task<double> PassAsync(RowContext _)
+        {
+            var before = CpuSeconds();
+            await read();
+            return CpuSeconds() - before;
+        }
+
+        double CpuSeconds() => broker.CpuSeconds + Environment.CpuUsage.TotalTime.TotalSeconds;
     }
 
     /// <returns>The throughput in MB/s.</returns>
