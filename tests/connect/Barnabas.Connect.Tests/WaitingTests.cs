@@ -9,7 +9,6 @@ using Barnabas.Connect.Sdk;
 using Barnabas.Connect.Tasks;
 using Barnabas.Connect.Tests.Support;
 using Barnabas.Testing;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Tests;
 
@@ -136,11 +135,11 @@ public sealed class WaitingTests
     [Fact]
     public void A_wait_is_logged_once_when_it_starts_and_once_when_it_ends()
     {
-        var log = new List<string>();
+        var log = new RecordingLogger();
         var told = new List<string?>();
         var time = new ManualTimeProvider(DateTimeOffset.UnixEpoch);
         WaitReport? report = null;
-        report = new WaitReport("Task c-0", time, new ListLogger(log), () => told.Add(report!.Current?.Reason));
+        report = new WaitReport("Task c-0", time, log, () => told.Add(report!.Current?.Reason));
         report.SetPluginReason("a server is offline");
         report.Failed("refused.");
         for (var i = 0; i < 100; i++)
@@ -150,7 +149,10 @@ public sealed class WaitingTests
         report.SetPluginReason(null);
         report.Succeeded();
         report.Succeeded();
-        Assert.Equal(["Task c-0 is blocked (waits_for: a server is offline). It resumes automatically.", "Task c-0 resumed after 00:03:00."], log);
+        Assert.Equal(
+            ["Task c-0 is blocked (waits_for: a server is offline). It resumes automatically.", "Task c-0 resumed after 00:03:00."],
+            log.Lines.Select(line => line.Text)
+        );
         Assert.Equal(["a server is offline", "refused.", "still refused.", null], told);
     }
 
@@ -168,16 +170,5 @@ public sealed class WaitingTests
             }
         );
         return last!;
-    }
-
-    private sealed class ListLogger(List<string> lines) : ILogger
-    {
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            lines.Add(formatter(state, exception));
     }
 }

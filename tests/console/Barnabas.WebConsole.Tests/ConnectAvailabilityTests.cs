@@ -1,5 +1,4 @@
 using Barnabas.WebConsole.Connecting;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.WebConsole.Tests;
 
@@ -12,7 +11,7 @@ public sealed class ConnectAvailabilityTests
     public async Task Cause_of_a_missing_Connect_page_is_logged_once(string scheme, string password, string cause)
     {
         await using var connect = await FakeConnect.StartAsync();
-        var logger = new WarningLogger();
+        var logger = new RecordingLogger();
         using var worker = new ConnectWorker(new UriBuilder(connect.Url) { Scheme = scheme, Password = password }.Uri, new AdvancingClock(), logger);
 
         Assert.False((await worker.ConnectorsAsync("cluster", TestContext.Current.CancellationToken)).IsAvailable);
@@ -30,18 +29,5 @@ public sealed class ConnectAvailabilityTests
         private long _now;
 
         public override long GetTimestamp() => _now += 60 * TimestampFrequency;
-    }
-
-    private sealed class WarningLogger : ILogger
-    {
-        public List<string> Warnings { get; } = [];
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel == LogLevel.Warning;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Warnings.Add(formatter(state, exception));
     }
 }

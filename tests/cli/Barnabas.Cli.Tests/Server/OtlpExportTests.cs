@@ -4,7 +4,6 @@ using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Server.Otlp;
 using Barnabas.Testing;
-using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Cli.Tests.Server;
 
@@ -137,8 +136,8 @@ public sealed class OtlpExportTests
             TimeProvider.System,
             logger
         );
-        await logger.WaitAsync(2);
-        Assert.Equal($"Failed to send metrics to the OpenTelemetry collector at {endpoint}. Retrying every 100 ms", logger.Lines[1]);
+        await logger.AwaitAsync(2, TestContext.Current.CancellationToken);
+        Assert.Equal($"Failed to send metrics to the OpenTelemetry collector at {endpoint}. Retrying every 100 ms", logger.Lines.ElementAt(1).Text);
     }
 
     [Theory]
@@ -171,29 +170,4 @@ public sealed class OtlpExportTests
     // KeyValue.key, .value; AnyValue.string_value
     private static Dictionary<string, string> Attributes(OtlpReceiver.Field message, int field) =>
         message.All(field).ToDictionary(a => a.All(1).Single().Text, a => a.At(2, 1).FirstOrDefault()?.Text ?? "");
-
-    private sealed class RecordingLogger : ILogger
-    {
-        private readonly SemaphoreSlim _written = new(0);
-
-        public List<string> Lines { get; } = [];
-
-        public async Task WaitAsync(int lines)
-        {
-            for (var i = 0; i < lines; i++)
-                Assert.True(await _written.WaitAsync(TimeSpan.FromSeconds(30)), string.Join('\n', Lines));
-        }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
-        {
-            lock (Lines)
-                Lines.Add(formatter(state, exception));
-            _written.Release();
-        }
-    }
 }

@@ -7,6 +7,7 @@ using Barnabas.Testing;
 using Barnabas.Tests.Support;
 using Barnabas.Transport.Sasl;
 using Barnabas.Transport.Sasl.OAuth;
+using Barnabas.Transport.Tests.Server;
 
 namespace Barnabas.Transport.Tests.Sasl;
 
@@ -325,26 +326,20 @@ public sealed class OAuthHttpTests : IDisposable
         );
         using var timeout = new CancellationTokenSource();
         var fetching = endpoint.GetAsync(timeout.Token).AsTask();
-        await UntilAsync(() => Task.FromResult(_log.Warnings.Any(line => line.Contains($"token from {_address}", StringComparison.Ordinal))));
+        await ServerFixture.UntilAsync(() => _log.Warnings.Any(line => line.Contains($"token from {_address}", StringComparison.Ordinal)));
         await timeout.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => fetching);
     }
 
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        while (!await condition())
-            await Task.Delay(TimeSpan.FromMilliseconds(5), Cancellation);
-    }
-
     private Task UntilAcceptedAsync(JwksValidator validator, string key) =>
-        UntilAsync(async () => await Record.ExceptionAsync(async () => await validator.ValidateAsync(Token(key), default)) is null);
+        ServerFixture.UntilAsync(async () => await Record.ExceptionAsync(async () => await validator.ValidateAsync(Token(key), default)) is null);
 
     private Task AdvanceUntilRequestAsync(int count, TimeSpan step) =>
-        UntilAsync(() =>
+        ServerFixture.UntilAsync(() =>
         {
             if (_asked.Count < count)
                 _time.Advance(step);
-            return Task.FromResult(_asked.Count >= count);
+            return _asked.Count >= count;
         });
 
     private string Granted => $$"""{"access_token":"t{{_asked.Count}}","expires_in":100,"token_type":"bearer"}""";

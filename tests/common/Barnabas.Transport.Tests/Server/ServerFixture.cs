@@ -80,10 +80,12 @@ internal sealed class ServerFixture : IAsyncDisposable
         Assert.Equal(expected, received);
     }
 
-    public static async Task UntilAsync(Func<bool> condition)
+    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
+
+    public static async Task UntilAsync(Func<Task<bool>> condition)
     {
         using var timeout = new CancellationTokenSource(WaitTimeout);
-        while (!condition())
+        while (!await condition())
             await Task.Delay(5, timeout.Token);
     }
 

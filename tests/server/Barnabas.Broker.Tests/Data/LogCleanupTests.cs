@@ -58,7 +58,7 @@ public sealed class LogCleanupTests
     [Fact]
     public async Task A_future_timestamp_that_blocks_retention_is_logged()
     {
-        var log = new RecordingLoggers();
+        var log = new RecordingLogger();
         await using var broker = await Brokers.StartAsync(log, Quick);
         await using var words = await TopicClient.CreateAsync(broker);
 

@@ -11,7 +11,7 @@ public sealed class RejectedWriteTests
     [Fact]
     public async Task A_rejected_write_is_logged_once_with_its_cause_and_remedy()
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         await using var broker = await Brokers.StartAsync(loggers, new Dictionary<string, string> { ["message.max.bytes"] = "1000" });
         await using var words = await TopicClient.CreateAsync(broker);
         for (var attempt = 0; attempt < 3; attempt++)
@@ -27,7 +27,7 @@ public sealed class RejectedWriteTests
     [Fact]
     public async Task Old_consumers_invalid_joins_and_timestamps_in_seconds_are_logged_with_their_remedies()
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         await using var broker = await Brokers.StartAsync(loggers);
         await using var words = await TopicClient.CreateAsync(broker);
         await words.ProduceAsync(Records.Batch(Records.Now / 1000, "a"));

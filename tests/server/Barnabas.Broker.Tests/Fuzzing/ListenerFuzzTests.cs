@@ -34,7 +34,7 @@ public sealed class ListenerFuzzTests(ITestOutputHelper output)
     [InlineData(9093)]
     public async Task Mutated_requests_of_any_API_get_a_response_or_a_disconnect(int port)
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         var properties = new Dictionary<string, string> { ["listeners"] = "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093" };
         await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { InMemory = true, Loggers = loggers, Properties = properties });
         await using (var topic = await TopicClient.CreateAsync(broker, "fuzzed"))
@@ -60,7 +60,7 @@ public sealed class ListenerFuzzTests(ITestOutputHelper output)
     [InlineData(CompressionType.Zstd)]
     public async Task Mutated_batches_with_a_valid_checksum_are_rejected_or_remain_readable(CompressionType codec)
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         // Disable retention, because mutated timestamps can be old enough to expire.
         var properties = new Dictionary<string, string> { ["log.retention.ms"] = "-1" };
         await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { InMemory = true, Loggers = loggers, Properties = properties });

@@ -5,7 +5,7 @@ namespace Barnabas.Broker.Tests.Node;
 
 public sealed class BackgroundLoopTests
 {
-    private readonly RecordingLoggers _log = new();
+    private readonly RecordingLogger _log = new();
 
     [Fact]
     public async Task A_loop_that_throws_is_logged_and_restarted_with_backoff()

@@ -45,7 +45,7 @@ public sealed class BrokerNodeTests
     public async Task A_new_node_warns_about_a_similarly_named_directory_with_data()
     {
         var disk = new MemoryDisk(TimeProvider.System);
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         await using (await TestBroker.StartAsync(On(disk, "kafka-logs"))) { }
 
         await using (await TestBroker.StartAsync(On(disk, "something-else") with { Loggers = loggers }))

@@ -58,7 +58,7 @@ public sealed class StartAndStopTests
 
         using var asked = new CancellationTokenSource();
         await asked.CancelAsync();
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
             BrokerNode
                 .StartAsync(
@@ -82,7 +82,7 @@ public sealed class StartAndStopTests
     [Fact]
     public async Task Shutdown_hands_over_partition_leadership_first()
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         await using var broker = await Brokers.StartAsync(loggers);
         await using (var words = await TopicClient.CreateAsync(broker))
         {

@@ -69,7 +69,7 @@ public sealed class StoredSettingsTests
     [Fact]
     public void A_config_change_reaches_the_other_components_if_one_fails()
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         var dynamic = new DynamicBrokerConfig(Started, loggers);
         var seen = 0;
         dynamic.Changed += _ => throw new InvalidOperationException("broken");
@@ -85,7 +85,7 @@ public sealed class StoredSettingsTests
     [Fact]
     public async Task A_broker_restarts_with_its_valid_settings_and_accepts_further_changes()
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         await using var broker = await Brokers.StartAsync(loggers, Map(Listeners));
         // The controller does not check a value against the broker's other settings.
         await using (var controller = await RawClient.ConnectAsync(broker, 9093))
@@ -124,7 +124,7 @@ public sealed class StoredSettingsTests
             "process.roles=controller listeners=CONTROLLER://localhost:9093 config.providers=file "
                 + "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider"
         );
-        var (time, loggers) = (TimeProvider.System, new RecordingLoggers());
+        var (time, loggers) = (TimeProvider.System, new RecordingLogger());
         var (transport, disk) = (new MemoryTransport(time), new MemoryDisk(time));
         new StorageFormatter(disk, time, new Random(1), TextWriter.Null).Run(
             new StorageFormatOptions { Config = config, ClusterId = "AAAAAAAAAAEAAAAAAAAAAg" }
@@ -150,7 +150,7 @@ public sealed class StoredSettingsTests
     [Fact]
     public async Task Static_settings_without_effect_are_logged_once_without_their_values()
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         await using var broker = await Brokers.StartAsync(
             loggers,
             Map(
@@ -170,7 +170,7 @@ public sealed class StoredSettingsTests
     [Fact]
     public void Stored_settings_without_effect_are_logged_once_per_key_without_their_values()
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         var (delta, image) = Stored([
             (ConfigResource.DefaultBroker, "log.retention.mss=987 log.retention.ms=987 super.users=User:987 listener.name.other.max.connections=987"),
             (ConfigResource.ForBroker(2), "remote.fetch.max.wait.ms=987"),

@@ -43,7 +43,7 @@ public sealed class TieringActivationTests
     {
         await (await StartAsync(KafkaKeys)).DisposeAsync();
         SetHeader(ApacheKafka);
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
 
         await (await StartAsync(KafkaKeys, loggers)).DisposeAsync();
 
@@ -53,7 +53,7 @@ public sealed class TieringActivationTests
     [Fact]
     public async Task An_unknown_storage_manager_is_reported_and_does_not_stop_the_start()
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
 
         await using var broker = await StartAsync("remote.log.storage.system.enable=true remote.log.storage.manager.class.name=com.example.Store", loggers);
 
@@ -110,7 +110,7 @@ public sealed class TieringActivationTests
     private void SetHeader(string header) =>
         _disk.WriteAtomically("/data/meta.properties", header + string.Join('\n', _disk.ReadAllText("/data/meta.properties").Split('\n').Skip(2)));
 
-    private Task<TestBroker> StartAsync(string settings, RecordingLoggers? loggers = null) =>
+    private Task<TestBroker> StartAsync(string settings, RecordingLogger? loggers = null) =>
         TestBroker.StartAsync(
             new()
             {

@@ -22,7 +22,7 @@ public sealed class HostileRequestTests
     [Theory, MemberData(nameof(Bad))]
     public async Task A_malformed_request_is_logged_and_closes_only_its_own_connection(string what, byte[] bytes, string reason)
     {
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         await using var broker = await Brokers.StartAsync(loggers, sockets: true);
         await using var good = await RawClient.ConnectAsync(broker);
         await using var bad = await RawClient.ConnectAsync(broker);

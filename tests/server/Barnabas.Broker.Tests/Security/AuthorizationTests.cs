@@ -21,7 +21,7 @@ public sealed class AuthorizationTests
     private const int ControllerPort = 9093;
     private const sbyte BrokerLogger = 8;
 
-    private readonly RecordingLoggers _log = new();
+    private readonly RecordingLogger _log = new();
     private readonly Dictionary<string, string> _properties = new()
     {
         ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

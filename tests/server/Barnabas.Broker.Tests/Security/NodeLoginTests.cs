@@ -18,7 +18,7 @@ public sealed class NodeLoginTests
     private const string OAuthPrefix = "listener.name.plaintext.oauthbearer.sasl.";
     private const string Unsecured = "org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";
 
-    private readonly RecordingLoggers _log = new();
+    private readonly RecordingLogger _log = new();
     private readonly Dictionary<string, string> _brokerOnly = new()
     {
         ["process.roles"] = "broker",

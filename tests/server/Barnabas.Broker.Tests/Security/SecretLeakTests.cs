@@ -24,7 +24,7 @@ public sealed class SecretLeakTests : IDisposable
     private const sbyte BrokerResource = 4;
 
     private readonly string _directory = Directory.CreateTempSubdirectory("barnabas-secrets-").FullName;
-    private readonly RecordingLoggers _log = new();
+    private readonly RecordingLogger _log = new();
     private readonly Dictionary<string, string> _provider = new()
     {
         ["config.providers"] = "file",

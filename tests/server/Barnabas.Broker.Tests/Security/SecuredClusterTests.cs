@@ -71,7 +71,7 @@ public sealed class SecuredClusterTests
     {
         await using var cluster = await StartAsync();
         await cluster.StopAsync(3);
-        var loggers = new RecordingLoggers();
+        var loggers = new RecordingLogger();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
         var starting = cluster.StartAsync(
             3,

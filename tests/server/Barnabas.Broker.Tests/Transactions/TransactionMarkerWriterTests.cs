@@ -13,7 +13,7 @@ public sealed class TransactionMarkerWriterTests
     [Fact]
     public async Task A_marker_for_a_partition_without_a_leader_is_retried_with_backoff_and_few_warnings()
     {
-        var (metadata, loggers, topicId) = (new MetadataCache(), new RecordingLoggers(), new Uuid(1, 2));
+        var (metadata, loggers, topicId) = (new MetadataCache(), new RecordingLogger(), new Uuid(1, 2));
         var delta = new MetadataDelta(MetadataImage.Empty);
         delta.Replay(new TopicRecord { Name = "t", TopicId = topicId }, 0);
         delta.Replay(

@@ -28,7 +28,7 @@ public sealed class CoordinatorFailureTests
 
         Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.RecordListTooLarge, ErrorCode.None], writes.Select(ErrorOf));
         Assert.All(_logs.Batches, batch => Assert.InRange(batch.Length, 1, _logs.MaxBatchBytes));
-        Assert.Contains("max.message.bytes is 1000", Assert.Single(_logger.Messages), StringComparison.Ordinal);
+        Assert.Contains("max.message.bytes is 1000", Assert.Single(_logger.Warnings), StringComparison.Ordinal);
         using var reloaded = Load();
         Assert.Equal([4, 5, 5_000], Groups(reloaded).Select(group => group.Length).Order());
 
@@ -98,7 +98,7 @@ public sealed class CoordinatorFailureTests
         _logs.EndOffset = 7;
         _logs.AddBatch(batch.Build().ToArray());
         using var runtime = Load();
-        Assert.Contains("at offset 7 of __consumer_offsets-0", Assert.Single(_logger.Messages), StringComparison.Ordinal);
+        Assert.Contains("at offset 7 of __consumer_offsets-0", Assert.Single(_logger.Warnings), StringComparison.Ordinal);
         runtime.Unload(Tp, 2);
         Advance(0);
         Advance(120_000);
@@ -117,8 +117,8 @@ public sealed class CoordinatorFailureTests
             Advance(100);
         }
 
-        Assert.Equal(4, _logger.Messages.Count);
-        Assert.Contains("297 similar messages", _logger.Messages[^1], StringComparison.Ordinal);
+        Assert.Equal(4, _logger.Warnings.Count);
+        Assert.Contains("297 similar messages", _logger.Warnings.Last(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class CoordinatorFailureTests
         Advance(0);
         Advance(100L * 86_400_000);
         Assert.Empty(Groups(runtime));
-        Assert.Empty(_logger.Messages);
+        Assert.Empty(_logger.Warnings);
     }
 
     private static CoordinatorResult<bool> ApplyDirectly(CountingShard shard, string group)

@@ -27,11 +27,11 @@ public sealed class CoordinatorPartitionCountTests
 
         Publish(new TopicRecord { Name = GroupCoordinatorService.TopicName, TopicId = topicId }, Partition(0));
         Assert.Equal(0, coordinator.PartitionFor("g"));
-        Assert.Empty(logger.Messages);
+        Assert.Empty(logger.Warnings);
 
         Publish(Partition(1));
         Assert.Equal(0, coordinator.PartitionFor("g"));
-        Assert.Contains("changed from 1 to 2", Assert.Single(logger.Messages), StringComparison.Ordinal);
+        Assert.Contains("changed from 1 to 2", Assert.Single(logger.Warnings), StringComparison.Ordinal);
 
         PartitionRecord Partition(int index) =>
             new()

@@ -16,6 +16,7 @@ public sealed class CompactedRecoveryTests : IDisposable
     };
 
     private readonly StorageFixture _fixture = new();
+    private readonly RecordingLogger _logger = new();
     private LogManager _manager = null!;
     private UnifiedLog _log = null!;
 
@@ -91,10 +92,10 @@ public sealed class CompactedRecoveryTests : IDisposable
     }
 
     [Theory]
-    [InlineData(7)] // The base offset.
-    [InlineData(8)] // The length.
-    [InlineData(50)] // The producer ID.
-    public void An_open_transaction_stays_open_if_its_first_batch_is_corrupt(int position)
+    [InlineData(7, true)] // The base offset.
+    [InlineData(8, true)] // The length.
+    [InlineData(50, false)] // The producer ID.
+    public void An_open_transaction_stays_open_if_its_first_batch_is_corrupt(int position, bool isUnreadable)
     {
         _log.Roll();
         var (first, path) = (_log.LogEndOffset, _log.Segments[^1].LogPath);
@@ -108,6 +109,10 @@ public sealed class CompactedRecoveryTests : IDisposable
         _log.TruncateTo(_log.LogEndOffset - 1);
 
         Assert.Equal(first, _log.LastStableOffset);
+        Assert.Equal(
+            isUnreadable,
+            _logger.Warnings.Any(static line => line.StartsWith("Failed to read the transaction of producer 7", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -136,13 +141,16 @@ public sealed class CompactedRecoveryTests : IDisposable
         Crash();
 
         Assert.DoesNotContain(_log.LogEndOffset, _log.ProducerState.Snapshots.Offsets);
+        Assert.Contains(_logger.Warnings, line =>
+            line.StartsWith($"Failed to write the producer snapshot of t-0 at offset {_log.LogEndOffset}", StringComparison.Ordinal)
+        );
         Assert.Equal(_log.LogEndOffset, _log.LastStableOffset);
         Assert.Equal(["a", "b"], KeyedLog.State(_log).Keys);
     }
 
     private void Start()
     {
-        _fixture.NewServices();
+        _fixture.NewServices(_logger);
         _manager = _fixture.NewManager(Config);
         _manager.Startup(static _ => Config);
         _log = _manager.GetOrCreateLog(StorageFixture.Partition, StorageFixture.TopicId, Config);

@@ -2,6 +2,7 @@ using System.Buffers;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
 using Barnabas.Storage.Simulation;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Storage.Tests.Support;
@@ -42,7 +43,7 @@ internal sealed class StorageFixture : IDisposable
             FileDeleteDelayMs = 1000,
         };
 
-    public LogServices NewServices() => Services = ServicesOn(Disk, Time, Decompression);
+    public LogServices NewServices(ILogger? logger = null) => Services = ServicesOn(Disk, Time, Decompression, logger: logger);
 
     /// <summary>Creates a decompression pool that a single batch can exhaust.</summary>
     public static BufferPool SmallDecompression() => new(ArrayPool<byte>.Shared, maxDecompressedBytes: 4 * 1024 * 1024, maxRentedBytes: 2 * 1024 * 1024);
@@ -53,14 +54,15 @@ internal sealed class StorageFixture : IDisposable
         TimeProvider time,
         BufferPool decompression,
         StorageWorkers? workers = null,
-        IProgress<LogsLoaded>? loading = null
+        IProgress<LogsLoaded>? loading = null,
+        ILogger? logger = null
     ) =>
         new()
         {
             Disk = disk,
             Time = time,
             Random = new Random(7),
-            Logger = NullLogger.Instance,
+            Logger = logger ?? NullLogger.Instance,
             Workers = workers ?? new StorageWorkers(time, NullLogger.Instance, 0),
             Decompression = decompression,
             Loading = loading,
