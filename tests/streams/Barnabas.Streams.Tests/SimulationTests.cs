@@ -42,7 +42,7 @@ public sealed class SimulationTests
     };
 
     // Six consecutive seeds cover each combination of group protocol and processing guarantee. The first two use exactly-once with each protocol.
-    public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(6)];
+    public static TheoryData<int> Seeds => [.. TestSeeds.SlowRange(6, 587617670)];
 
     public static TheoryData<int> DeploymentSeeds => [.. TestSeeds.SlowRange(3, 99426709)];
 

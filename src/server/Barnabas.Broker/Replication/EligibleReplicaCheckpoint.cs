@@ -8,9 +8,9 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Persists <see cref="ReplicaState.WasEligible"/> for offline partitions, so that it survives another restart. An entry is valid only while the leader epoch
-/// and the log end offset are unchanged. Without the file, such a partition waits for its missing replica or an unclean election. Only the loop of
-/// <see cref="ReplicaLogComparison"/> writes it.
+/// Persists the facts about replicas of offline partitions that the metadata no longer shows after another restart: <see cref="ReplicaState.WasEligible"/>, and
+/// <see cref="ReplicaState.IsOriginal"/> for an empty last known leader. An entry is valid only while the leader epoch and the log end offset are unchanged.
+/// Without the file, such a partition waits for its missing replica or an unclean election. Only <see cref="ReplicaLogComparison"/> writes it.
 /// </summary>
 internal sealed class EligibleReplicaCheckpoint
 {
@@ -37,16 +37,17 @@ internal sealed class EligibleReplicaCheckpoint
     }
 
     /// <summary>Whether the replica was eligible before this broker started, and the partition has had no leader since.</summary>
-    public bool Contains(TopicIdPartition id, PartitionRegistration registration, long logEndOffset) =>
+    public bool WasEligible(TopicIdPartition id, PartitionRegistration registration, long logEndOffset) =>
         !registration.HasLeader && _loaded.Contains(EntryOf(id, registration, logEndOffset));
+
+    /// <summary>Whether the last known leader's own log was empty before this broker started, and the partition has had no leader since.</summary>
+    public bool HasOriginalEmptyLog(TopicIdPartition id, PartitionRegistration registration) =>
+        !registration.HasLeader && _loaded.Contains(OriginalEntryOf(id, registration));
 
     /// <summary>Replaces the entries with those of the given partitions.</summary>
     public void Store(IEnumerable<OfflinePartition> partitions)
     {
-        var entries = partitions
-            .Where(partition => partition.Local.WasEligible)
-            .Select(partition => EntryOf(partition.Id, partition.Registration, partition.Ends[partition.LocalId].Offset))
-            .ToHashSet();
+        var entries = partitions.SelectMany(EntriesOf).ToHashSet();
         if (entries.SetEquals(_stored))
             return;
         _stored = entries;
@@ -62,6 +63,17 @@ internal sealed class EligibleReplicaCheckpoint
             ReplicaDirectoriesLogMessages.EligibleReplicaCheckpointFailed(_logger, _path, e.Message);
         }
     }
+
+    private static IEnumerable<string> EntriesOf(OfflinePartition partition)
+    {
+        var logEndOffset = partition.Ends[partition.LocalId].Offset;
+        if (partition.Local.WasEligible)
+            yield return EntryOf(partition.Id, partition.Registration, logEndOffset);
+        if (partition.Local.IsOriginal && logEndOffset == 0 && partition.Registration.UnverifiedLeader == partition.LocalId)
+            yield return OriginalEntryOf(partition.Id, partition.Registration);
+    }
+
+    private static string OriginalEntryOf(TopicIdPartition id, PartitionRegistration registration) => $"{EntryOf(id, registration, 0)} original";
 
     private static string EntryOf(TopicIdPartition id, PartitionRegistration registration, long logEndOffset) =>
         string.Create(CultureInfo.InvariantCulture, $"{id.TopicId} {id.Partition} {registration.LeaderEpoch} {logEndOffset}");

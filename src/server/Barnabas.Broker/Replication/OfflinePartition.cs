@@ -33,7 +33,7 @@ internal sealed record OfflinePartition(
     public bool HasLogOfLastLeader =>
         Registration.UnverifiedLeader is { } last
         && Ends.TryGetValue(last, out var end)
-        && (end.Offset > 0 || !IsLost(last) || (last == LocalId && (Local.IsTruncated || Local.Reasons == Ineligibility.Behind)));
+        && (end.Offset > 0 || !IsLost(last) || (last == LocalId && Local.IsOriginal));
 
     /// <summary>
     /// The leader that this broker nominates once no further log can be expected. Null if the last known leader decides, or if committed records may be only

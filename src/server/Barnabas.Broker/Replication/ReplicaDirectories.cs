@@ -103,8 +103,9 @@ internal sealed class ReplicaDirectories(
         var state = new ReplicaState(actual.Id)
         {
             AwaitsFirstRecords = isEmptyReplacement && registration is { HasLeader: true, Replicas.Length: > 1 },
-            WasEligible = !isEmptyReplacement && (wasListed || eligible.Contains(partition.Id, registration, partition.Log.LogEndOffset)),
-            IsTruncated = isEmptyReplacement && assigned == actual.Id && partition.Log.HadSegments,
+            WasEligible = !isEmptyReplacement && (wasListed || eligible.WasEligible(partition.Id, registration, partition.Log.LogEndOffset)),
+            IsOriginal =
+                !isEmptyReplacement || (assigned == actual.Id && partition.Log.HadSegments) || eligible.HasOriginalEmptyLog(partition.Id, registration),
         };
         // An ELR member has shut down cleanly, with all of its logs, since it was last in sync.
         if (isEmptyReplacement && AreDirectoriesTracked(metadata.Image) && !registration.HasLeader && !registration.Elr.Contains(localId))

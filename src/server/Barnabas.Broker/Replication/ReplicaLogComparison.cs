@@ -34,6 +34,7 @@ internal sealed class ReplicaLogComparison(
     private readonly CancellationTokenSource _stopping = new();
     private readonly Signal _wake = new(time);
     private Task _running = Task.CompletedTask;
+    private bool _hasStored;
 
     public bool IsNeeded(PartitionRegistration registration) =>
         !registration.HasLeader && registration.Replicas.Length > 1 && registration.Replicas.Contains(localId);
@@ -46,6 +47,9 @@ internal sealed class ReplicaLogComparison(
         _wake.Set();
     }
 
+    /// <summary>Writes the checkpoint at startup. Call it before the first directory assignments are sent, and before <see cref="Start"/>.</summary>
+    public void Checkpoint() => Checkpoint(TakeUndecided());
+
     public void Start() => _running = BackgroundLoop.RunAsync("replica-log-comparison", RunAsync, time, logger, _stopping.Token);
 
     public async ValueTask DisposeAsync()
@@ -56,27 +60,32 @@ internal sealed class ReplicaLogComparison(
 
     private async Task RunAsync()
     {
-        var hasCompared = false;
         while (!_stopping.IsCancellationRequested)
         {
-            if (TakeUndecided() is { Count: > 0 } undecided)
+            var undecided = TakeUndecided();
+            Checkpoint(undecided);
+            if (undecided.Count > 0)
             {
                 var cluster = metadata.Image.Cluster;
                 var partitions = await ReadLogEndsAsync(undecided, cluster);
                 partitions.ForEach(Decide);
-                eligible.Store(partitions);
-                hasCompared = true;
                 var withNominee = partitions.FindAll(partition => partition.Nominee is not null);
                 await nominator.NominateAsync(withNominee, cluster, epoch.Value, _stopping.Token);
                 await Task.Delay(withNominee.Count > 0 ? NominationInterval : Interval, time, _stopping.Token);
             }
             else
             {
-                if (hasCompared)
-                    eligible.Store([]);
                 await _wake.PauseAsync(Timeout.InfiniteTimeSpan, _stopping.Token);
             }
         }
+    }
+
+    // Precedes each decision, because the metadata forgets the directory of a replica that reports itself as lost.
+    private void Checkpoint(List<(TopicIdPartition Id, PartitionRegistration Registration)> undecided)
+    {
+        _hasStored |= undecided.Count > 0;
+        if (_hasStored)
+            eligible.Store(undecided.Select(partition => ViewOf(partition.Id, partition.Registration, [])).OfType<OfflinePartition>());
     }
 
     private PartitionRegistration? FindRegistration(TopicIdPartition id) => metadata.Image.Topics.Find(id.TopicId)?.Partition(id.Partition);
@@ -108,19 +117,26 @@ internal sealed class ReplicaLogComparison(
         foreach (var (id, registration) in undecided)
         {
             var topicPartition = new TopicPartition(id.Topic, id.Partition);
-            if (replicas.Find(topicPartition) is not { Log: var log } replica || FindRegistration(id)?.PartitionEpoch != registration.PartitionEpoch)
-                continue;
             var ends = registration
                 .Replicas.Where(broker => remote.ContainsKey((broker, topicPartition)))
                 .ToDictionary(broker => broker, broker => remote[(broker, topicPartition)]);
-            var (offset, leaderEpoch) = (log.LogEndOffset, log.LatestEpoch ?? -1);
-            // The last known leader may have committed older records in an epoch in which it appended none.
-            if (registration.UnverifiedLeader == localId && log.CheckpointedEpoch is { } last && last.StartOffset == offset)
-                leaderEpoch = Math.Max(leaderEpoch, last.Epoch);
-            ends[localId] = new(offset, leaderEpoch);
-            partitions.Add(new(id, registration, localId, ends, replica.MinInSyncReplicas, assignments.StateOf(id)));
+            if (FindRegistration(id)?.PartitionEpoch == registration.PartitionEpoch && ViewOf(id, registration, ends) is { } partition)
+                partitions.Add(partition);
         }
         return partitions;
+    }
+
+    /// <summary>Adds the local log to the ends of the remote ones. Returns null if the local log is not open.</summary>
+    private OfflinePartition? ViewOf(TopicIdPartition id, PartitionRegistration registration, Dictionary<int, OffsetAndEpoch> ends)
+    {
+        if (replicas.Find(new TopicPartition(id.Topic, id.Partition)) is not { Log: var log } replica)
+            return null;
+        var (offset, leaderEpoch) = (log.LogEndOffset, log.LatestEpoch ?? -1);
+        // The last known leader may have committed older records in an epoch in which it appended none.
+        if (registration.UnverifiedLeader == localId && log.CheckpointedEpoch is { } last && last.StartOffset == offset)
+            leaderEpoch = Math.Max(leaderEpoch, last.Epoch);
+        ends[localId] = new(offset, leaderEpoch);
+        return new(id, registration, localId, ends, replica.MinInSyncReplicas, assignments.StateOf(id));
     }
 
     private void Decide(OfflinePartition partition)

@@ -43,8 +43,11 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
     /// </summary>
     public bool WasEligible { get; init; }
 
-    /// <summary>Whether the log lost all of its records although its files are in place, as after a power failure. No other disk can bring them back.</summary>
-    public bool IsTruncated { get; init; }
+    /// <summary>
+    /// Whether the log has not replaced another one. If it is empty, it never had records or has lost them in place, as after a power failure, so no other disk
+    /// can bring them back.
+    /// </summary>
+    public bool IsOriginal { get; init; }
 
     public bool Has(Ineligibility reasons) => (Reasons & reasons) != 0;
 
@@ -58,12 +61,7 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
         if (registration.HasLeader)
             ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied | Ineligibility.Behind;
         var commitsWithoutIt = !registration.Isr.Contains(localId) && registration.Isr.Length >= registration.EffectiveMinIsr(minIsr);
-        var state = With(ended, false) with
-        {
-            AwaitsFirstRecords = false,
-            WasEligible = WasEligible && !commitsWithoutIt,
-            IsTruncated = IsTruncated && isLogEmpty && !registration.Isr.Contains(localId),
-        };
+        var state = With(ended, false) with { AwaitsFirstRecords = false, WasEligible = WasEligible && !commitsWithoutIt };
         if (!isLogEmpty || registration.Isr.Contains(localId))
             return state;
         return registration.HasLeader ? state with { AwaitsFirstRecords = AwaitsFirstRecords || Has(Ineligibility.Emptied) }

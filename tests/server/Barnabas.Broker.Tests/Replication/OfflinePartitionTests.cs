@@ -54,10 +54,10 @@ public sealed class OfflinePartitionTests
         foreach (var ends in AllEnds.Where(ends => ends.TryGetValue(1, out var end) && end.Offset == 0 && ends.Values.Any(other => other.Offset > 0)))
         {
             var view = ViewOf(1, ends, elr: []);
-            var behind = view with { Local = view.Local.With(Ineligibility.Behind, true) };
+            var behind = view with { Local = view.Local.With(Ineligibility.Behind, true) with { IsOriginal = true } };
             Assert.True(behind.IsBehind);
             Assert.Equal(view.MostComplete, behind.Nominee);
-            Assert.Null((behind with { Local = behind.Local.With(Ineligibility.Emptied, true) }).Nominee);
+            Assert.Null((behind with { Local = behind.Local with { IsOriginal = false } }).Nominee);
         }
     }
 

@@ -1,4 +1,5 @@
 using Barnabas.Broker.Replication;
+using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
@@ -223,6 +224,10 @@ public sealed class LostRecordsTests
 
         cluster.Start(1, 2, 3);
         cluster.RunFor(TimeSpan.FromSeconds(30));
+        // After a restart, the replacement must not count as the original log.
+        KillInTurn(cluster, 1);
+        cluster.Start(1);
+        cluster.RunFor(TimeSpan.FromSeconds(30));
 
         Assert.False(cluster.Partition.HasLeader);
         cluster.Stop(1);
@@ -273,6 +278,32 @@ public sealed class LostRecordsTests
         cluster.Start(1, 2, 3);
 
         AssertRecovers(cluster, leader: emptied.Length + 1, endOffset: 5);
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void An_empty_last_known_leader_nominates_another_replica_after_more_restarts(bool hasHighWatermark, bool crashesDuringStartup)
+    {
+        var cluster = new DedicatedCluster(3).Begin();
+        cluster.Produce(5);
+        KillInTurn(cluster, 3, 2, 1);
+        cluster[1].Disk.WriteAtomically(SegmentPath, "");
+        cluster[1].Disk.WriteAtomically("/data/replication-offset-checkpoint", hasHighWatermark ? "0\n1\norders 0 5\n" : "0\n0\n");
+        cluster.Start(2);
+        for (var restart = 0; restart < 2; restart++)
+        {
+            _ = cluster.BeginStart(1);
+            cluster.RunUntil(() => cluster.Partition.Directory(1) == DirectoryId.Lost);
+            if (!crashesDuringStartup)
+                cluster.RunFor(ShortWait);
+            KillInTurn(cluster, 1);
+        }
+
+        cluster.Start(1, 3);
+
+        AssertRecovers(cluster, leader: 2, endOffset: 5);
     }
 
     [Fact]
