@@ -1,4 +1,5 @@
 using Barnabas.WebConsole.Connecting;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.WebConsole.Tests;
 
@@ -17,7 +18,7 @@ public sealed class ConnectAvailabilityTests
         Assert.False((await worker.ConnectorsAsync("cluster", TestContext.Current.CancellationToken)).IsAvailable);
         Assert.False((await worker.ConnectorsAsync("cluster", TestContext.Current.CancellationToken)).IsAvailable);
 
-        var warning = Assert.Single(logger.Warnings);
+        var warning = Assert.Single(logger.Lines, line => line.Level == LogLevel.Warning).Text;
         Assert.Contains(cause, warning, StringComparison.Ordinal);
         Assert.DoesNotContain(password, warning, StringComparison.Ordinal);
         Assert.DoesNotContain("inner exception", warning, StringComparison.Ordinal);
