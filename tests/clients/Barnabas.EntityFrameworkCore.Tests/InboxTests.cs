@@ -51,7 +51,7 @@ public sealed class InboxTests(PostgreSql server)
             static kafka => kafka.AddInbox<ShopContext>().AddHandler<string, string>("orders", AddEffectAsync),
             $"GroupId={new string('g', 300)}"
         );
-        await UntilAsync(async () => await shop.CountAsync<Effect>() == 10);
+        await Wait.UntilAsync(async () => await shop.CountAsync<Effect>() == 10);
         Assert.Equal([.. expected, .. expected], await shop.EffectsAsync());
     }
 
@@ -99,7 +99,7 @@ public sealed class InboxTests(PostgreSql server)
             });
             kafka.Services.AddDbContext<ShopContext>(options => shop.Use(options, retries: isolation == IsolationLevel.Serializable).AddInterceptors(barrier));
         });
-        await UntilAsync(async () => (await shop.EffectsAsync()).Count(static name => name == "a-end") == 2);
+        await Wait.UntilAsync(async () => (await shop.EffectsAsync()).Count(static name => name == "a-end") == 2);
         Assert.Single(await shop.EffectsAsync(), "a1");
         Assert.DoesNotContain(shop.Logged, static line => line.StartsWith("Failed to handle", StringComparison.Ordinal));
     }
@@ -119,7 +119,7 @@ public sealed class InboxTests(PostgreSql server)
                     new() { Attempts = 1, DeadLetterTopic = "failed" }
                 )
         );
-        await UntilAsync(async () => (await shop.ReadAsync("failed")).Count > 0);
+        await Wait.UntilAsync(async () => (await shop.ReadAsync("failed")).Count > 0);
         Assert.Equal("2", HeaderOf((await shop.ReadAsync("failed"))[0], "Message-Id"));
         Assert.Equal(1, await shop.CountAsync<InboxMessage>());
     }
@@ -190,7 +190,7 @@ public sealed class InboxTests(PostgreSql server)
         var options = new InboxOptions { Retention = TimeSpan.FromSeconds(1) };
         await shop.StartAsync(kafka => kafka.AddInbox<ShopContext>(options).AddHandler<string, string>("orders", AddEffectAsync));
         await UntilEffectAsync(shop, "a1");
-        await UntilAsync(async () => await shop.CountAsync<InboxMessage>() == 1);
+        await Wait.UntilAsync(async () => await shop.CountAsync<InboxMessage>() == 1);
         Assert.Equal(long.MaxValue, (await shop.QueryAsync(static context => context.Set<InboxMessage>().SingleAsync())).ExpiresAt);
     }
 
@@ -226,7 +226,7 @@ public sealed class InboxTests(PostgreSql server)
 
     private static ProducerRecord<string, string> WithId(string value, string id) => Record(value) with { Headers = [Header("Message-Id", id)] };
 
-    private static Task UntilEffectAsync(Shop shop, string name) => UntilAsync(async () => (await shop.EffectsAsync()).Contains(name));
+    private static Task UntilEffectAsync(Shop shop, string name) => Wait.UntilAsync(async () => (await shop.EffectsAsync()).Contains(name));
 
     private sealed class Transactions(Func<Task>? starting = null, Func<Task>? committed = null) : DbTransactionInterceptor
     {

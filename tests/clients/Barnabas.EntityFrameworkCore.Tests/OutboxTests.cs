@@ -44,7 +44,7 @@ public sealed class OutboxTests(PostgreSql server)
         async Task UntilIdleAsync()
         {
             await shop.UntilBacklogAsync(0);
-            await UntilAsync(() => shop.QueryAsync(static context => context.Set<OutboxLease>().AllAsync(static lease => lease.Owner == null)));
+            await Wait.UntilAsync(() => shop.QueryAsync(static context => context.Set<OutboxLease>().AllAsync(static lease => lease.Owner == null)));
         }
     }
 
@@ -141,11 +141,11 @@ public sealed class OutboxTests(PostgreSql server)
             Task.FromResult(Interlocked.Increment(ref sql.StartsWith("SELECT", StringComparison.Ordinal) ? ref reads : ref writes))
         );
         var host = await shop.StartAsync(kafka => commands.AddTo(kafka.AddOutbox<ShopContext>(Fast).Services));
-        await UntilAsync(() => reads > 5);
+        await Wait.UntilAsync(() => reads > 5);
         Assert.Equal(0, writes);
 
         await CommitAsync(host, [.. Enumerable.Repeat(Record("a", "missing"), 37)]);
-        await UntilAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             listener.RecordObservableInstruments();
             return backlogs.Contains(37);

@@ -22,7 +22,7 @@ public sealed class RegistrationTests(PostgreSql server)
             };
         });
         await CommitAsync(host, "a1");
-        await UntilAsync(async () => await shop.CountAsync<Effect>() == 1);
+        await Wait.UntilAsync(async () => await shop.CountAsync<Effect>() == 1);
         if (kind == "pool")
             return;
 
@@ -30,7 +30,7 @@ public sealed class RegistrationTests(PostgreSql server)
         await using var context = await host.Services.GetRequiredService<IDbContextFactory<ShopContext>>().CreateDbContextAsync();
         await scope.ServiceProvider.GetRequiredService<IOutbox<ShopContext>>().AddAsync(context, Record("a2"));
         await context.SaveChangesAsync();
-        await UntilAsync(async () => await shop.CountAsync<Effect>() == 2);
+        await Wait.UntilAsync(async () => await shop.CountAsync<Effect>() == 2);
     }
 
     [Fact]
@@ -55,8 +55,8 @@ public sealed class RegistrationTests(PostgreSql server)
         Assert.True(context.ChangeTracker.Entries<OutboxMessage>().Single().Property(static row => row.Id).IsTemporary);
         await context.SaveChangesAsync();
 
-        await UntilAsync(() => context.Database.SqlQueryRaw<string>("select groupid as \"Value\" from shop.inboxmessage").AnyAsync());
-        await UntilAsync(async () => !await context.Set<OutboxMessage>().AnyAsync());
+        await Wait.UntilAsync(() => context.Database.SqlQueryRaw<string>("select groupid as \"Value\" from shop.inboxmessage").AnyAsync());
+        await Wait.UntilAsync(async () => !await context.Set<OutboxMessage>().AnyAsync());
     }
 
     [Theory, InlineData("AddOutbox"), InlineData("AddInbox")]

@@ -19,7 +19,7 @@ public sealed class RelayFailureTests(PostgreSql server)
         await host.StartAsync();
 
         await shop.UntilBacklogAsync(7);
-        await UntilAsync(() => shop.Logged.Count(static line => line.StartsWith("Failed to send row 3 ", StringComparison.Ordinal)) > 1);
+        await Wait.UntilAsync(() => shop.Logged.Count(static line => line.StartsWith("Failed to send row 3 ", StringComparison.Ordinal)) > 1);
         Assert.Equal(["a1", "b1", "b2", "b3"], (await shop.ValuesAsync("small")).Distinct());
         Assert.Equal(["a9"], (await shop.ValuesAsync()).Distinct());
         var health = await HealthAsync(host);
@@ -46,7 +46,7 @@ public sealed class RelayFailureTests(PostgreSql server)
 
         await shop.UntilBacklogAsync(7);
         Assert.Equal(["e1", "d2", "e2"], (await shop.ValuesAsync("compact")).Distinct());
-        await UntilAsync(async () => (await HealthAsync(host)).Description!.Split("blocks its key").Length == 5);
+        await Wait.UntilAsync(async () => (await HealthAsync(host)).Description!.Split("blocks its key").Length == 5);
     }
 
     [Theory, InlineData(Provider.Sqlite), InlineData(Provider.PostgreSql)]
@@ -73,7 +73,7 @@ public sealed class RelayFailureTests(PostgreSql server)
         await CommitAsync(host, Record("a1", "deleted"));
         await shop.UntilBacklogAsync(0);
         await shop.Admin.DeleteTopicsAsync(["deleted"]);
-        await UntilAsync(async () => (await shop.Admin.ListTopicsAsync()).All(static topic => topic.Name != "deleted"));
+        await Wait.UntilAsync(async () => (await shop.Admin.ListTopicsAsync()).All(static topic => topic.Name != "deleted"));
 
         await CommitAsync(host, Record("a2", "deleted"), Record("a3"));
         await shop.UntilBacklogAsync(1);
@@ -93,7 +93,7 @@ public sealed class RelayFailureTests(PostgreSql server)
         await shop.CreateTopicAsync("readonly");
         var acl = new AclBinding(ResourceType.Topic, "readonly", PatternType.Literal, "User:ANONYMOUS", "*", AclOperation.Read, AclPermissionType.Allow);
         Assert.Null((await shop.Admin.CreateAclsAsync([acl])).Values.Single().Error);
-        await UntilAsync(async () => !(await shop.Admin.DescribeConfigsAsync([new(ConfigResourceType.Topic, "readonly")])).Values.Single().IsSuccess);
+        await Wait.UntilAsync(async () => !(await shop.Admin.DescribeConfigsAsync([new(ConfigResourceType.Topic, "readonly")])).Values.Single().IsSuccess);
         var host = await shop.StartRelayAsync(Fast with { MaxBatchSize = 2 });
         await CommitAsync(host, Record("a1", "readonly"), Record("b1", "readonly"), Record("a2"));
         await shop.UntilBacklogAsync(2);
@@ -111,7 +111,7 @@ public sealed class RelayFailureTests(PostgreSql server)
         silent.Start();
         var isolated = await shop.StartRelayAsync(options, $"BootstrapServers={silent.LocalEndpoint}", "Producer:RequestTimeout=300");
         await CommitAsync(isolated, "a1", "a2");
-        await UntilAsync(() => shop.Logged.Any(static line => line.StartsWith("Failed to relay the outbox", StringComparison.Ordinal)));
+        await Wait.UntilAsync(() => shop.Logged.Any(static line => line.StartsWith("Failed to relay the outbox", StringComparison.Ordinal)));
 
         await shop.StartRelayAsync(options);
         await shop.UntilBacklogAsync(0);
@@ -126,7 +126,7 @@ public sealed class RelayFailureTests(PostgreSql server)
         var host = await shop.StartRelayAsync(Fast with { MaxBatchSize = 3 });
         var values = Enumerable.Range(0, 90).Select(static index => $"a{index}").ToArray();
         await CommitAsync(host, values[..60]);
-        await UntilAsync(async () => await shop.CountAsync<OutboxMessage>() < 60);
+        await Wait.UntilAsync(async () => await shop.CountAsync<OutboxMessage>() < 60);
         await Task.WhenAll(shop.Broker.RestartAsync(), CommitAsync(host, values[60..]));
         await shop.UntilBacklogAsync(0);
         Assert.Equal(values, (await shop.ValuesAsync()).Distinct());
@@ -205,5 +205,5 @@ public sealed class RelayFailureTests(PostgreSql server)
 
     private static SendResult Failed(long id, string topic, long? key) => new([], [new() { Id = id }], [new(id, topic, key, "Failed.")]);
 
-    private static Task UntilHealthAsync(IHost host, HealthStatus status) => UntilAsync(async () => (await HealthAsync(host)).Status == status);
+    private static Task UntilHealthAsync(IHost host, HealthStatus status) => Wait.UntilAsync(async () => (await HealthAsync(host)).Status == status);
 }

@@ -61,15 +61,6 @@ internal sealed class Shop(Provider provider, string connectionString, string? d
         return shop;
     }
 
-    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
-
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(90));
-        while (!await condition())
-            await Task.Delay(20, limit.Token);
-    }
-
     public static ProducerRecord<string, string> Record(string value, string topic = "orders") => new(topic, value[..1], value);
 
     public static RecordHeader Header(string name, string value) => new(name, Encoding.UTF8.GetBytes(value));
@@ -153,7 +144,7 @@ internal sealed class Shop(Provider provider, string connectionString, string? d
     public Task<int> CountAsync<T>()
         where T : class => QueryAsync(static context => context.Set<T>().CountAsync());
 
-    public Task UntilBacklogAsync(int rows) => UntilAsync(async () => await CountAsync<OutboxMessage>() == rows);
+    public Task UntilBacklogAsync(int rows) => Wait.UntilAsync(async () => await CountAsync<OutboxMessage>() == rows);
 
     public Task<List<string>> EffectsAsync() =>
         QueryAsync(static context => context.Effects.OrderBy(static one => one.Id).Select(static one => one.Name).ToListAsync());

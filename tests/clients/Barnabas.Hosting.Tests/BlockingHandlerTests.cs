@@ -35,12 +35,12 @@ public sealed class BlockingHandlerTests
                 ),
             "AutoCommitInterval=50"
         );
-        await UntilAsync(async () => Volatile.Read(ref blocked) == calls && await application.CommittedAsync() == 1);
+        await Wait.UntilAsync(async () => Volatile.Read(ref blocked) == calls && await application.CommittedAsync() == 1);
         ThreadPool.GetMinThreads(out var after, out _);
         release.Set();
         Assert.True(after > before, $"The minimum went from {before} to {after}.");
 
-        await UntilAsync(async () => await application.CommittedAsync() == calls + 1);
+        await Wait.UntilAsync(async () => await application.CommittedAsync() == calls + 1);
         Assert.Equal(calls, blocked);
     }
 

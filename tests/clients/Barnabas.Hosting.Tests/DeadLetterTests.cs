@@ -112,7 +112,7 @@ public sealed class DeadLetterTests
             kafka => kafka.AddHandler<string, Customer>("orders", (_, _, _) => Task.CompletedTask, Options),
             "Producer:MaxBlock=600000"
         );
-        await UntilAsync(async () => (await application.CheckHealthAsync()).Description!.Contains("waiting to write to failed", StringComparison.Ordinal));
+        await Wait.UntilAsync(async () => (await application.CheckHealthAsync()).Description!.Contains("waiting to write to failed", StringComparison.Ordinal));
         await application.CreateTopicAsync("failed");
         Assert.Equal("{}", Assert.Single(await application.ReadAsync("failed", 1)).Value);
     }

@@ -18,7 +18,7 @@ public sealed class HandlerTests
         await using var application = await CreateAsync();
         await application.ProduceAsync("orders", 0, "a", "b");
         await application.StartAsync(kafka => kafka.AddHandler<string, string>("orders", Record), "EnableAutoCommit=false", "AutoCommitInterval=50");
-        await UntilAsync(async () => await application.CommittedAsync() == 2 && await application.CommittedAsync(1) == 0);
+        await Wait.UntilAsync(async () => await application.CommittedAsync() == 2 && await application.CommittedAsync(1) == 0);
         Assert.Equal(["a", "b"], _handled);
     }
 
@@ -34,16 +34,16 @@ public sealed class HandlerTests
                         _release.Task.Wait(token);
                     return recorded;
                 }), "MaxPollInterval=3000", "AutoCommitInterval=50");
-        await UntilAsync(() => _handled.Count == 2);
+        await Wait.UntilAsync(() => _handled.Count == 2);
         await application.ProduceAsync("orders", 1, "other");
-        await UntilAsync(async () => await application.CommittedAsync(1) == 1);
+        await Wait.UntilAsync(async () => await application.CommittedAsync(1) == 1);
         Assert.Equal(1, await application.CommittedAsync());
         var health = await application.CheckHealthAsync();
         Assert.Equal(HealthStatus.Degraded, health.Status);
         Assert.StartsWith("orders-0 offset 1 has been in progress for ", health.Description, StringComparison.Ordinal);
 
         _release.SetResult();
-        await UntilAsync(async () => await application.CommittedAsync() == 3);
+        await Wait.UntilAsync(async () => await application.CommittedAsync() == 3);
         Assert.Equal(["a", "slow", "other", "b"], _handled);
     }
 
@@ -61,9 +61,9 @@ public sealed class HandlerTests
             RetryBackoffMax = TimeSpan.FromHours(1),
         };
         await application.StartAsync(kafka => kafka.AddHandler<string, string>("orders", RecordOrFail, options));
-        await UntilAsync(() => !_handled.IsEmpty);
+        await Wait.UntilAsync(() => !_handled.IsEmpty);
         await application.ProduceAsync("orders", 1, "good");
-        await UntilAsync(async () => _handled.Contains("good") && (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
+        await Wait.UntilAsync(async () => _handled.Contains("good") && (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
         Assert.DoesNotContain("later", _handled);
     }
 
@@ -87,7 +87,7 @@ public sealed class HandlerTests
                 new HandlerOptions { Attempts = 1 }
             )
         );
-        await UntilAsync(() => !_handled.IsEmpty);
+        await Wait.UntilAsync(() => !_handled.IsEmpty);
         await application.Host.StopAsync();
         Assert.Equal(0, await application.CommittedAsync());
     }
@@ -103,9 +103,9 @@ public sealed class HandlerTests
                 .AddHandler<string, string>("orders", HandleAsync, configure: options => options with { GroupId = "audit" })
                 .Services.Configure<HostOptions>(options => options.ShutdownTimeout = TimeSpan.FromMinutes(2))
         );
-        await UntilAsync(() => _handled.Count == 2);
+        await Wait.UntilAsync(() => _handled.Count == 2);
         var stopping = application.Host.StopAsync();
-        await UntilAsync(() => _handled.Count == 4);
+        await Wait.UntilAsync(() => _handled.Count == 4);
         _release.SetResult();
         await stopping;
         Assert.Equal(["a", "a", "cancelled", "cancelled"], _handled);
@@ -129,7 +129,7 @@ public sealed class HandlerTests
                 .AddHandler<string, string>("orders", (_, _, _) => throw new InsufficientMemoryException("Too large."))
                 .Services.Configure<HostOptions>(options => options.BackgroundServiceExceptionBehavior = BackgroundServiceExceptionBehavior.Ignore)
         );
-        await UntilAsync(async () => (await application.CheckHealthAsync()).Description == "The handler of orders has stopped: Too large.");
+        await Wait.UntilAsync(async () => (await application.CheckHealthAsync()).Description == "The handler of orders has stopped: Too large.");
         Assert.Equal(HealthStatus.Degraded, (await application.CheckHealthAsync()).Status);
     }
 
@@ -152,7 +152,7 @@ public sealed class HandlerTests
                 ),
             "AutoCommitInterval=50"
         );
-        await UntilAsync(async () => _handled.Count == 3 && await application.CommittedAsync() == 1);
+        await Wait.UntilAsync(async () => _handled.Count == 3 && await application.CommittedAsync() == 1);
 
         // Shutdown drains the gap, so that nothing is redelivered.
         var stopping = application.Host.StopAsync();
@@ -176,7 +176,7 @@ public sealed class HandlerTests
             DeadLetterTopic = "failed",
         };
         await application.StartAsync(kafka => kafka.AddBatchHandler<Summing, string, int[]>("orders", options).Services.AddSingleton(_handled));
-        await UntilAsync(() => _handled.Contains("5+6+7"));
+        await Wait.UntilAsync(() => _handled.Contains("5+6+7"));
         Assert.Equal(["1", "2", "3", "4", "5+6+7"], _handled);
         Assert.Equal(["[-1]", "["], (await application.ReadAsync("failed", 2)).Select(record => record.Value));
     }
@@ -192,7 +192,7 @@ public sealed class HandlerTests
         await application.ProduceAsync("orders", 0, large, "good");
         var options = new HandlerOptions { Attempts = 1, DeadLetterTopic = "failed" };
         await application.StartAsync(kafka => kafka.AddHandler<string, string>("orders", RecordOrFail, options), "Producer:TransactionalId=shop");
-        await UntilAsync(() => _handled.Contains("good"));
+        await Wait.UntilAsync(() => _handled.Contains("good"));
         Assert.Equal(large, Assert.Single(await application.ReadAsync("failed", 1)).Value);
     }
 
@@ -209,7 +209,7 @@ public sealed class HandlerTests
             RetryBackoff = TimeSpan.FromMilliseconds(1),
         };
         await application.StartAsync(kafka => kafka.AddHandler<string, string>("orders", RecordOrFail, options));
-        await UntilAsync(async () => (await application.CheckHealthAsync()).Description!.Contains("cannot write to failed", StringComparison.Ordinal));
+        await Wait.UntilAsync(async () => (await application.CheckHealthAsync()).Description!.Contains("cannot write to failed", StringComparison.Ordinal));
         await application.Host.StopAsync();
         Assert.Equal(["bad"], _handled);
         Assert.Equal(0, await application.CommittedAsync());
@@ -223,7 +223,7 @@ public sealed class HandlerTests
         await application.ProduceAsync("orders", 0, "order");
         await application.ProduceAsync("refunds", 1, "refund");
         await application.StartAsync(kafka => kafka.AddHandler<string, string>(["orders", "refunds"], Record));
-        await UntilAsync(() => _handled.Count == 2);
+        await Wait.UntilAsync(() => _handled.Count == 2);
         Assert.Equal(["order", "refund"], _handled.Order());
     }
 
@@ -240,7 +240,7 @@ public sealed class HandlerTests
                     .AddHandler<string, string>("refunds", Record, configure: options => options with { GroupId = "audit" }),
             "GroupInstanceId=pod"
         );
-        await UntilAsync(async () => await MembersAsync("billing") == "pod-orders-0 pod-orders-1 pod-refunds-0" && await MembersAsync("audit") == "pod");
+        await Wait.UntilAsync(async () => await MembersAsync("billing") == "pod-orders-0 pod-orders-1 pod-refunds-0" && await MembersAsync("audit") == "pod");
 
         async Task<string> MembersAsync(string group) =>
             (await application.Admin.DescribeConsumerGroupsAsync([group]))[group] is { Error: null } found
@@ -254,7 +254,7 @@ public sealed class HandlerTests
         await using var application = await CreateAsync();
         await application.ProduceAsync("orders", 0, "a", "b");
         await application.StartAsync(kafka => kafka.AddHandler<string, string>("orders", Record), "AutoOffsetReset=Latest", "AutoCommitInterval=3600000");
-        await UntilAsync(async () => await application.CommittedAsync() == 2);
+        await Wait.UntilAsync(async () => await application.CommittedAsync() == 2);
         Assert.Empty(_handled);
     }
 
@@ -264,7 +264,7 @@ public sealed class HandlerTests
         await using var application = await CreateAsync();
         await application.ProduceAsync("orders", 0, "a");
         await application.StartAsync(kafka => kafka.AddHandler<string, string>("orders", Record), "GroupInstanceId=pod");
-        await UntilAsync(() => !_handled.IsEmpty);
+        await Wait.UntilAsync(() => !_handled.IsEmpty);
 
         await using var successor = new Consumer<string, string>(
             new ConsumerOptions
@@ -276,7 +276,7 @@ public sealed class HandlerTests
         );
         successor.Subscribe(["orders"]);
         var stopping = application.Host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        await UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             await successor.PollAsync(TimeSpan.FromMilliseconds(10));
             return stopping.IsCancellationRequested && successor.Assignment.Count == 2;
@@ -293,7 +293,7 @@ public sealed class HandlerTests
             "SecurityProtocol=SaslPlaintext",
             "Consumer:SecurityProtocol=Plaintext"
         );
-        await UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Healthy);
+        await Wait.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Healthy);
     }
 
     // The commit at shutdown comes after the re-creation. It has the offset of the call in progress, which belongs to the deleted topic.
@@ -308,7 +308,7 @@ public sealed class HandlerTests
                     if (record.Value == "slow")
                         await _release.Task.WaitAsync(token);
                 }), "AllowAutoCreateTopics=false", "AutoCommitInterval=3600000");
-        await UntilAsync(() => _handled.Count == 3);
+        await Wait.UntilAsync(() => _handled.Count == 3);
         Assert.Null((await application.Admin.DeleteTopicsAsync(["orders"]))["orders"].Error);
         await application.CreateTopicAsync("orders");
         await application.ProduceAsync("orders", 0, "slow", "c", "d", "e");

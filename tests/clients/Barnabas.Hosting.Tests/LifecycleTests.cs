@@ -117,7 +117,7 @@ public sealed class LifecycleTests
 
         var stopping = application.Host.StopAsync();
         // The drain begins with a commit.
-        await UntilAsync(async () => await application.CommittedAsync() == 0);
+        await Wait.UntilAsync(async () => await application.CommittedAsync() == 0);
         if (!cancels)
             release.SetResult();
         await stopping;
@@ -178,12 +178,12 @@ public sealed class LifecycleTests
             $"GroupId={group}"
         );
 
-        await UntilAsync(() => Lag() == 2);
+        await Wait.UntilAsync(() => Lag() == 2);
         // The first of these can arrive with a fetch that was in flight.
         foreach (var lag in (int[])[3, 4])
         {
             await application.ProduceAsync("orders", 0, "more");
-            await UntilAsync(() => Lag() == lag);
+            await Wait.UntilAsync(() => Lag() == lag);
         }
 
         Assert.Contains("messaging.process.duration", values.Keys);

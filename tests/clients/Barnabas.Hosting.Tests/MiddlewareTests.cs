@@ -44,9 +44,9 @@ public sealed class MiddlewareTests
                 .UseHandlerMiddleware<TenantMiddleware>("orders");
         });
 
-        await UntilAsync(() => events.Count == 5);
+        await Wait.UntilAsync(() => events.Count == 5);
         await application.ProduceAsync("refunds", 0, "b");
-        await UntilAsync(() => events.Count == 8);
+        await Wait.UntilAsync(() => events.Count == 8);
         Assert.Equal(["billing attempt 1", "a for north", "billing attempt 2", "a for north", "done", "billing attempt 1", "b for none", "done"], events);
     }
 
@@ -164,7 +164,7 @@ public sealed class MiddlewareTests
         await producer.ProduceAsync(new("orders", "a", new { }));
         await producer.ProduceAsync(new("orders", "a", new Cancelled("late")) { Headers = forwarded });
 
-        await UntilAsync(() => events.Count == 2);
+        await Wait.UntilAsync(() => events.Count == 2);
         Assert.Equal(["placed 7", "cancelled late"], events);
         var reasons = (await application.ReadAsync("failed", 2)).Select(letter => HeaderOf(letter, "errors.message")).ToList();
         Assert.Contains("'System.Diagnostics.Process' has no handler", reasons[0], StringComparison.Ordinal);
@@ -204,7 +204,7 @@ public sealed class MiddlewareTests
         await application.Host.Services.GetRequiredService<IProducer<string, object?>>().ProduceAsync(new("orders", "a", new Placed(65)));
         await application.Host.Services.GetRequiredService<IProducer<string, object?>>().ProduceAsync(new("orders", "a", null));
 
-        await UntilAsync(() => events.Count == 2);
+        await Wait.UntilAsync(() => events.Count == 2);
         Assert.Equal(["placed 65", "a is deleted: True"], events);
         Assert.Equal("A", (await application.ReadAsync("orders", 2))[0].Value);
     }

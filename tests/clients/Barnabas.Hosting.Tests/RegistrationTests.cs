@@ -48,7 +48,7 @@ public sealed class RegistrationTests
             kafka.AddHandler<MetadataHandler, string, string>("orders");
         });
 
-        await UntilAsync(() => handler.Seen is not null);
+        await Wait.UntilAsync(() => handler.Seen is not null);
         Assert.Equal("0 1 3", handler.Seen);
     }
 
@@ -98,7 +98,7 @@ public sealed class RegistrationTests
         await application.Host.Services.GetRequiredService<IProducer<string, string>>().ProduceAsync(new("orders", "a", "default") { Partition = 0 });
         await application.Host.Services.GetRequiredKeyedService<IProducer<string, string>>("audit").ProduceAsync(new("orders", "a", "named") { Partition = 0 });
 
-        await UntilAsync(async () => (await application.CheckHealthAsync("audit")).Status == HealthStatus.Degraded);
+        await Wait.UntilAsync(async () => (await application.CheckHealthAsync("audit")).Status == HealthStatus.Degraded);
         Assert.StartsWith("audit: orders-0 offset 0 has been failing", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
         Assert.Equal(["named"], handled.Distinct());
         Assert.Equal("default", Assert.Single(await application.ReadAsync("orders", 1)).Value);

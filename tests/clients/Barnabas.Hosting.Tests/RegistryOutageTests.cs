@@ -51,7 +51,7 @@ public sealed class RegistryOutageTests
                     async (record, services, token) =>
                     {
                         var producer = services.GetRequiredService<IProducer<string, string>>();
-                        await UntilAsync(async () => await Record.ExceptionAsync(() => producer.PartitionsForAsync("invoices", token)) is null);
+                        await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => producer.PartitionsForAsync("invoices", token)) is null);
                         try
                         {
                             await producer.ProduceAsync(new("invoices", record.Key, record.Value), token);

@@ -54,7 +54,7 @@ public sealed class RetryTopicTests
         );
 
         var letters = await application.ReadAsync("failed", 2);
-        await UntilAsync(() => calls.Count == 7);
+        await Wait.UntilAsync(() => calls.Count == 7);
         Assert.Equal(
             [
                 "bad orders-1@1 attempt 1",
@@ -136,7 +136,7 @@ public sealed class RetryTopicTests
             $"GroupId={new string('g', 245)}"
         );
 
-        await UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
+        await Wait.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
         Assert.Contains("Failed to create the retry topic orders.ggg", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
     }
 

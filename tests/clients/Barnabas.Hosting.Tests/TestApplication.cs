@@ -29,15 +29,6 @@ internal sealed class TestApplication(TestBroker broker) : IAsyncDisposable
         return application;
     }
 
-    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
-
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (!await condition())
-            await Task.Delay(10, limit.Token);
-    }
-
     public static string HeaderOf(ConsumeResult<string, string> record, string name) =>
         System.Text.Encoding.UTF8.GetString(record.Headers.Single(header => header.Key == name).Value!.Value.Span);
 
@@ -82,7 +73,7 @@ internal sealed class TestApplication(TestBroker broker) : IAsyncDisposable
         await using var consumer = new Consumer<string, string>(new ConsumerOptions { BootstrapServers = [Servers], AutoOffsetReset = OffsetReset.Earliest });
         consumer.Assign([new(topic, 0), new(topic, 1)]);
         List<ConsumeResult<string, string>> records = [];
-        await UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
         {
             records.AddRange(await consumer.PollAsync(TimeSpan.FromMilliseconds(100)));
             return records.Count >= count;

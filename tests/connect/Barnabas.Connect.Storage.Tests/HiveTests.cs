@@ -17,7 +17,7 @@ public sealed class HiveTests
         string[] settings = [.. Settings(metastore), $"format.class={format}"];
         var task = await TaskDriver.StartAsync(store, settings);
         await task.PutJsonAsync("""{"Site":"a","t":1.5}""");
-        await UntilAsync(() => !metastore.Partitions.IsEmpty);
+        await Wait.UntilAsync(() => !metastore.Partitions.IsEmpty);
         Assert.Equal(
             ("t", "EXTERNAL_TABLE", "s3a://lake/topics/t", "t double"),
             (metastore.Table!.Text(1), metastore.Table.Text(12), metastore.Table.Struct(7)!.Text(2), metastore.Columns)
@@ -25,7 +25,7 @@ public sealed class HiveTests
 
         metastore.IsDown = true;
         await task.PutJsonAsync("""{"Site":"b/c","t":2}""", """{"Site":"a","t":3,"tags":{"x":["y"]}}""");
-        await UntilAsync(() => task.WaitsFor?.Contains("Hive Metastore", StringComparison.Ordinal) == true);
+        await Wait.UntilAsync(() => task.WaitsFor?.Contains("Hive Metastore", StringComparison.Ordinal) == true);
         Assert.Equal(3, await task.PreCommitAsync());
         await task.CloseAsync();
 
@@ -33,7 +33,7 @@ public sealed class HiveTests
         task = await TaskDriver.StartAsync(store, settings);
         task.Position = 3;
         await task.PutAsync();
-        await UntilAsync(() => metastore.Partitions.Count == 2 && metastore.Columns == "t double, tags struct<x:array<string>>");
+        await Wait.UntilAsync(() => metastore.Partitions.Count == 2 && metastore.Columns == "t double, tags struct<x:array<string>>");
         Assert.Equal("s3a://lake/topics/t/Site=b%2Fc", metastore.Partitions["b/c"]);
         await task.CloseAsync();
     }
@@ -44,12 +44,12 @@ public sealed class HiveTests
         await using var metastore = new StubMetastore();
         var first = await TaskDriver.StartAsync(new SimulatedObjectStore(), Settings(metastore));
         await first.PutJsonAsync("""{"Site":"a","t":1}""");
-        await UntilAsync(() => !metastore.Partitions.IsEmpty);
+        await Wait.UntilAsync(() => !metastore.Partitions.IsEmpty);
         await first.CloseAsync();
 
         var second = await TaskDriver.StartAsync(new SimulatedObjectStore(), [.. Settings(metastore), "topics.dir=other"]);
         await second.PutJsonAsync("""{"Site":"b","u":1}""");
-        await UntilAsync(() => second.WaitsFor?.Contains("belongs to other data", StringComparison.Ordinal) == true);
+        await Wait.UntilAsync(() => second.WaitsFor?.Contains("belongs to other data", StringComparison.Ordinal) == true);
         await second.CloseAsync();
         Assert.Equal(("t double", 1), (metastore.Columns, metastore.Partitions.Count));
     }
@@ -87,11 +87,4 @@ public sealed class HiveTests
             "hive.integration=true",
             $"hive.metastore.uris={metastore.Uri}",
         ];
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (!condition())
-            await Task.Delay(10, timeout.Token);
-    }
 }

@@ -86,7 +86,7 @@ public sealed class MirrorRouteTests : IAsyncLifetime
     }
 
     private Task WaitForIndexesAsync(string cookie, params string[] indexes) =>
-        SecuredConsole.UntilAsync(async () =>
+        Wait.UntilAsync(async () =>
             JsonSerializer
                 .Deserialize((await _console.SendAsync(cookie, "GET", "/api/mirroring")).Text, ConsoleJson.Default.MirrorIndexList)!
                 .Rows.Select(row => row.Topic)

@@ -62,7 +62,7 @@ public sealed class RecordRouteTests
 
         await cluster.RestartAsync(node);
         query = query with { After = OffsetToken.Parse(found.Ends!) };
-        await SecuredConsole.UntilAsync(async () => (found = await clients.Search.CollectAsync(query, null, default)).Unavailable.Count == 0);
+        await Wait.UntilAsync(async () => (found = await clients.Search.CollectAsync(query, null, default)).Unavailable.Count == 0);
         Assert.Equal(2, Assert.Single(found.Records).Partition);
     }
 

@@ -59,7 +59,7 @@ public sealed class RoutePermissionTests
         await using var console = await SecuredConsole.StartAsync();
         // Another user's session fills the caches.
         var admin = await console.SignInAsync("admin");
-        await SecuredConsole.UntilAsync(async () => (await console.SendAsync(admin, "GET", "/topics")).Text.Contains("orders", StringComparison.Ordinal));
+        await Wait.UntilAsync(async () => (await console.SendAsync(admin, "GET", "/topics")).Text.Contains("orders", StringComparison.Ordinal));
         foreach (var route in console.Routes.Where(route => route.Permission != RoutePermission.Public))
         {
             foreach (var cookie in (string?[])[null, admin[..^4] + "zzzz"])
@@ -192,9 +192,9 @@ public sealed class RoutePermissionTests
         using var stream = await console.OpenAsync(alice, "GET", "/api/topics/orders/records?from=live");
 
         _ = (await console.Admin.DeleteAclsAsync([AclBindingFilter.Any])).Values.Single().Value;
-        await SecuredConsole.UntilAsync(async () => (await console.Admin.DescribeAclsAsync(AclBindingFilter.Any)).Count == 0);
+        await Wait.UntilAsync(async () => (await console.Admin.DescribeAclsAsync(AclBindingFilter.Any)).Count == 0);
         Assert.Equal(403, (await console.SendAsync(alice, "GET", "/api/connect/connectors")).Status);
-        await SecuredConsole.UntilAsync(async () => (await console.SendAsync(alice, "GET", "/api/topics/orders")).Status == 404);
+        await Wait.UntilAsync(async () => (await console.SendAsync(alice, "GET", "/api/topics/orders")).Status == 404);
         Assert.DoesNotContain(FakeConnect.Name, (await console.SendAsync(alice, "GET", "/api/cluster")).Text, StringComparison.Ordinal);
         Assert.Contains("event: failure", await stream.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }

@@ -127,13 +127,6 @@ internal sealed class SecuredConsole : IAsyncDisposable
             )
         );
 
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!await condition())
-            await Task.Delay(TimeSpan.FromMilliseconds(20), timeout.Token);
-    }
-
     public Task ProduceAsync(string key, string value) => ProduceAsync("orders", Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
 
     public async Task ProduceAsync(string topic, byte[] key, byte[] value)
@@ -146,7 +139,7 @@ internal sealed class SecuredConsole : IAsyncDisposable
     public async Task CreateOffsetIndexAsync(string cookie)
     {
         (await Admin.CreateTopicsAsync([new NewTopic { Name = OffsetIndex }])).ThrowIfAnyFailed();
-        await UntilAsync(async () => (await SendAsync(cookie, "GET", $"/api/mirroring/{OffsetIndex}")).Status == 200);
+        await Wait.UntilAsync(async () => (await SendAsync(cookie, "GET", $"/api/mirroring/{OffsetIndex}")).Status == 200);
     }
 
     /// <summary>Creates an ACL and waits until the broker has it.</summary>
@@ -154,7 +147,7 @@ internal sealed class SecuredConsole : IAsyncDisposable
     {
         var acl = new AclBinding(type, name, PatternType.Literal, "User:" + user, "*", operation, AclPermissionType.Allow);
         _ = (await Admin.CreateAclsAsync([acl]))[acl].Value;
-        await UntilAsync(async () => (await Admin.DescribeAclsAsync(AclBindingFilter.Any)).Contains(acl));
+        await Wait.UntilAsync(async () => (await Admin.DescribeAclsAsync(AclBindingFilter.Any)).Contains(acl));
         return acl;
     }
 
@@ -165,7 +158,7 @@ internal sealed class SecuredConsole : IAsyncDisposable
             ? UserScramCredentialAlteration.Delete("bob", ScramMechanismType.ScramSha512)
             : UserScramCredentialAlteration.Set("bob", ScramMechanismType.ScramSha512, iterations, password);
         _ = (await Admin.AlterUserScramCredentialsAsync([change]))["bob"].Value;
-        await UntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await Admin.DescribeUserScramCredentialsAsync([])).TryGetValue("bob", out var bob)
                 ? password is not null && bob.Value.Any(credential => credential.Iterations == iterations)
                 : password is null

@@ -140,7 +140,7 @@ public sealed class SessionTests
         var events = new StreamReader(await response.Content.ReadAsStreamAsync());
         Assert.StartsWith("data:", await events.ReadLineAsync(), StringComparison.Ordinal);
         await console.ProduceAsync("key", "first");
-        await SecuredConsole.UntilAsync(async () => (await events.ReadLineAsync())!.Contains("first", StringComparison.Ordinal));
+        await Wait.UntilAsync(async () => (await events.ReadLineAsync())!.Contains("first", StringComparison.Ordinal));
         return events;
     }
 

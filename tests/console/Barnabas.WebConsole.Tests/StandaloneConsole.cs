@@ -30,7 +30,7 @@ internal sealed class StandaloneConsole(ConsoleServer server, string pages) : IA
     {
         var (text, data) = ("", default(T)!);
         var error = await Xunit.Record.ExceptionAsync(() =>
-            SecuredConsole.UntilAsync(async () =>
+            Wait.UntilAsync(async () =>
             {
                 using var response = await Http.GetAsync("/api/" + path);
                 text = await response.Content.ReadAsStringAsync();

@@ -41,7 +41,7 @@ public sealed class TieredInterchangeTests : IDisposable
             "transaction.state.log.num.partitions=1"
         );
         await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = cluster.Bootstrap.Split(',') });
-        await UntilAsync("three brokers", async () => (await admin.DescribeClusterAsync()).Nodes.Count == 3);
+        await Wait.UntilAsync("three brokers are registered", async () => (await admin.DescribeClusterAsync()).Nodes.Count == 3);
         foreach (var (topic, uploader, reader) in new[] { ("from-kafka", 1, 2), ("from-barnabas", 2, 1) })
         {
             var partition = new TopicPartition(topic, 0);
@@ -67,18 +67,20 @@ public sealed class TieredInterchangeTests : IDisposable
                 )[topic].Error
             );
             await ProduceAsync(cluster.Bootstrap, topic);
-            await UntilAsync("local retention", async () => await OffsetAsync(admin, partition, OffsetSpec.EarliestLocal) > Records / 2);
+            await Wait.UntilAsync("local retention has deleted segments", async () =>
+                await OffsetAsync(admin, partition, OffsetSpec.EarliestLocal) > Records / 2
+            );
 
             Assert.Null(
                 (await admin.AlterPartitionReassignmentsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>?> { [partition] = [reader] }))[partition].Error
             );
-            await UntilAsync("the reassignment", async () => (await admin.ListPartitionReassignmentsAsync([partition])).Count == 0);
+            await Wait.UntilAsync("the reassignment is complete", async () => (await admin.ListPartitionReassignmentsAsync([partition])).Count == 0);
 
             Assert.InRange(await OffsetAsync(admin, partition, OffsetSpec.EarliestLocal), Records / 2, long.MaxValue);
             await VerifyAsync(cluster.Bootstrap, topic);
             Assert.Equal(123, await OffsetAsync(admin, partition, OffsetSpec.ForTimestamp(FirstTimestamp + 123_000)));
             Assert.Null((await admin.DeleteTopicsAsync([topic]))[topic].Error);
-            await UntilAsync("the deletion of the objects", () =>
+            await Wait.UntilAsync("the objects are deleted", () =>
                 Task.FromResult(Directory.GetFiles(remote, "*.log", SearchOption.AllDirectories).Length == 0)
             );
         }
@@ -139,7 +141,7 @@ public sealed class TieredInterchangeTests : IDisposable
             consumer.Assign([new(topic, 0)]);
             consumer.Seek(new(topic, 0), 0);
             List<string> keys = [];
-            await UntilAsync($"the records of {topic}", async () =>
+            await Wait.UntilAsync($"the records of {topic} are readable", async () =>
             {
                 keys.AddRange((await consumer.PollAsync(TimeSpan.FromSeconds(1))).Select(record => record.Key));
                 return keys.Count > 0 && keys[^1] == $"{Records - 1}";
@@ -150,12 +152,6 @@ public sealed class TieredInterchangeTests : IDisposable
 
     private static async Task<long> OffsetAsync(AdminClient admin, TopicPartition partition, OffsetSpec spec) =>
         (await admin.ListOffsetsAsync(new Dictionary<TopicPartition, OffsetSpec> { [partition] = spec }))[partition].Value.Offset;
-
-    private static async Task UntilAsync(string description, Func<Task<bool>> condition)
-    {
-        for (var begin = Stopwatch.GetTimestamp(); !await condition(); await Task.Delay(50))
-            Assert.True(Stopwatch.GetElapsedTime(begin) < Command.DefaultTimeout, $"Timed out while waiting for {description}.");
-    }
 
     // LocalTieredStorage is in Apache Kafka's test jar.
     private async Task<Distribution> KafkaWithLocalTieredStorageAsync()

@@ -228,7 +228,7 @@ public sealed class ShareHandlerTests
         await application.ProduceAsync("orders", 0, "a");
         var received = new TaskCompletionSource<string>();
         await application.StartAsync(kafka => kafka.AddShareHandler<Receiver, string, string>("orders").Services.AddSingleton(received));
-        await TestApplication.UntilAsync(() => received.Task.IsCompleted);
+        await Wait.UntilAsync(() => received.Task.IsCompleted);
         Assert.Equal("a", await received.Task);
     }
 

@@ -287,16 +287,3 @@ internal sealed record TestDatabase(DatabaseServer Server, string Name)
             : "(with recursive s(i) as (select 0 union all select i + 1 from s where i < 499) "
                 + $"select a.i * 500 + b.i + 1 n from s a, s b where a.i * 500 + b.i < {count} order by 1) numbers";
 }
-
-internal static class Wait
-{
-    public static async Task UntilAsync(string description, Func<Task<bool>> condition)
-    {
-        var start = Stopwatch.GetTimestamp();
-        while (!await condition())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromMinutes(2), $"Timed out waiting until {description}.");
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
-        }
-    }
-}

@@ -170,16 +170,3 @@ internal sealed record TestDatabase(MySqlServer Server, string Name)
         });
     }
 }
-
-internal static class Wait
-{
-    public static async Task UntilAsync(string description, Func<Task<bool>> condition)
-    {
-        var start = Stopwatch.GetTimestamp();
-        while (!await condition())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromMinutes(2), $"Timed out waiting until {description}.");
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
-        }
-    }
-}

@@ -37,15 +37,17 @@ public sealed class FullDiskTests
         for (var i = 0; i < 5; i++)
             await producer.ProduceAsync(new("old", null, new string('x', 900_000)), Token);
         await producer.ProduceAsync(new("orders", null, "before"), Token);
-        await UntilAsync(() => ReserveBytes() == FullReserveBytes);
+        await Wait.UntilAsync(() => ReserveBytes() == FullReserveBytes);
 
         Fill("/other");
-        await UntilAsync(() => broker.ReadMetrics().Any(sample => sample.Name.EndsWith("logdirectoryfull", StringComparison.Ordinal) && sample.Value == 1));
+        await Wait.UntilAsync(() =>
+            broker.ReadMetrics().Any(sample => sample.Name.EndsWith("logdirectoryfull", StringComparison.Ordinal) && sample.Value == 1)
+        );
         if (restarts)
         {
             Fill("/more");
             await broker.RestartAsync();
-            await UntilAsync(() => ReserveBytes() > 0);
+            await Wait.UntilAsync(() => ReserveBytes() > 0);
         }
 
         var options = new ConsumerOptions
@@ -58,7 +60,9 @@ public sealed class FullDiskTests
         consumer.Subscribe(["orders"]);
         Assert.Equal("before", (await consumer.ReadAllAsync(Token).FirstAsync(Token)).Value);
         await consumer.CommitAsync(Token);
-        await UntilAsync(() => broker.ReadMetrics().Any(sample => sample.Name.EndsWith("logdirectoryfull", StringComparison.Ordinal) && sample.Value == 1));
+        await Wait.UntilAsync(() =>
+            broker.ReadMetrics().Any(sample => sample.Name.EndsWith("logdirectoryfull", StringComparison.Ordinal) && sample.Value == 1)
+        );
         await using (var orders = await TopicClient.ConnectAsync(broker, "orders"))
             Assert.Equal(ErrorCode.KafkaStorageError, (await orders.ProduceAsync(Records.Batch("rejected"))).ErrorCode);
 
@@ -85,9 +89,9 @@ public sealed class FullDiskTests
         var environment = ClientEnvironment.ForProgram() with { Transport = broker.Transport };
         await using var admin = new AdminClient(new() { BootstrapServers = [broker.BootstrapServers] }, environment);
         await (await TopicClient.CreateAsync(broker, "old")).DisposeAsync();
-        await UntilAsync(() => ReserveBytes() == FullReserveBytes);
+        await Wait.UntilAsync(() => ReserveBytes() == FullReserveBytes);
         var files = 0;
-        await UntilAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             Fill($"/other-{files++}");
             return ReserveBytes() <= FullReserveBytes / 8;
@@ -106,12 +110,6 @@ public sealed class FullDiskTests
     }
 
     private long ReserveBytes() => _disk.List("/barnabas").FirstOrDefault(file => file.Name == DiskReserve.FileName).Length;
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        while (!condition())
-            await Task.Delay(20, Token);
-    }
 
     private void Fill(string path)
     {

@@ -52,7 +52,7 @@ public sealed class LogCleanupTests
             cancellationToken: Token
         );
         Assert.True(altered[resource].IsSuccess);
-        await UntilAsync(async () => await SizeAsync(admin) < 3 * ValueBytes);
+        await Wait.UntilAsync(async () => await SizeAsync(admin) < 3 * ValueBytes);
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class LogCleanupTests
 
         await words.ProduceAsync(Records.Batch(DateTimeOffset.UtcNow.AddMinutes(50).ToUnixTimeMilliseconds(), "a"));
 
-        await UntilAsync(() => Task.FromResult(log.Warnings.Any(IsAboutTheTimestamp)));
+        await Wait.UntilAsync(() => log.Warnings.Any(IsAboutTheTimestamp));
         Assert.Single(log.Warnings, IsAboutTheTimestamp);
 
         static bool IsAboutTheTimestamp(string warning) => warning.Contains("future timestamp", StringComparison.Ordinal);
@@ -86,7 +86,7 @@ public sealed class LogCleanupTests
         Assert.True(await SizeAsync(admin) > 2000);
 
         Assert.Equal(6, (await admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [Partition] = 6 }, cancellationToken: Token))[Partition].Value);
-        await UntilAsync(async () => await SizeAsync(admin) <= 2000);
+        await Wait.UntilAsync(async () => await SizeAsync(admin) <= 2000);
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class LogCleanupTests
         };
         Assert.True((await admin.CreateTopicsAsync([topic], cancellationToken: Token))[Topic].IsSuccess);
         await producer.ProduceAsync(new(Topic, "deleted", "value"), Token);
-        await UntilAsync(() => Task.FromResult(Contains(cluster, 3, "deleted") == true));
+        await Wait.UntilAsync(() => Contains(cluster, 3, "deleted") == true);
         await cluster.StopAsync(3);
         await producer.ProduceAsync(new(Topic, "deleted", null), Token);
 
@@ -115,13 +115,13 @@ public sealed class LogCleanupTests
         }
 
         foreach (var id in (int[])[1, 2])
-            await UntilAsync(() => Task.FromResult(Contains(cluster, id, "deleted") == true));
+            await Wait.UntilAsync(() => Contains(cluster, id, "deleted") == true);
 
         await cluster.StartAsync(3);
         await CompactUntilGoneAsync("deleted", [1, 2, 3]);
 
         Task CompactUntilGoneAsync(string text, int[] ids) =>
-            UntilAsync(async () =>
+            Wait.UntilAsync(async () =>
             {
                 await producer.ProduceAsync(new(Topic, "filler", "x"), Token);
                 return ids.All(id => Contains(cluster, id, text) == false);
@@ -176,12 +176,5 @@ public sealed class LogCleanupTests
     {
         var directories = (await admin.DescribeLogDirsAsync([1], cancellationToken: Token))[1].Value;
         return directories.Values.Single().Replicas[Partition].SizeInBytes;
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!await condition())
-            await Task.Delay(TimeSpan.FromMilliseconds(10), timeout.Token);
     }
 }

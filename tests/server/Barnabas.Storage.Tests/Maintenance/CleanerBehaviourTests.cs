@@ -166,19 +166,12 @@ public sealed class CleanerBehaviourTests
         fixture.Manager.StartSchedules();
         cleaner.Reconfigure(new LogCleanerOptions { Threads = 1, BackoffMs = 10 });
         fixture.Advance(10);
-        await UntilAsync(() => cleaner.Status.DeadThreads == 1);
+        await Wait.UntilAsync(() => cleaner.Status.DeadThreads == 1);
 
         cleaner.HasLaggingReplica = null;
         fixture.Advance(10);
-        await UntilAsync(() => cleaner.Status is { DeadThreads: 0, Runs: 1 });
+        await Wait.UntilAsync(() => cleaner.Status is { DeadThreads: 0, Runs: 1 });
         Assert.Equal(["1:a=2"], KeyedLog.Records(fixture.Log));
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (!condition())
-            await Task.Delay(1, timeout.Token);
     }
 
     private static long CompactInVirtualTime(MaintenanceFixture fixture, Action onPause)
