@@ -48,16 +48,28 @@ public sealed class SimulationTests
             Assert.Equal((0, 0), (service.Duplicates, service.Overlaps));
         });
 
+    // Duplicates have no limit here, because handlers continue while the cluster cannot accept commits.
     [Theory]
     [MemberData(nameof(Seeds))]
-    public Task Crashes_and_failing_handlers_lose_nothing_and_cause_bounded_duplicates(int seed) => Simulation.RunAsync(seed, Cluster, async simulation =>
+    public Task Crashes_and_failing_handlers_lose_nothing_and_keep_the_per_key_order(int seed) =>
+        Simulation.RunAsync(seed, Cluster, simulation => new Service(simulation, hasFaults: true).RunAsync());
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public Task Failing_handlers_cause_bounded_duplicates_on_a_healthy_cluster(int seed) =>
+        Simulation.RunAsync(seed, Cluster with { HasFaults = false, Nodes = 1 }, async simulation =>
         {
             var service = new Service(simulation, hasFaults: true);
             await service.RunAsync();
 
-            // About 15 restarts each repeat the uncommitted work of one instance.
-            Assert.InRange(service.Duplicates, 0, Records / 2);
+            // A redeployment or rebalance repeats the buffered records that follow a failing one.
+            Assert.InRange(service.Duplicates, 0, Records / 4);
         });
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public Task A_crash_repeats_only_the_records_since_the_last_periodic_commit(int seed) =>
+        Simulation.RunAsync(seed, Cluster with { HasFaults = false, Nodes = 1 }, simulation => new Service(simulation, hasFaults: false).CrashOnceAsync());
 
     [Fact]
     public Task A_consumer_that_waits_for_its_assignment_reports_a_problem_until_it_can_read()
@@ -160,6 +172,32 @@ public sealed class SimulationTests
             Assert.DoesNotContain(Enumerable.Range(0, Records), number => !IsPoison(number) && _completions[number] == 0);
             Assert.Equal(Enumerable.Range(0, Records).Where(IsPoison), await ReadDeadLettersAsync());
             TestContext.Current.TestOutputHelper?.WriteLine($"Seed {simulation.Seed}: {Duplicates} duplicates after {_starts} starts.");
+        }
+
+        public async Task CrashOnceAsync()
+        {
+            await using var producer = new Producer<int, int>(ProducerOptions, environment: simulation.Environment);
+            for (var number = 0; number < Records; number++)
+                await producer.EnqueueAsync(new("orders", number % Keys, number) { Partition = number % Partitions });
+            await producer.FlushAsync();
+            _isCalm = true;
+            var instance = simulation.StartProcess("instance", RunInstanceAsync);
+            await WaitUntilHandledAsync(simulation.Random.Next(100, 500));
+
+            var committable = Enumerable
+                .Range(0, Records)
+                .GroupBy(number => number % Partitions)
+                .SelectMany(partition => partition.TakeWhile(number => _completions[number] > 0))
+                .ToList();
+            await Task.Delay(2 * ConsumerOptions.AutoCommitInterval, simulation.Time);
+            instance.Restart();
+            await WaitUntilHandledAsync(Records);
+
+            Assert.NotEmpty(committable);
+            Assert.DoesNotContain(committable, number => _completions[number] > 1);
+
+            async Task WaitUntilHandledAsync(int count) =>
+                Assert.True(await simulation.WaitUntilAsync(() => _completions.Count(calls => calls > 0) >= count, TimeSpan.FromMinutes(10)));
         }
 
         public HandlerConsumer NewConsumer(DeadLetterProducer? deadLetters, ClientEnvironment environment, IServiceProvider services) =>
