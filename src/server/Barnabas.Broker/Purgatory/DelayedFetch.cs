@@ -18,6 +18,9 @@ internal sealed class DelayedFetch : IThreadPoolWorkItem, IDisposable
 
     private readonly TaskCompletionSource _completion = new();
     private readonly List<Partition> _watched = [];
+    private readonly TimeProvider _time;
+    private readonly long _startedAt;
+    private readonly TimeSpan _maxWait;
     private readonly ITimer _timer;
     private readonly CancellationTokenRegistration _closed;
     private long _missingBytes;
@@ -32,7 +35,12 @@ internal sealed class DelayedFetch : IThreadPoolWorkItem, IDisposable
     {
         IsReplica = isReplica;
         _missingBytes = Math.Max(1, missingBytes);
-        _timer = time.CreateTimer(static f => ((DelayedFetch)f!).Expire(), this, maxWait, Timeout.InfiniteTimeSpan);
+        _time = time;
+        _startedAt = time.GetTimestamp();
+        _maxWait = maxWait;
+        // The callback uses the timer, so it starts only after the assignment.
+        _timer = time.CreateTimer(static f => ((DelayedFetch)f!).Expire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer.Change(maxWait, Timeout.InfiniteTimeSpan);
         _closed = connectionClosed.UnsafeRegister(static f => ((DelayedFetch)f!)._completion.TrySetCanceled(), this);
     }
 
@@ -96,6 +104,13 @@ internal sealed class DelayedFetch : IThreadPoolWorkItem, IDisposable
 
     private void Expire()
     {
+        // Timers use a coarse clock and can fire a few milliseconds early. Apache Kafka always waits for the full time.
+        var remaining = _maxWait - _time.GetElapsedTime(_startedAt);
+        if (remaining > TimeSpan.Zero)
+        {
+            _timer.Change(TimeSpan.FromMilliseconds(Math.Ceiling(remaining.TotalMilliseconds)), Timeout.InfiniteTimeSpan);
+            return;
+        }
         _mustRespond = true;
         _completion.TrySetResult();
     }
