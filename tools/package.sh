@@ -40,7 +40,7 @@ build() { # build VERB ARGUMENT...
     || { grep -E 'error' "$work/log" | sort -u | sed -n 1,10p >&2 || tail -n 10 "$work/log" >&2; fail "dotnet $1 $2 failed"; }
 }
 
-# Sets release (0.2.0), version (0.2.0.31440323), nuget_version (0.2.0.128) and build_time, the commit time by which the installers order releases.
+# Sets release (0.3.0), version (0.3.0.31440323), nuget_version (0.3.0.128) and build_time, the commit time by which the installers order releases.
 read_version() {
   local properties
   properties=$(dotnet msbuild src/server/Barnabas.Server -t:GetBuildVersion -getProperty:Version,BuildVersion,BuildPackageVersion,BuildTime \

@@ -25,7 +25,7 @@ packages=${BARNABAS_PACKAGES:-$work/packages} previous=${BARNABAS_PREVIOUS_PACKA
 [ -d "$packages" ] || BARNABAS_PACKAGES=$packages tools/package.sh --uncompressed linux-x64 deb container
 if [ ! -d "$previous" ]; then
   git clone -q . "$work/source"
-  git -C "$work/source" checkout -q "${BARNABAS_PREVIOUS_COMMIT:-90f3510f}"
+  git -C "$work/source" checkout -q "${BARNABAS_PREVIOUS_COMMIT:-a72b0653}"
   BARNABAS_PACKAGES=$previous "$work/source/tools/package.sh" linux-x64 deb
 fi
 
