@@ -90,7 +90,7 @@ public sealed class LayeringTests
         ["Mirror"] = "Cli",
         ["ObjectStores"] = "Connect.Storage Server",
         ["Operations"] = "Cli Connect.Mirror Mirror Registry WebConsole",
-        ["Protocol"] = "Broker Client Connect Coordination Operations Storage Transport",
+        ["Protocol"] = "Broker Client Connect Coordination Metadata Operations Raft Server Storage Testing Transport",
         ["Raft"] = "Broker Cli",
         ["Registry"] = "Cli Testing",
         ["SchemaRegistry"] = "Cli Connect.Schemas Registry Schemas WebConsole",

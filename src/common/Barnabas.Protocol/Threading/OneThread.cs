@@ -14,6 +14,12 @@ public abstract class OneThread : SynchronizationContext
     /// <summary>The scheduler for background tasks.</summary>
     public static TaskScheduler Scheduler => Here is null ? TaskScheduler.Default : TaskScheduler.FromCurrentSynchronizationContext();
 
+    /// <summary>Called at each <see cref="FailurePoint"/> that this process reaches.</summary>
+    internal Action<string>? FailureInjector { get; set; }
+
+    /// <summary>Called instead of ending the real process after a <see cref="FatalError"/>.</summary>
+    internal Action<string, Exception>? FatalErrorHandler { get; set; }
+
     /// <summary>
     /// Clears a UI or test runner synchronization context for the rest of an async method, so that background work cannot deadlock on the caller's thread. The
     /// caller's context is restored when the method returns.
