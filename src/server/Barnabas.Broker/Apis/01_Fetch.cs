@@ -22,6 +22,7 @@ internal sealed class FetchApi(
     FetchLimits limits,
     ClientQuotaManager quota,
     FollowerFetches followers,
+    PeerReachability reachability,
     TimeProvider time
 ) : ApiHandler<FetchRequest, FetchResponse>(ApiKey.Fetch)
 {
@@ -39,6 +40,12 @@ internal sealed class FetchApi(
         var client = FetchingClient.Of(request, context.ApiVersion);
         var isFollower = client.IsReplica && context.Probe(AclOperation.ClusterAction, ResourceType.Cluster, AclBinding.ClusterName);
         context.IsExemptFromRequestQuota = isFollower;
+        if (isFollower)
+        {
+            reachability.OnFetch(client.ReplicaId);
+            if (PeerReachability.IsProbe(request))
+                return await reachability.ConnectBackAsync(client.ReplicaId, context.Cancellation);
+        }
         var fetch = FetchContext.Create(request, context.ApiVersion, sessions, isFollower);
         reader.BeginFetch(fetch);
         var image = metadata.Image;

@@ -91,6 +91,7 @@ internal sealed class BrokerStartup(
         {
             Replicas = replication.Replicas,
             EndOffsets = new EndOffsets(Config.NodeId, replication.Replicas, brokers, core.Metadata),
+            Reachability = replication.Reachability,
             Moves = replication.Moves,
             Groups = coordinators.Groups,
             ProducerIds = coordinators.ProducerIds,

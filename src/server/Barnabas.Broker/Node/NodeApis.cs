@@ -24,6 +24,8 @@ internal sealed record BrokerServices
 {
     public required ReplicaManager Replicas { get; init; }
 
+    public required PeerReachability Reachability { get; init; }
+
     public required EndOffsets EndOffsets { get; init; }
 
     public required ReplicaAlterLogDirsManager Moves { get; init; }
@@ -90,7 +92,7 @@ internal static class NodeApis
                 core.RequestMetrics,
                 time
             ),
-            new FetchApi(metadata, reader, broker.FetchSessions, limits, core.Quotas.Fetch, broker.Replicas.FollowerFetches, time),
+            new FetchApi(metadata, reader, broker.FetchSessions, limits, core.Quotas.Fetch, broker.Replicas.FollowerFetches, broker.Reachability, time),
             new ListOffsetsApi(broker.Replicas),
             new OffsetForLeaderEpochApi(broker.Replicas),
             new DeleteRecordsApi(broker.Replicas, core.Logs, time),

@@ -25,8 +25,9 @@ internal sealed class ReplicationServices
         var fetchers = new ReplicaFetchers(new(nodeId, epoch, brokers, logs, quota, Replicas.Tiering?.Restorer, Replicas.SuspendTiered, config, time, logger));
         shutdown.Add(fetchers.DisposeAsync);
 
-        var reachability = new UnreachableLeaderCheck(context, Assignments, metadata, config, logger);
-        IsrUpdates = new AlterPartitionManager(nodeId, epoch, Replicas, context, reachability, core.Controller, time, logger);
+        Reachability = new PeerReachability(context, epoch, brokers);
+        var handovers = new UnreachableLeaderCheck(context, Replicas, Assignments, Reachability, metadata, config, time, logger);
+        IsrUpdates = new AlterPartitionManager(nodeId, epoch, Replicas, context, handovers, core.Controller, time, logger);
         Moves = new ReplicaAlterLogDirsManager(Replicas, fetchers, logs, core.Services.Workers, Assignments, metadata, config, time, logger);
 
         var logEnds = new ReplicaLogEnds(nodeId, brokers, logger);
@@ -41,6 +42,8 @@ internal sealed class ReplicationServices
     public AssignmentsManager Assignments { get; }
 
     public ReplicaManager Replicas { get; }
+
+    public PeerReachability Reachability { get; }
 
     public AlterPartitionManager IsrUpdates { get; }
 

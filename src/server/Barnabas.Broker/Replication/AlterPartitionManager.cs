@@ -27,15 +27,21 @@ internal sealed class AlterPartitionManager(
     private readonly IsrChangeQueue _queue = context.ProposedIsrChanges;
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
+    private Task _reviewing = Task.CompletedTask;
     private bool _hasWarned;
 
-    /// <summary>Starts the loop. Call after the broker is registered.</summary>
-    public void Start() => _running = BackgroundLoop.RunAsync("ISR updates", RunAsync, time, logger, _stopping.Token);
+    /// <summary>Starts the loops. Call after the broker is registered.</summary>
+    public void Start()
+    {
+        _running = BackgroundLoop.RunAsync("ISR updates", RunAsync, time, logger, _stopping.Token);
+        _reviewing = BackgroundLoop.RunAsync("leadership handovers", () => reachability.ReviewAsync(_stopping.Token), time, logger, _stopping.Token);
+    }
 
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelLaterAsync();
         await _running;
+        await _reviewing;
     }
 
     private async Task RunAsync()
@@ -47,8 +53,8 @@ internal sealed class AlterPartitionManager(
             if (time.GetElapsedTime(lastCheckAt) is var elapsed && elapsed >= interval)
             {
                 var partitions = replicas.Partitions;
-                var resigning = reachability.Run(partitions);
-                foreach (var partition in partitions.Where(partition => !resigning.Contains(partition)))
+                reachability.Run(partitions);
+                foreach (var partition in partitions)
                     partition.MaybeShrinkIsr();
                 (lastCheckAt, elapsed) = (time.GetTimestamp(), TimeSpan.Zero);
             }

@@ -44,7 +44,8 @@ internal sealed partial class Partition
     {
         lock (_roleLock)
         {
-            if (_followers?.TryShrink(_log.LogEndOffset, _context.MaxLagMs, _context.NowMs) != true)
+            // A resigning leader needs its followers in the ISR, so that one of them is elected.
+            if (_isResigning || _followers?.TryShrink(_log.LogEndOffset, _context.MaxLagMs, _context.NowMs) != true)
                 return;
         }
         _context.ProposedIsrChanges.Add(this);
@@ -64,7 +65,12 @@ internal sealed partial class Partition
     /// Stops accepting appends so that a follower can take over leadership. Succeeds at most once per leader epoch, and only if writes are stalled. In
     /// addition, the ISR members that have stopped fetching must have every acknowledged record, and must satisfy min.insync.replicas without this broker.
     /// </summary>
-    public bool TryResign(int[] silentFollowers)
+    /// <param name="silentFollowers">The live followers that have stopped fetching.</param>
+    /// <param name="isRepeated">
+    /// Whether this replica has resigned before, and no peer has reached it since. It then resigns before writes stall, and to a single ISR member, because it
+    /// can rejoin the ISR as a follower.
+    /// </param>
+    public bool TryResign(int[] silentFollowers, bool isRepeated)
     {
         lock (_roleLock)
         {
@@ -73,8 +79,8 @@ internal sealed partial class Partition
                 _followers is { Pending: null }
                 && _resignedEpoch != LeaderEpoch
                 && MinInSyncReplicas > 1
-                && silentFollowers.Intersect(_registration.Isr).Count() >= MinInSyncReplicas
-                && highWatermark < _log.LogEndOffset
+                && silentFollowers.Intersect(_registration.Isr).Count() >= (isRepeated ? 1 : MinInSyncReplicas)
+                && (isRepeated || highWatermark < _log.LogEndOffset)
                 && Volatile.Read(ref _leaderOnlyEndOffset) <= highWatermark;
             if (canResign)
                 (_resignedEpoch, _isResigning) = (LeaderEpoch, true);

@@ -24,7 +24,7 @@ internal enum Ineligibility
     /// <summary>The replica's log directory is full, and another ISR member can take over.</summary>
     DiskFull = 16,
 
-    /// <summary>The replica leads, but its followers cannot reach it.</summary>
+    /// <summary>The replica has handed over leadership, because its followers cannot reach it.</summary>
     Unreachable = 32,
 }
 
@@ -56,10 +56,8 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
     /// <summary>Returns the state after a change of the partition's metadata.</summary>
     public ReplicaState After(PartitionRegistration registration, int localId, int minIsr, bool isLogEmpty)
     {
-        var ended = registration.Leader == localId ? Ineligibility.None : Ineligibility.Unreachable;
         // With a leader, the replica can catch up, or an unclean election has accepted the loss.
-        if (registration.HasLeader)
-            ended |= Ineligibility.DirectoryMissing | Ineligibility.Emptied | Ineligibility.Behind;
+        var ended = registration.HasLeader ? Ineligibility.DirectoryMissing | Ineligibility.Emptied | Ineligibility.Behind : Ineligibility.Unreachable;
         var commitsWithoutIt = !registration.Isr.Contains(localId) && registration.Isr.Length >= registration.EffectiveMinIsr(minIsr);
         var state = With(ended, false) with { AwaitsFirstRecords = false, WasEligible = WasEligible && !commitsWithoutIt };
         if (!isLogEmpty || registration.Isr.Contains(localId))

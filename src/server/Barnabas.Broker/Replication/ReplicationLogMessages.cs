@@ -90,6 +90,9 @@ internal static partial class ReplicationLogMessages
     )]
     public static partial void LeaderUnreachable(ILogger logger, string followers, int count, TopicPartition partition, int resigned);
 
+    [LoggerMessage(3530, LogLevel.Information, "Another replica of {Partition} has connected to this broker. The local replica is eligible to lead again.")]
+    public static partial void LeaderReachable(ILogger logger, TopicPartition partition);
+
     [LoggerMessage(3509, LogLevel.Error, "Failed to delete the log of {Partition}. It is removed or renamed at the next start.")]
     public static partial void DeletionFailed(ILogger logger, TopicPartition partition, Exception exception);
 }

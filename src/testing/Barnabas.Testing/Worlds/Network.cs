@@ -15,6 +15,7 @@ internal sealed class Network
     private readonly Random _random;
     private readonly Dictionary<string, Machine> _machines = new(StringComparer.Ordinal);
     private readonly HashSet<(Machine, Machine)> _cuts = [];
+    private readonly HashSet<(Machine, Machine)> _refusals = [];
     private readonly List<Wire> _held = [];
 
     internal Network(World world)
@@ -46,6 +47,13 @@ internal sealed class Network
     /// <summary>Blocks traffic in one direction only.</summary>
     internal void CutOneWay(Machine from, Machine to) => _cuts.Add((from, to));
 
+    /// <summary>Resets and refuses the connections that one machine opens to another, as a firewall does. The opposite direction is not affected.</summary>
+    internal void RefuseConnections(Machine from, Machine to)
+    {
+        _refusals.Add((from, to));
+        from.ResetConnectionsTo(to);
+    }
+
     /// <summary>Isolates a machine from all others.</summary>
     internal void CutOff(Machine machine)
     {
@@ -56,6 +64,7 @@ internal sealed class Network
     internal void Heal()
     {
         _cuts.Clear();
+        _refusals.Clear();
         var held = _held.ToArray();
         _held.Clear();
         foreach (var wire in held)
@@ -101,6 +110,14 @@ internal sealed class Network
             _listeners.Clear();
         }
 
+        internal void ResetConnectionsTo(Machine target)
+        {
+            foreach (
+                var connection in _connections.Where(open => target._listeners.Values.Any(port => port.LocalEndPoint.Equals(open.RemoteEndPoint))).ToList()
+            )
+                connection.Abort("reset by a firewall");
+        }
+
         public ValueTask<ITransportListener> ListenAsync(string host, int port)
         {
             if (port == 0)
@@ -133,7 +150,7 @@ internal sealed class Network
                 {
                     network.After(TimeSpan.FromSeconds(1), () => AttemptConnect(target, port, completion));
                 }
-                else if (!target._listeners.TryGetValue(port, out var listener))
+                else if (!target._listeners.TryGetValue(port, out var listener) || network._refusals.Contains((this, target)))
                 {
                     completion.TrySetException(new TransportException($"Cannot connect to {target.Host}:{port}: connection refused") { IsRefused = true });
                 }
