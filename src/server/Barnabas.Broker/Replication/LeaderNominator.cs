@@ -65,7 +65,7 @@ internal sealed class LeaderNominator(int localId, ControllerChannel controller,
 
     private static bool IsActive(ClusterImage cluster, int brokerId) => cluster.AliveBroker(brokerId) is { InControlledShutdown: false };
 
-    private static bool IsElectable(ClusterImage cluster, PartitionRegistration registration, int brokerId) =>
+    internal static bool IsElectable(ClusterImage cluster, PartitionRegistration registration, int brokerId) =>
         IsActive(cluster, brokerId) && cluster.Broker(brokerId)!.HasOnlineDirectory(registration.Directory(brokerId));
 
     /// <summary>Returns the brokers whose logs may still become available for the comparison, or none after the timeout.</summary>
@@ -74,7 +74,7 @@ internal sealed class LeaderNominator(int localId, ControllerChannel controller,
             ? []
             : partition.Registration.Replicas.Where(broker => cluster.Broker(broker) is not null && IsAwaited(partition, cluster, broker));
 
-    private static bool IsAwaited(OfflinePartition partition, ClusterImage cluster, int broker) =>
+    internal static bool IsAwaited(OfflinePartition partition, ClusterImage cluster, int broker) =>
         partition.HasLogOfLastLeader
             // A running broker that does not respond and reports its replica as lost has nothing to contribute.
             ? !partition.Ends.ContainsKey(broker) && (!IsActive(cluster, broker) || IsElectable(cluster, partition.Registration, broker))
