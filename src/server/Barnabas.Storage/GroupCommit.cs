@@ -1,3 +1,5 @@
+using Barnabas.Protocol.Threading;
+
 namespace Barnabas.Storage;
 
 /// <summary>
@@ -24,21 +26,42 @@ internal sealed class GroupCommit(LogServices services, LocalLog log, LogFlusher
             _roundQueued = true;
         }
 
-        if (inline || !log.Workers.Run(RunRound))
-            RunRound();
+        StartRound(inline);
         return waiter.Task;
+    }
+
+    private void StartRound(bool inline)
+    {
+        try
+        {
+            FailurePoint.Reach("log.flush.queue");
+            if (!inline && log.Workers.Run(RunRound))
+                return;
+        }
+        catch (OutOfMemoryException e)
+        {
+            // Otherwise, all later callers would wait for a round that never runs.
+            EndRound(TakeRound(), new KafkaStorageException($"Failed to schedule a flush of {log.TopicPartition}: {e.Message}", e));
+            return;
+        }
+
+        RunRound();
+    }
+
+    private List<TaskCompletionSource> TakeRound()
+    {
+        lock (_roundLock)
+        {
+            var round = _nextRound!;
+            _nextRound = null;
+            return round;
+        }
     }
 
     /// <summary>Runs one flush for all current waiters. Even on failure, completes the waiters and allows the next round to start.</summary>
     private void RunRound()
     {
-        List<TaskCompletionSource> round;
-        lock (_roundLock)
-        {
-            round = _nextRound!;
-            _nextRound = null;
-        }
-
+        var round = TakeRound();
         KafkaStorageException? failure = null;
         try
         {
@@ -54,10 +77,12 @@ internal sealed class GroupCommit(LogServices services, LocalLog log, LogFlusher
         }
         catch (Exception e)
         {
-            // Unexpected error: fail the waiters, because their records may not be durable, and rethrow.
+            // Unexpected error: fail the waiters, because their records may not be durable. A later flush can succeed after a lack of memory.
             if (e is not Simulation.SimulatedCrashException)
                 services.ReportFailure("Flushing", log.TopicPartition, log.LogDirectory, e);
             EndRound(round, new KafkaStorageException($"Error while flushing {log.TopicPartition} in {log.Directory}: {e.Message}", e));
+            if (e is OutOfMemoryException)
+                return;
             throw;
         }
 
@@ -76,8 +101,8 @@ internal sealed class GroupCommit(LogServices services, LocalLog log, LogFlusher
         try
         {
             // The next fdatasync begins before this one's waiters are served.
-            if (hasNextRound && !log.Workers.Run(RunRound))
-                RunRound();
+            if (hasNextRound)
+                StartRound(inline: false);
         }
         finally
         {

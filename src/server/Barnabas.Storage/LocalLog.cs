@@ -1,9 +1,11 @@
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage.Compaction;
 using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Loading;
 using Barnabas.Storage.Segments;
+using Barnabas.Storage.Simulation;
 
 namespace Barnabas.Storage;
 
@@ -16,12 +18,12 @@ internal sealed class LocalLog(
     LogDirectoryState logDirectory,
     string directory,
     LoadedLog loaded,
+    LogOffsets offsets,
     Lock appendLock,
     Action<LogSegment> repair
 )
 {
     private LogSegment[] _segments = loaded.Segments;
-    private long _logEndOffset = loaded.LogEndOffset;
     private int _truncationCount;
 
     // Odd while a change is in progress.
@@ -46,12 +48,8 @@ internal sealed class LocalLog(
 
     public LogSegment Active => Segments[^1];
 
-    /// <summary>The offset of the next record. An append advances it only after its records are readable.</summary>
-    public long LogEndOffset
-    {
-        get => Volatile.Read(ref _logEndOffset);
-        set => Volatile.Write(ref _logEndOffset, value);
-    }
+    /// <inheritdoc cref="LogOffsets.End"/>
+    public long LogEndOffset => offsets.End;
 
     /// <summary>Incremented for each new segment. Starts at 1, so that the first flush includes the directory.</summary>
     public int DirectoryVersion { get; private set; } = 1;
@@ -188,11 +186,12 @@ internal sealed class LocalLog(
         try
         {
             segment.Create(config.Preallocate, config.SegmentBytes);
+            FailurePoint.Reach("log.segment.created");
         }
-        catch (IOException e) when (e.IsDiskFull())
+        catch (Exception e) when (IsTemporary(e))
         {
             // After a restart, a leftover file would be mistaken for the next segment.
-            segment.Delete();
+            Finish("deleting an unused segment of", segment.Delete);
             throw;
         }
 
@@ -234,6 +233,47 @@ internal sealed class LocalLog(
         catch (IOException e)
         {
             throw Failed(operation, e);
+        }
+    }
+
+    /// <summary>
+    /// Runs the steps of a change that cannot be undone. If one fails, even for lack of memory or disk space, the state in memory no longer matches the files,
+    /// so the log directory goes offline and the next start recovers it. A step that a full disk may interrupt runs in <see cref="OnDisk"/>.
+    /// </summary>
+    /// <exception cref="KafkaStorageException">A step failed.</exception>
+    public void Finish(string operation, Action steps)
+    {
+        try
+        {
+            steps();
+        }
+        catch (Exception e) when (IsUnhandled(e))
+        {
+            throw Abandon(operation, e);
+        }
+    }
+
+    /// <summary>Whether an exception is a lack of memory or disk space, after which an operation that has been undone can be retried.</summary>
+    public static bool IsTemporary(Exception failure) => failure is OutOfMemoryException || failure is IOException && failure.IsDiskFull();
+
+    /// <summary>Whether the log directory's state does not reflect an exception yet.</summary>
+    public static bool IsUnhandled(Exception failure) => failure is not (KafkaStorageException or SimulatedCrashException);
+
+    /// <summary>Takes the log directory offline because a change is half done. See <see cref="Finish"/>.</summary>
+    /// <returns>The exception to throw.</returns>
+    public KafkaStorageException Abandon(string operation, Exception cause)
+    {
+        try
+        {
+            var message = $"Error while {operation} {TopicPartition} in dir {LogDirectory.Path}";
+            var failure = new KafkaStorageException($"{message}: {cause.Message}", cause);
+            LogDirectory.TakeOffline(message, cause, failure);
+            return failure;
+        }
+        catch (OutOfMemoryException e)
+        {
+            FatalError.Exit("A log ran out of memory in the middle of a change.", e);
+            throw;
         }
     }
 

@@ -79,7 +79,14 @@ public sealed partial class LogManager
             var (source, destination) = (DirectoryOf(log), DirectoryOf(future));
             var oldPath = log.Directory;
             var deleted = Path.Combine(source.Path, LogFileNames.DeleteDirectory(partition, _services.NextUnique()));
-            log.HandOver(() =>
+            log.HandOver(CopyRest, Replace);
+            ScheduleDirectoryDeletion(source, deleted, log.Config.FileDeleteDelay);
+            destination.TryCheckpoint();
+            source.TryCorrectCheckpoints(partition, null);
+            StorageLogMessages.MoveDone(_services.Logger, partition, source.Path, destination.Path);
+            return true;
+
+            void CopyRest()
             {
                 while (Copy(log, future) > 0) { }
 
@@ -90,6 +97,10 @@ public sealed partial class LogManager
                 }
 
                 future.Flush();
+            }
+
+            void Replace()
+            {
                 // Rename the old log first. After a crash between the renames, the next startup promotes the future log.
                 log.RenameDirectory(deleted);
                 try
@@ -105,12 +116,7 @@ public sealed partial class LogManager
                 _logs[partition] = future;
                 _futureLogs.TryRemove(partition, out _);
                 replaced(future);
-            });
-            ScheduleDirectoryDeletion(source, deleted, log.Config.FileDeleteDelay);
-            destination.TryCheckpoint();
-            source.TryCorrectCheckpoints(partition, null);
-            StorageLogMessages.MoveDone(_services.Logger, partition, source.Path, destination.Path);
-            return true;
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
 using Barnabas.Storage.Validation;
@@ -10,8 +11,6 @@ public sealed partial class UnifiedLog
 {
     // At or below this flush.messages value, flushes are frequent enough to justify writing zeros ahead of the data.
     private const long MaxFlushMessagesToReserve = 1000;
-    private const long OffsetsToSearch = 10_000;
-    private const int BytesToSearch = 4 * 1024 * 1024;
 
     /// <summary>Rejects all future leader and follower appends with an epoch below the given leader epoch.</summary>
     public void FenceBefore(int leaderEpoch)
@@ -91,7 +90,7 @@ public sealed partial class UnifiedLog
                 throw new KafkaException(
                     ErrorCode.OffsetOutOfRange,
                     $"Unexpected offset in append to {TopicPartition}. "
-                        + $"First offset {first.BaseOffset} is less than the next offset {LogEndOffset}. Log start offset = {_logStartOffset}"
+                        + $"First offset {first.BaseOffset} is less than the next offset {LogEndOffset}. Log start offset = {LogStartOffset}"
                 );
             }
 
@@ -163,33 +162,48 @@ public sealed partial class UnifiedLog
                     + $"segment size of {config.SegmentBytes}."
             );
         var summary = Summarize(records, origin, transaction);
+        _offsets.CheckAppend(summary.FirstOffset, summary.LastOffset + 1);
+        FailurePoint.Reach("log.append.validated");
         try
         {
             if (_local.Active.ShouldRoll(config, bytes.Length, summary.MaxTimestamp, summary.LastOffset, nowMs))
                 RollUnderLock(BaseOffsetFor(summary.FirstOffset, summary.LastOffset));
-            var segment = _local.Active;
-            var position = segment.Size;
-            segment.Append(bytes, config.IndexIntervalBytes, nowMs, config.FlushMessages < MaxFlushMessagesToReserve ? config.SegmentBytes : 0);
-            _tail.Append(bytes, summary.FirstOffset, summary.LastOffset + 1, segment.BaseOffset, position);
-            ApplyWritten(records, segment);
         }
         catch (IOException e)
         {
             throw _local.Failed("appending records to", e);
         }
 
+        var segment = _local.Active;
+        var position = segment.Size;
+        try
+        {
+            segment.Append(bytes, config.IndexIntervalBytes, nowMs, config.FlushMessages < MaxFlushMessagesToReserve ? config.SegmentBytes : 0);
+            _tail.Append(bytes, summary.FirstOffset, summary.LastOffset + 1, segment.BaseOffset, position);
+            ApplyWritten(records, segment);
+            UpdateFirstUnstableOffset();
+        }
+        catch (IOException e) when (segment.Size == position)
+        {
+            throw _local.Failed("appending records to", e);
+        }
+        catch (Exception e) when (LocalLog.IsUnhandled(e))
+        {
+            // The batches may be in the file, so no other append may get their offsets.
+            throw _local.Abandon("appending records to", e);
+        }
+
+        _offsets.Append(summary.FirstOffset, summary.LastOffset + 1);
         LogDirectory.CountAppended(bytes.Length);
         _bytesAppended += bytes.Length;
         _recordsAppended += summary.LastOffset - summary.FirstOffset + 1;
-        _local.LogEndOffset = summary.LastOffset + 1;
-        UpdateFirstUnstableOffset();
         return new LogAppendInfo(
             summary.FirstOffset,
             summary.LastOffset,
             summary.LastEpoch,
             summary.MaxTimestamp,
             logAppendTimeMs,
-            _logStartOffset,
+            LogStartOffset,
             bytes.Length,
             summary.BatchCount,
             IsDuplicate: false,
@@ -253,6 +267,7 @@ public sealed partial class UnifiedLog
                 _epochs.Assign(header.PartitionLeaderEpoch, header.BaseOffset);
             if (header.HasProducerId)
             {
+                FailurePoint.Reach("log.append.producer-state");
                 if (!header.IsControl)
                     _producers.Apply(header);
                 else if (_producers.ReplayControl(records.Slice(at, size)) is { } completed)
@@ -268,6 +283,7 @@ public sealed partial class UnifiedLog
 
     private void Complete(CompletedTransaction completed, LogSegment segment)
     {
+        FailurePoint.Reach("log.append.transaction");
         if (completed.IsAborted)
             segment.Transactions.Append(completed.ToIndexEntry(_producers.LastStableOffset(completed)));
         _producers.CompleteTransaction(completed);
@@ -281,38 +297,20 @@ public sealed partial class UnifiedLog
             ?? (producer.MayBeUncachedDuplicate(batch.ProducerEpoch, batch.BaseSequence) ? FindInLog(batch, producer.FirstDataOffset) : null);
     }
 
-    /// <summary>
-    /// Searches the batches just before an offset for a duplicate. After a full cluster restart, producers resend their in-flight batches. Without this search
-    /// they would get an out-of-order sequence error, bump their epoch and write duplicates.
-    /// </summary>
     private BatchMetadata? FindInLog(BatchHeader batch, long before)
     {
-        var offset = Math.Max(LocalLogStartOffset, before - OffsetsToSearch);
-        for (var searched = 0; offset < before && searched < BytesToSearch; )
+        try
         {
-            using var read = Read(offset, BytesToSearch, FetchIsolation.LogEnd, minOneMessage: true);
-            var bytes = read.Records.Span;
-            if (bytes.IsEmpty)
-                return null;
-            for (var at = 0; at < bytes.Length; )
-            {
-                var header = new BatchHeader(bytes[at..]);
-                if (
-                    header.ProducerId == batch.ProducerId
-                    && header.ProducerEpoch == batch.ProducerEpoch
-                    && header.BaseSequence == batch.BaseSequence
-                    && header.LastSequence == batch.LastSequence
-                    && !header.IsControl
-                )
-                    return new BatchMetadata(header.LastSequence, header.LastOffset, header.LastOffsetDelta, header.MaxTimestamp);
-                at += header.SizeInBytes;
-            }
-
-            searched += bytes.Length;
-            offset = read.NextOffset;
+            return DuplicateSearch.Find(Segments, batch, LocalLogStartOffset, before);
         }
-
-        return null;
+        catch (InvalidDataException e)
+        {
+            throw new KafkaException(ErrorCode.CorruptMessage, $"Found a corrupt batch in {TopicPartition} while searching for a duplicate: {e.Message}", e);
+        }
+        catch (IOException e)
+        {
+            throw _local.Failed("reading", e);
+        }
     }
 
     private LogAppendInfo Duplicate(BatchMetadata batch) =>
@@ -322,7 +320,7 @@ public sealed partial class UnifiedLog
             -1,
             batch.Timestamp,
             Config.TimestampType == TimestampType.LogAppendTime ? batch.Timestamp : -1,
-            _logStartOffset,
+            LogStartOffset,
             0,
             0,
             IsDuplicate: true,
@@ -330,7 +328,7 @@ public sealed partial class UnifiedLog
             LogEndOffset
         );
 
-    private LogAppendInfo EmptyAppendInfo() => new(-1, -1, -1, -1, -1, _logStartOffset, 0, 0, IsDuplicate: false, RequiresFlush: false, LogEndOffset);
+    private LogAppendInfo EmptyAppendInfo() => new(-1, -1, -1, -1, -1, LogStartOffset, 0, 0, IsDuplicate: false, RequiresFlush: false, LogEndOffset);
 
     private readonly record struct AppendSummary(long FirstOffset, long LastOffset, int LastEpoch, long MaxTimestamp, int BatchCount);
 }

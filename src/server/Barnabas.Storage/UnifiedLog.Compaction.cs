@@ -1,3 +1,4 @@
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage.Compaction;
 using Barnabas.Storage.Segments;
 
@@ -30,13 +31,11 @@ public sealed partial class UnifiedLog
         {
             Swap(sources, cleaned);
         }
-        catch (IOException e)
+        catch (Exception e) when (LocalLog.IsUnhandled(e))
         {
             // Also on a full disk: only recovery can resolve a half-finished swap.
-            var message = $"Error while replacing compacted segments of {TopicPartition} in dir {LogDirectory.Path}";
-            var failure = new KafkaStorageException($"{message}: {e.Message}", e);
+            var failure = _local.Abandon("replacing compacted segments of", e);
             cleaned.Dispose();
-            LogDirectory.TakeOffline(message, e, failure);
             throw failure;
         }
     }
@@ -59,6 +58,7 @@ public sealed partial class UnifiedLog
             });
         }
 
+        FailurePoint.Reach("log.compaction.swapped");
         foreach (var source in sources)
         {
             RemoveFiles(source);

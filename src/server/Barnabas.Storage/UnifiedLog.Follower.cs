@@ -21,7 +21,7 @@ public sealed partial class UnifiedLog
                 if (leaderEpoch >= 0)
                     EnsureNotFenced(leaderEpoch);
                 var first = new BatchHeader(records.Span);
-                var (start, baseOffset) = (_logStartOffset, first.BaseOffset);
+                var (start, baseOffset) = (LogStartOffset, first.BaseOffset);
                 if (LogEndOffset != start || baseOffset >= start || first.LastOffset < start)
                     return null;
                 _local.OnDisk("truncating", () => _local.ChangeFiles(() => TruncateFullyUnderLock(baseOffset, baseOffset)));
@@ -31,7 +31,7 @@ public sealed partial class UnifiedLog
             }
         }
 
-        Truncated?.Invoke(this);
+        OnTruncated();
         return info;
     }
 

@@ -6,10 +6,10 @@ public sealed partial class UnifiedLog
     internal bool IsFuture => LogFileNames.HasSuffix(Directory, LogFileNames.FutureDirSuffix);
 
     /// <summary>
-    /// Runs the action that replaces this log with its future log, while nothing is appended, flushed or maintained. Afterwards this log is
+    /// Copies the last records and replaces this log with its future log, while nothing is appended, flushed or maintained. Afterwards this log is
     /// closed: a waiting append fails and must look up the new log.
     /// </summary>
-    internal void HandOver(Action replace)
+    internal void HandOver(Action copy, Action replace)
     {
         using var maintenance = Maintenance.EnterAbortingCompaction();
         _local.CompactionOutput?.Close();
@@ -18,7 +18,8 @@ public sealed partial class UnifiedLog
             lock (_appendLock)
             {
                 EnsureUsable();
-                replace();
+                copy();
+                _local.Finish("moving", replace);
                 Dispose();
             }
         }
@@ -52,11 +53,13 @@ public sealed partial class UnifiedLog
         using var maintenance = Maintenance.EnterAbortingCompaction();
         lock (_flusher.FlushLock)
         {
-            _local.OnDisk("renaming", () =>
-            {
-                _local.ChangeFiles(() => RenameUnderLock(directory));
-                _services.Disk.FlushDirectory(LogDirectory.Path);
-            });
+            _local.Finish("renaming", () => _local.OnDisk("renaming", Rename));
+        }
+
+        void Rename()
+        {
+            _local.ChangeFiles(() => RenameUnderLock(directory));
+            _services.Disk.FlushDirectory(LogDirectory.Path);
         }
     }
 

@@ -76,7 +76,7 @@ public sealed partial class UnifiedLog
                 return Empty(offset, isolation);
             }
 
-            if (offset < Volatile.Read(ref _localStartOffset))
+            if (offset < _offsets.RemoteEnd)
                 throw new KafkaException(ErrorCode.OffsetMovedToTieredStorage, $"Offset {offset} of {TopicPartition} is only in remote storage");
             try
             {

@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Storage;
 
@@ -15,12 +16,12 @@ public sealed partial class UnifiedLog
         using (_local.EnterLock())
         {
             EnsureUsable();
-            if (newLogStartOffset > _highWatermark)
+            if (newLogStartOffset > HighWatermark)
             {
                 throw new KafkaException(
                     ErrorCode.OffsetOutOfRange,
                     $"Cannot increment the log start offset to {newLogStartOffset} of partition {TopicPartition} since it is larger than the high "
-                        + $"watermark {_highWatermark}"
+                        + $"watermark {HighWatermark}"
                 );
             }
 
@@ -61,7 +62,7 @@ public sealed partial class UnifiedLog
             if (config.Tiering is { } tiering)
                 return ExpireLocalSegments(config, tiering, applyLimits);
             DropRemoteLogIfDisabled();
-            var (count, reason) = _retention.CountExpired(config, _logStartOffset, _highWatermark, applyLimits);
+            var (count, reason) = _retention.CountExpired(config, LogStartOffset, HighWatermark, applyLimits);
             // On a full disk, the other segments must be deleted before there is space for a new one.
             if (count == Segments.Length && !TryRollExpired())
                 count--;
@@ -79,7 +80,7 @@ public sealed partial class UnifiedLog
     private bool ExpireLocalSegments(LogConfig config, TieredLogConfig tiering, bool applyLimits)
     {
         var limits = config with { Delete = true, RetentionMs = tiering.LocalRetentionMs, RetentionBytes = tiering.LocalRetentionBytes };
-        var (count, reason) = _retention.CountExpired(limits, LocalLogStartOffset, _highWatermark, applyLimits);
+        var (count, reason) = _retention.CountExpired(limits, LocalLogStartOffset, HighWatermark, applyLimits);
         var deletableEnd = Math.Max(LocalLogStartOffset, UploadedEndOffset);
         // An expired active segment is rolled, so that it can be uploaded.
         if (count == Segments.Length && _local.Active.BaseOffset <= deletableEnd)
@@ -88,8 +89,7 @@ public sealed partial class UnifiedLog
         if (count <= 0)
             return false;
         StorageLogMessages.DeletingSegments(_services.Logger, TopicPartition, count, Segments[count].BaseOffset, reason);
-        Volatile.Write(ref _localStartOffset, Math.Max(_localStartOffset, Segments[count].BaseOffset));
-        SetHighWatermark(_highWatermark);
+        _offsets.AdvanceRemoteEnd(Segments[count].BaseOffset);
         return true;
     }
 
@@ -118,27 +118,33 @@ public sealed partial class UnifiedLog
             _local.ChangeFiles(() => _local.Segments = Segments[1..]);
         }
 
-        _local.OnDisk("deleting segments of", () =>
+        // If the files stayed while later segments are deleted, the log would have a gap after a restart.
+        _local.Finish("deleting segments of", () => _local.OnDisk("deleting segments of", RemoveFirst));
+        return true;
+
+        void RemoveFirst()
         {
+            FailurePoint.Reach("log.retention.segment-removed");
             RemoveFiles(first);
             _services.Disk.FlushDirectory(Directory);
             // A segment that a crash restores needs its snapshot. Loading deletes a snapshot without a segment.
             RemoveSnapshot(first.BaseOffset);
-        });
-        return true;
+        }
     }
 
     private bool IncrementLogStartOffset(long newLogStartOffset, string reason)
     {
-        if (newLogStartOffset <= _logStartOffset)
+        if (newLogStartOffset <= LogStartOffset)
             return false;
-        Volatile.Write(ref _logStartOffset, newLogStartOffset);
-        if (_highWatermark < newLogStartOffset)
-            Volatile.Write(ref _highWatermark, newLogStartOffset);
-        _epochs.TruncateFromStart(newLogStartOffset);
-        _producers.OnLogStartOffsetIncremented(newLogStartOffset);
-        UpdateFirstUnstableOffset();
-        OnBoundsChanged?.Invoke();
+        _offsets.AdvanceStart(newLogStartOffset);
+        _local.Finish("advancing the log start offset of", () =>
+        {
+            FailurePoint.Reach("log.start-offset.advanced");
+            _epochs.TruncateFromStart(LogStartOffset);
+            _producers.OnLogStartOffsetIncremented(LogStartOffset);
+            UpdateFirstUnstableOffset();
+            OnBoundsChanged?.Invoke();
+        });
         StorageLogMessages.LogStartOffsetMoved(_services.Logger, TopicPartition, newLogStartOffset, reason);
         return true;
     }

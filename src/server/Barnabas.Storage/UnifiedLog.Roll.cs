@@ -1,3 +1,6 @@
+using Barnabas.Protocol.Threading;
+using Barnabas.Storage.Segments;
+
 namespace Barnabas.Storage;
 
 public sealed partial class UnifiedLog
@@ -29,24 +32,34 @@ public sealed partial class UnifiedLog
         {
             // Replace an empty segment whose base offset is too low, because relative offsets in the index could overflow.
             var first = _local.NewSegment(newBaseOffset, Config);
-            active.Delete();
-            _local.Segments = [.. Segments.AsSpan(0, Segments.Length - 1), first];
+            _local.Finish("rolling", () =>
+            {
+                active.Delete();
+                _local.Segments = [.. Segments.AsSpan(0, Segments.Length - 1), first];
+            });
             return;
         }
 
         var mapEndOffset = _producers.MapEndOffset;
+        LogSegment[] segments = [.. Segments, active];
         try
         {
             active.BecomeInactive();
+            FailurePoint.Reach("log.roll.segment-inactive");
             _producers.MapEndOffset = newBaseOffset;
             _producers.TakeSnapshot(flush: false);
-            _local.Segments = [.. Segments, _local.NewSegment(newBaseOffset, Config)];
+            segments[^1] = _local.NewSegment(newBaseOffset, Config);
+            _local.Segments = segments;
         }
-        catch (IOException e) when (e.IsDiskFull())
+        catch (Exception e) when (LocalLog.IsTemporary(e))
         {
             _producers.MapEndOffset = mapEndOffset;
-            active.Reactivate(Config.SegmentIndexBytes);
+            _local.Finish("rolling", () => active.Reactivate(Config.SegmentIndexBytes));
             throw;
+        }
+        catch (Exception e) when (LocalLog.IsUnhandled(e))
+        {
+            throw _local.Abandon("rolling", e);
         }
 
         StorageLogMessages.Rolled(_services.Logger, TopicPartition, newBaseOffset);

@@ -1,3 +1,4 @@
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Tiered;
 
@@ -9,7 +10,6 @@ namespace Barnabas.Storage;
 /// </content>
 public sealed partial class UnifiedLog
 {
-    private long _localStartOffset;
     private volatile UploadedEnd _uploaded = new(0, 0, 0);
     private volatile int _tieringChanges;
 
@@ -17,7 +17,7 @@ public sealed partial class UnifiedLog
     internal int TieringChanges => _tieringChanges;
 
     /// <summary>The first offset that can be read from this replica's disk.</summary>
-    internal long LocalLogStartOffset => Math.Max(LogStartOffset, Volatile.Read(ref _localStartOffset));
+    internal long LocalLogStartOffset => _offsets.LocalStart;
 
     /// <summary>The offset up to which the local records are known to be in remote storage too; 0 if that has not been verified.</summary>
     internal long UploadedEndOffset =>
@@ -33,7 +33,7 @@ public sealed partial class UnifiedLog
     internal LocalTier LocalTier => new(this, _local, _services, _epochs, _readGate);
 
     /// <summary>Whether an offset is in the log and below an upper bound, but only in remote storage.</summary>
-    internal bool IsRemote(long offset, long upperOffset) => offset < Volatile.Read(ref _localStartOffset) && offset >= LogStartOffset && offset < upperOffset;
+    internal bool IsRemote(long offset, long upperOffset) => offset < _offsets.RemoteEnd && offset >= LogStartOffset && offset < upperOffset;
 
     /// <summary>Allows local retention to delete the records below an offset, unless the log was truncated or tiering was toggled since the state.</summary>
     internal void SetUploadedEndOffset(long endOffset, LocalLogState state) =>
@@ -41,7 +41,7 @@ public sealed partial class UnifiedLog
 
     /// <summary>Returns the aborted transactions that overlap [from, to), or null if <paramref name="from"/> is not a local offset.</summary>
     internal IReadOnlyList<AbortedTransaction>? LocalAbortedTransactionsIn(long from, long to) =>
-        _local.OnDisk("reading", () => ReadStable(() => from < Volatile.Read(ref _localStartOffset) ? null : _local.AbortedTransactionsIn(from, to)));
+        _local.OnDisk("reading", () => ReadStable(() => from < _offsets.RemoteEnd ? null : _local.AbortedTransactionsIn(from, to)));
 
     /// <summary>Advances the log start offset, unless the log has been truncated since it had the given state.</summary>
     internal void AdvanceLogStartOffset(long offset, string reason, LocalLogState state)
@@ -58,7 +58,7 @@ public sealed partial class UnifiedLog
     {
         using (_local.EnterLock())
         {
-            if (Config.Tiering is null && IncrementLogStartOffset(_localStartOffset, "tiered storage is disabled"))
+            if (Config.Tiering is null && IncrementLogStartOffset(_offsets.RemoteEnd, "tiered storage is disabled"))
                 PersistUnlistedStartOffset();
         }
     }
@@ -77,7 +77,7 @@ public sealed partial class UnifiedLog
             }
         }
 
-        Truncated?.Invoke(this);
+        OnTruncated();
     }
 
     // If the log is tiered when it is loaded next, its first segment no longer shows where it starts. The first leader epoch does.
@@ -87,14 +87,17 @@ public sealed partial class UnifiedLog
     {
         TruncateFullyUnderLock(prefix.LogStartOffset, prefix.LogStartOffset);
         var segment = LocalTier.StagePrefix(prefix);
-        RemoveFiles(Segments[0]);
-        _services.Disk.FlushDirectory(Directory);
-        segment.ChangeSuffix("");
-        _local.Segments = [segment];
-        _services.Disk.FlushDirectory(Directory);
-        _producers.TruncateAndReload(prefix.EndOffset - 1, prefix.EndOffset);
-        Volatile.Write(ref _localStartOffset, prefix.EndOffset);
-        ResetLogEndOffset(prefix.EndOffset);
-        FinishTruncation();
+        _local.Finish("truncating", () =>
+        {
+            RemoveFiles(Segments[0]);
+            _services.Disk.FlushDirectory(Directory);
+            FailurePoint.Reach("log.restart.segment-removed");
+            segment.ChangeSuffix("");
+            _local.Segments = [segment];
+            _services.Disk.FlushDirectory(Directory);
+            _producers.TruncateAndReload(prefix.EndOffset - 1, prefix.EndOffset);
+            _offsets.Reset(LogStartOffset, prefix.EndOffset, prefix.EndOffset);
+            FinishTruncation();
+        });
     }
 }

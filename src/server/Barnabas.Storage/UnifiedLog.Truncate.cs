@@ -1,3 +1,4 @@
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
 
@@ -27,7 +28,7 @@ public sealed partial class UnifiedLog
             }
         }
 
-        Truncated?.Invoke(this);
+        OnTruncated();
         return true;
     }
 
@@ -48,24 +49,29 @@ public sealed partial class UnifiedLog
             }
         }
 
-        Truncated?.Invoke(this);
+        OnTruncated();
     }
 
     private void TruncateUnderLock(long offset)
     {
         // The producer state at a remote offset is unknown, so the replica starts again, and restores the state from remote storage.
-        if (offset < _localStartOffset && _logStartOffset < _localStartOffset)
+        if (offset < _offsets.RemoteEnd && LogStartOffset < _offsets.RemoteEnd)
         {
-            TruncateFullyUnderLock(Math.Min(offset, _logStartOffset), _logStartOffset);
+            TruncateFullyUnderLock(Math.Min(offset, LogStartOffset), LogStartOffset);
             return;
         }
 
         if (offset < Segments[0].BaseOffset)
         {
-            TruncateFullyUnderLock(offset, Math.Min(offset, _logStartOffset));
+            TruncateFullyUnderLock(offset, Math.Min(offset, LogStartOffset));
             return;
         }
 
+        _local.Finish("truncating", () => TruncateSegments(offset));
+    }
+
+    private void TruncateSegments(long offset)
+    {
         _tail.Clear();
         _local.CountTruncation();
         // Delete durably in reverse order, so that a crash cannot leave a gap in the log.
@@ -73,6 +79,7 @@ public sealed partial class UnifiedLog
         {
             var last = Segments[^1];
             _local.Segments = Segments[..^1];
+            FailurePoint.Reach("log.truncate.segment-removed");
             RemoveFiles(last);
             _services.Disk.FlushDirectory(Directory);
         }
@@ -82,9 +89,11 @@ public sealed partial class UnifiedLog
         active.Offsets.BecomeActive(Config.SegmentIndexBytes);
         active.Times.BecomeActive(Config.SegmentIndexBytes);
         active.IsFullyFlushed = false;
-        ResetLogEndOffset(active.ReadNextOffset());
+        FailurePoint.Reach("log.truncate.segment-truncated");
+        _offsets.TruncateTo(active.ReadNextOffset());
         _epochs.TruncateFromEnd(LogEndOffset);
         _producers.TruncateAndReload(ProducerStateManager.SnapshotFloor(Segments[0].BaseOffset, Config), LogEndOffset);
+        FailurePoint.Reach("log.truncate.producer-state");
         _producers.Replay(Segments, LogEndOffset, Config.Compact, _services.Logger);
         _services.Disk.FlushDirectory(Directory);
         FinishTruncation();
@@ -92,53 +101,54 @@ public sealed partial class UnifiedLog
 
     private void TruncateFullyUnderLock(long newOffset, long logStartOffset)
     {
+        // Only this step needs disk space, and it is undone if it fails.
+        var first = Array.Find(Segments, segment => segment.BaseOffset == newOffset) ?? _local.NewSegment(newOffset, Config);
+        _local.Finish("truncating", () => ReplaceAllSegments(first, Math.Min(logStartOffset, newOffset)));
+    }
+
+    private void ReplaceAllSegments(LogSegment first, long logStartOffset)
+    {
         _tail.Clear();
         _local.CountTruncation();
         // Make the segment with the new base offset durable before deleting the others.
         var old = Segments;
-        if (Array.Find(old, segment => segment.BaseOffset == newOffset) is { } kept)
+        if (old.Contains(first))
         {
-            kept.TruncateTo(newOffset, Config);
-            kept.Offsets.BecomeActive(Config.SegmentIndexBytes);
-            kept.Times.BecomeActive(Config.SegmentIndexBytes);
-            _local.Segments = [kept];
+            first.TruncateTo(first.BaseOffset, Config);
+            first.Offsets.BecomeActive(Config.SegmentIndexBytes);
+            first.Times.BecomeActive(Config.SegmentIndexBytes);
         }
         else
         {
-            _local.Segments = [_local.NewSegment(newOffset, Config)];
             _services.Disk.FlushDirectory(Directory);
         }
 
+        _local.Segments = [first];
+        FailurePoint.Reach("log.truncate.segments-replaced");
         for (var i = old.Length - 1; i >= 0; i--)
         {
-            if (ReferenceEquals(old[i], Segments[0]))
+            if (ReferenceEquals(old[i], first))
                 continue;
             RemoveFiles(old[i]);
             _services.Disk.FlushDirectory(Directory);
         }
 
         _epochs.Clear();
-        _producers.TruncateFullyAndStartAt(newOffset);
+        _producers.TruncateFullyAndStartAt(first.BaseOffset);
         _services.Disk.FlushDirectory(Directory);
-        Volatile.Write(ref _logStartOffset, Math.Min(logStartOffset, newOffset));
-        Volatile.Write(ref _localStartOffset, 0);
-        ResetLogEndOffset(newOffset);
+        _offsets.Reset(logStartOffset, remoteEnd: 0, first.BaseOffset);
         FinishTruncation();
-    }
-
-    private void ResetLogEndOffset(long logEndOffset)
-    {
-        _local.LogEndOffset = logEndOffset;
-        _flusher.OnTruncated();
-        Volatile.Write(ref _logStartOffset, Math.Min(_logStartOffset, logEndOffset));
-        Volatile.Write(ref _localStartOffset, Math.Min(_localStartOffset, logEndOffset));
-        CleanerOffset = Math.Min(CleanerOffset, logEndOffset);
     }
 
     private void FinishTruncation()
     {
-        SetHighWatermark(Math.Min(_highWatermark, LogEndOffset));
+        _flusher.OnTruncated();
+        CleanerOffset = Math.Min(CleanerOffset, LogEndOffset);
+        SetHighWatermark(HighWatermark);
         OnBoundsChanged?.Invoke();
         StorageLogMessages.Truncated(_services.Logger, TopicPartition, LogEndOffset);
     }
+
+    // With a recovery point above the log end offset in the checkpoint, recovery would not verify the records that are appended next.
+    private void OnTruncated() => _local.Finish("truncating", () => Truncated?.Invoke(this));
 }

@@ -11,12 +11,13 @@ namespace Barnabas.Storage;
 /// <summary>
 /// One partition's log: segments, indexes, leader epochs, producer state. Appends, truncation, retention and
 /// producer state are serialized by the append lock (docs/threading.md); reads take no lock. Once its
-/// log directory fails, every call throws <see cref="KafkaStorageException"/>.
+/// log directory fails, every call throws <see cref="KafkaStorageException"/>. After any exception, a change is complete or undone, or the directory is offline.
 /// </summary>
 public sealed partial class UnifiedLog : IDisposable
 {
     private readonly LogServices _services;
     private readonly Lock _appendLock = new();
+    private readonly LogOffsets _offsets;
     private readonly LocalLog _local;
     private readonly LogFlusher _flusher;
     private readonly GroupCommit _groupCommit;
@@ -26,9 +27,6 @@ public sealed partial class UnifiedLog : IDisposable
     private readonly TailCache _tail;
     private readonly IoGate _readGate;
     private LogConfig _config;
-    private long _logStartOffset;
-    private long _highWatermark;
-    private long _firstUnstableOffset = -1;
     private long _bytesAppended;
     private long _recordsAppended;
     private long _cleanerOffset;
@@ -40,7 +38,8 @@ public sealed partial class UnifiedLog : IDisposable
     internal UnifiedLog(LogServices services, LogDirectoryState logDirectory, string directory, LoadedLog loaded, LogConfig config)
     {
         _services = services;
-        _local = new LocalLog(services, logDirectory, directory, loaded, _appendLock, BeginRepair);
+        _offsets = new LogOffsets(loaded.Partition, loaded.LogStartOffset, config.Tiering is null ? 0 : loaded.Segments[0].BaseOffset, loaded.LogEndOffset);
+        _local = new LocalLog(services, logDirectory, directory, loaded, _offsets, _appendLock, BeginRepair);
         _flusher = new LogFlusher(services, _local, loaded, _appendLock);
         _groupCommit = new GroupCommit(services, _local, _flusher);
         _retention = new RetentionPolicy(services, _local);
@@ -49,9 +48,6 @@ public sealed partial class UnifiedLog : IDisposable
         _config = config;
         _epochs = loaded.Epochs;
         _producers = loaded.Producers;
-        _logStartOffset = loaded.LogStartOffset;
-        _localStartOffset = config.Tiering is null ? 0 : loaded.Segments[0].BaseOffset;
-        _highWatermark = LocalLogStartOffset;
         _tail = new TailCache(services.TailCache);
         _readGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.ReadGate);
         AppendGate = new IoGate(IoGate.ThreadsPerLog, logDirectory, logDirectory.AppendGate);
@@ -77,25 +73,16 @@ public sealed partial class UnifiedLog : IDisposable
     public LogConfig Config => Volatile.Read(ref _config);
 
     /// <summary>The first offset that can be read.</summary>
-    public long LogStartOffset => Volatile.Read(ref _logStartOffset);
+    public long LogStartOffset => _offsets.Start;
 
     /// <summary>The offset the next record gets.</summary>
-    public long LogEndOffset => _local.LogEndOffset;
+    public long LogEndOffset => _offsets.End;
 
     /// <summary>The offset after the last committed record.</summary>
-    public long HighWatermark => Volatile.Read(ref _highWatermark);
+    public long HighWatermark => _offsets.HighWatermark;
 
     /// <summary>The offset up to which all transactions are decided; never above the high watermark.</summary>
-    public long LastStableOffset
-    {
-        get
-        {
-            // Read the high watermark first. A transaction that starts afterwards is above it, and one that completes afterwards is stable.
-            var highWatermark = HighWatermark;
-            var unstable = Volatile.Read(ref _firstUnstableOffset);
-            return unstable >= 0 && unstable < highWatermark ? unstable : highWatermark;
-        }
-    }
+    public long LastStableOffset => _offsets.LastStable;
 
     /// <summary>The decompression pool for the node's internal reads of this log. Its allocations count against the budget but are never rejected.</summary>
     public BufferPool Decompression => _services.Decompression.Unrefused;
@@ -263,7 +250,7 @@ public sealed partial class UnifiedLog : IDisposable
         if (offset <= HighWatermark || !LogDirectory.TryEnter(_appendLock))
             return false;
         using (new HeldLock(_appendLock))
-            return offset > _highWatermark && SetHighWatermark(offset) > 0;
+            return offset > HighWatermark && SetHighWatermark(offset) > 0;
     }
 
     /// <summary>Like <see cref="MaybeIncrementHighWatermark"/>, but returns null if the append lock is not free within the timeout.</summary>
@@ -299,18 +286,16 @@ public sealed partial class UnifiedLog : IDisposable
 
     private long SetHighWatermark(long offset)
     {
-        var bounded = Math.Max(LocalLogStartOffset, Math.Min(offset, LogEndOffset));
-        Volatile.Write(ref _highWatermark, bounded);
+        var bounded = _offsets.ClampHighWatermark(offset);
+        // The steps that allocate come first, so that a failure leaves the high watermark unchanged and the caller can retry.
         _producers.OnHighWatermarkUpdated(bounded);
-        UpdateFirstUnstableOffset();
+        var firstUnstable = _producers.FirstUnstableOffset;
+        _offsets.SetHighWatermark(bounded);
+        _offsets.SetFirstUnstable(firstUnstable);
         return bounded;
     }
 
-    private void UpdateFirstUnstableOffset()
-    {
-        var first = _producers.FirstUnstableOffset;
-        Volatile.Write(ref _firstUnstableOffset, first < 0 ? -1 : Math.Max(first, _logStartOffset));
-    }
+    private void UpdateFirstUnstableOffset() => _offsets.SetFirstUnstable(_producers.FirstUnstableOffset);
 
     internal void EnsureUsable()
     {

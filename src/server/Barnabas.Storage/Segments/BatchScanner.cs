@@ -92,8 +92,9 @@ internal sealed class BatchScanner : IDisposable
             return true;
         if (size > _window.Length)
         {
-            ByteArrayPool.Instance.Return(_window);
-            _window = ByteArrayPool.Instance.Rent(size);
+            // Rent first, so that a failure does not leave a window that Dispose returns to the pool again.
+            (var small, _window) = (_window, ByteArrayPool.Instance.Rent(size));
+            ByteArrayPool.Instance.Return(small);
         }
 
         _windowStart = position;

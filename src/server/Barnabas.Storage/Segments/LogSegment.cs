@@ -1,4 +1,5 @@
 using System.Buffers;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage.Indexes;
 
 namespace Barnabas.Storage.Segments;
@@ -141,6 +142,7 @@ internal sealed partial class LogSegment : IDisposable
             throw;
         }
 
+        FailurePoint.Reach("log.append.written");
         for (var at = 0; at < records.Length; )
         {
             var header = new BatchHeader(records[at..]);
@@ -161,7 +163,7 @@ internal sealed partial class LogSegment : IDisposable
         TrimLog();
     }
 
-    /// <summary>Reactivates the segment after a roll failed because the disk is full.</summary>
+    /// <summary>Reactivates the segment after a roll failed for lack of memory or disk space.</summary>
     public void Reactivate(int maxIndexBytes)
     {
         Offsets.BecomeActive(maxIndexBytes);
@@ -301,13 +303,24 @@ internal sealed partial class LogSegment : IDisposable
             _maxTimestamp = new TimestampOffset(header.MaxTimestamp, header.LastOffset);
         // Old versions of Apache Kafka wrote segments whose offsets overflow the index (KAFKA-5413). Such batches are found by scanning.
         if (_bytesSinceIndexEntry > indexIntervalBytes && Offsets.CanAppendOffset(header.LastOffset))
+            AddIndexEntries(header.LastOffset, position);
+
+        _bytesSinceIndexEntry += header.SizeInBytes;
+    }
+
+    private void AddIndexEntries(long lastOffset, int position)
+    {
+        try
         {
-            Offsets.Append(header.LastOffset, position);
+            Offsets.Append(lastOffset, position);
+            FailurePoint.Reach("log.append.index");
             Times.MaybeAppend(MaxTimestamp.Timestamp, MaxTimestamp.Offset);
             _bytesSinceIndexEntry = 0;
         }
-
-        _bytesSinceIndexEntry += header.SizeInBytes;
+        catch (OutOfMemoryException)
+        {
+            // An index could not grow. It is sparse, so this batch is found without an entry, and the next batch retries.
+        }
     }
 
     private long? ReadFirstBatchTimestamp()

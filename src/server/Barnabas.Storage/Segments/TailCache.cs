@@ -1,3 +1,5 @@
+using Barnabas.Protocol.Threading;
+
 namespace Barnabas.Storage.Segments;
 
 /// <summary>
@@ -40,11 +42,20 @@ internal sealed class TailCache(TailCacheBudget budget)
             return;
         }
 
-        var chunk = new TailChunk(_shard, NextCapacity(last, records.Length), baseOffset, segmentBaseOffset, segmentPosition);
-        chunk.Append(records, endOffset);
-        lock (_lock)
-            _chunks = WithinLimit(chunk);
-        _shard.Admit(chunk);
+        try
+        {
+            FailurePoint.Reach("log.append.cache");
+            var chunk = new TailChunk(_shard, NextCapacity(last, records.Length), baseOffset, segmentBaseOffset, segmentPosition);
+            chunk.Append(records, endOffset);
+            lock (_lock)
+                _chunks = WithinLimit(chunk);
+            _shard.Admit(chunk);
+        }
+        catch (OutOfMemoryException)
+        {
+            // The records are in the segment, from which consumers read them instead. The cache must not continue after a gap.
+            Clear();
+        }
     }
 
     /// <summary>Reads from the cache. Returns null if the offset is not cached.</summary>

@@ -55,8 +55,8 @@ internal sealed class TailCacheShard(TailCacheBudget budget, long maxBytes)
     {
         lock (_lock)
         {
-            _chunks.Enqueue(chunk);
             _bytes += chunk.Capacity;
+            _chunks.Enqueue(chunk);
             while (_bytes > maxBytes && _chunks.TryDequeue(out var oldest))
                 EvictUnderLock(oldest);
             if (_evictedCount > 64 && _evictedCount > _chunks.Count / 2)

@@ -92,11 +92,14 @@ internal sealed class LocalTier(UnifiedLog log, LocalLog local, LogServices serv
             log.ProducerState.Snapshots.Write(prefix.EndOffset, prefix.ProducerSnapshot, flush: true);
             return segment;
         }
-        catch (IOException e) when (e.IsDiskFull())
+        catch (Exception e) when (LocalLog.IsTemporary(e))
         {
-            segment.Delete();
-            epochs.Clear();
-            log.ProducerState.TruncateFullyAndStartAt(prefix.LogStartOffset);
+            local.Finish("truncating", () =>
+            {
+                segment.Delete();
+                epochs.Clear();
+                log.ProducerState.TruncateFullyAndStartAt(prefix.LogStartOffset);
+            });
             throw;
         }
     }
