@@ -248,8 +248,7 @@ public sealed class AllocationFailureTests
             _log.UpdateHighWatermark(_log.LogEndOffset);
             var (start, end) = (_log.LogStartOffset, _log.LogEndOffset);
             var aborted = _log.AbortedTransactionsIn(start, end).Select(static transaction => (transaction.ProducerId, transaction.LastOffset));
-            var producers = _log
-                .ActiveProducers()
+            var producers = _log.ActiveProducers()
                 .Where(producer => ReadBatches(_log).Any(batch => new RecordBatch(batch).ProducerId == producer.ProducerId))
                 .Select(static producer => producer.ProducerId)
                 .Order();

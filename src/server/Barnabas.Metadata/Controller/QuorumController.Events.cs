@@ -60,6 +60,7 @@ public sealed partial class QuorumController
         try
         {
             result = operation();
+            FailurePoint.Reach("controller.operation");
         }
         catch (KafkaException e)
         {

@@ -121,6 +121,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
                     if (_claimedEpoch == batch.Epoch)
                         continue;
                     ReplayBatch(batch.Records.Select(MetadataRecordSerde.Deserialize).ToList(), batch.BaseOffset, batch.Epoch, batch.AppendTimestampMs);
+                    FailurePoint.Reach("controller.commit.replayed");
                     _lastWritten = batch.LastOffset;
                     _images.SetCommitted(_state.Image);
                 }
@@ -214,6 +215,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
         var topicsBefore = _state.Image.Topics;
         // Replay first, so that records that are inconsistent with the state never reach the log.
         ReplayBatch(records, _lastWritten + 1, _claimedEpoch!.Value, _time.GetUtcNow().ToUnixTimeMilliseconds());
+        FailurePoint.Reach("controller.append.replayed");
         // Track the image before appending, so that the state can be reverted if this node has lost leadership.
         _images.Written(_lastWritten + records.Count, _state.Image);
         var last = _raft.ScheduleAppend(_claimedEpoch.Value, values);
@@ -223,6 +225,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
                 $"A batch of {records.Count} records was expected to end at {_lastWritten + records.Count}, but ends at {last}."
             );
         }
+        FailurePoint.Reach("controller.append.scheduled");
         _lastWritten = last;
         _lastAppend = _time.GetTimestamp();
         _uncleanElections.Observe(topicsBefore, records);

@@ -184,11 +184,12 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
     {
         try
         {
+            FailurePoint.Reach("metadata.publish");
             publisher.OnMetadataUpdate(delta, image);
         }
-#pragma warning disable CA1031 // One publisher's failure must not keep metadata from the others.
-        catch (Exception e)
-#pragma warning restore CA1031
+        // A publisher that missed a delta for lack of memory would keep stale ACLs or leaders, so that stops the node. Any other exception would probably
+        // recur on every node at every start, and must not keep metadata from the other publishers.
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
             MetadataLoaderLogMessages.PublisherFailed(_logger, publisher.GetType().Name, image.Provenance.LastContainedOffset, e);
         }

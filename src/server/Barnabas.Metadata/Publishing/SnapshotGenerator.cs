@@ -67,7 +67,7 @@ internal sealed class SnapshotGenerator(IRaftClient raft, MetadataLoaderOptions 
         {
             return raft.CreateSnapshot(id, provenance.LastContainedLogTimeMs);
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or OutOfMemoryException)
         {
             MetadataLoaderLogMessages.SnapshotFailed(logger, id, e);
             return null;

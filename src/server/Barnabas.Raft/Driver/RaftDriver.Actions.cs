@@ -1,4 +1,5 @@
 using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Threading;
 using Barnabas.Raft.Log;
 using Barnabas.Raft.Quorum;
 using Barnabas.Storage;
@@ -37,6 +38,7 @@ public sealed partial class RaftDriver
     {
         foreach (var action in actions)
         {
+            FailurePoint.Reach("raft.action");
             switch (action)
             {
                 case RaftAction.Persist persist:
@@ -132,6 +134,7 @@ public sealed partial class RaftDriver
                 var bytes = append.Build(now);
                 Metrics.OnAppending(append.BaseOffset, append.LastOffset);
                 _storage.Log.Append(bytes, append.Epoch);
+                FailurePoint.Reach("raft.append.written");
                 if (append is PendingAppend.Voters change)
                     ApplyVoterChange(change);
                 var records = append is PendingAppend.Data data ? data.Records : [];
@@ -140,6 +143,7 @@ public sealed partial class RaftDriver
             if (written.Count == 0)
                 return;
             _storage.Log.Flush();
+            FailurePoint.Reach("raft.append.flushed");
             ExecuteActions(_node.Flushed(_storage.Log.EndOffset), written);
             // Send the uncommitted records to the followers; their next fetches commit them.
             _fetchHandler.CompleteDelayedFetches(all: false);

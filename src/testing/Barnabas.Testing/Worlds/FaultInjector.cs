@@ -45,6 +45,9 @@ internal sealed class FaultInjector
     /// <summary>Whether the faults include clock jumps.</summary>
     internal bool SkewsClocks { get; init; } = true;
 
+    /// <summary>Whether other faults may be injected now, without exceeding the guarantees of replication.</summary>
+    internal bool AllowsFaults => !_hasEnded && !_isRecovering;
+
     /// <summary>Stops injecting faults, restarts stopped nodes, resumes paused ones and heals the network.</summary>
     internal void End()
     {

@@ -179,6 +179,11 @@ internal sealed class World
         {
             step.Callback(step.State);
         }
+        catch (Exception e) when (step.Process is { FatalErrorHandler: { } exit } failed && (e is OutOfMemoryException || failed.IsDead))
+        {
+            // An injected failure that nothing handles ends a real process too. A process that has exited is still unwinding its step.
+            exit("Unhandled exception.", e);
+        }
         finally
         {
             SynchronizationContext.SetSynchronizationContext(Jobs?.Context);

@@ -9,9 +9,13 @@ namespace Barnabas.Testing.Tests.Proof;
 /// </summary>
 internal sealed class FaultTrial : Trial
 {
-    internal FaultTrial(int seed)
+    private readonly bool _failsAllocations;
+    private AllocationFailures? _allocations;
+
+    internal FaultTrial(int seed, bool failsAllocations = false)
         : base(new World(seed))
     {
+        _failsAllocations = failsAllocations;
         // Either every record is flushed before it is acknowledged, or a node loses power only while two others have all the data.
         IsFlushed = Random.Next(3) == 0;
         VotersChange = Random.Next(4) == 0;
@@ -24,6 +28,8 @@ internal sealed class FaultTrial : Trial
             ["log.message.timestamp.after.max.ms"] = "9223372036854775807",
             ["log.flush.interval.messages"] = IsFlushed ? "1" : "9223372036854775807",
         };
+        if (failsAllocations)
+            properties["log.roll.ms"] = "2000";
         Cluster = new SimulatedCluster(World, nodes, properties, isQuorumDynamic: VotersChange, features: features);
     }
 
@@ -33,6 +39,9 @@ internal sealed class FaultTrial : Trial
 
     /// <summary>Whether voters are added and removed (KIP-853).</summary>
     internal bool VotersChange { get; }
+
+    /// <summary>The failure points at which an allocation has failed.</summary>
+    internal IEnumerable<string> FailedSteps => _allocations?.FailedSteps ?? [];
 
     protected override void RunScenario()
     {
@@ -51,6 +60,7 @@ internal sealed class FaultTrial : Trial
         foreach (var actor in actors)
             actor.Start();
         var faults = new FaultInjector(Cluster, () => Watch.FindSyncProblem() is null, IsFlushed);
+        _allocations = _failsAllocations ? new AllocationFailures(Cluster, () => faults.AllowsFaults) : null;
         var span = TimeSpan.FromSeconds(4 + Random.Next(10));
         Watched(() => false, span);
         IsOver = true;

@@ -37,7 +37,7 @@ internal sealed class ReplicationInvariants(Trial trial)
                 );
             if (node.Node is not { } running)
                 continue;
-            foreach (var partition in running.Replicas.Partitions)
+            foreach (var partition in running.Replicas.Partitions.Where(partition => partition.Log.IsOpen))
                 CheckInvariants(node, running, partition);
         }
     }

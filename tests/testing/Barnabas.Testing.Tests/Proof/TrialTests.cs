@@ -9,7 +9,7 @@ namespace Barnabas.Testing.Tests.Proof;
 
 /// <summary>
 /// Runs the <see cref="TestSeeds"/> on all processors. A failed seed prints its last events. Odd seeds run a <see cref="FaultTrial"/> and even seeds an
-/// <see cref="OperationsTrial"/>, unless BARNABAS_TRIAL is <c>faults</c>, <c>operations</c>, <c>connect</c>, <c>mirror</c> or <c>tiering</c>.
+/// <see cref="OperationsTrial"/>, unless BARNABAS_TRIAL selects one kind of trial.
 /// BARNABAS_MAX_FAILURES limits the failures of each test, and BARNABAS_FAILURES_DIR names a directory for the events of every failed seed.
 /// </summary>
 public sealed class TrialTests
@@ -66,11 +66,12 @@ public sealed class TrialTests
         {
             null or "" => seed % 2 == 0 ? new OperationsTrial(seed) : new FaultTrial(seed),
             "faults" => new FaultTrial(seed),
+            "memory" => new FaultTrial(seed, failsAllocations: true),
             "operations" => new OperationsTrial(seed),
             "connect" => new ConnectTrial(seed),
             "mirror" => new MirrorTrial(seed),
             "tiering" => new TieringTrial(seed),
-            var other => throw new InvalidOperationException($"BARNABAS_TRIAL must be faults, operations, connect, mirror or tiering, not {other}."),
+            var other => throw new InvalidOperationException($"BARNABAS_TRIAL must be faults, memory, operations, connect, mirror or tiering, not {other}."),
         };
 
     private static int Number(string name, int otherwise) =>
