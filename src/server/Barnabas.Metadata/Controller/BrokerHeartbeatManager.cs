@@ -17,28 +17,28 @@ internal sealed class BrokerHeartbeatManager(TimeProvider time, TimeSpan session
 {
     private readonly SortedDictionary<int, BrokerContact> _brokers = [];
 
-    /// <summary>Starts tracking a broker, or updates its fenced state.</summary>
+    /// <summary>Starts tracking a broker, or updates its fenced state. Called only for replayed records, because an operation can still fail.</summary>
     internal void Register(int brokerId, bool fenced)
     {
         if (!_brokers.TryGetValue(brokerId, out var contact))
             _brokers[brokerId] = contact = new BrokerContact();
-        Touch(brokerId, fenced, contact.MetadataOffset);
+        Touch(brokerId, contact.MetadataOffset);
+        contact.Fenced = fenced;
+        // A fenced broker has left controlled shutdown: it stops at its next heartbeat.
+        if (fenced)
+            contact.ControlledShutdownOffset = -1;
     }
 
     internal void Remove(int brokerId) => _brokers.Remove(brokerId);
 
     internal void Clear() => _brokers.Clear();
 
-    internal void Touch(int brokerId, bool fenced, long metadataOffset)
+    internal void Touch(int brokerId, long metadataOffset)
     {
         var contact = Get(brokerId);
         contact.LastContact = time.GetTimestamp();
         contact.IsDown = false;
         contact.MetadataOffset = metadataOffset;
-        contact.Fenced = fenced;
-        // A fenced broker has left controlled shutdown: it stops at its next heartbeat.
-        if (fenced)
-            contact.ControlledShutdownOffset = -1;
     }
 
     /// <summary>Expires the session of a broker whose process has exited.</summary>

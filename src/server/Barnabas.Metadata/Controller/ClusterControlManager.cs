@@ -115,8 +115,6 @@ internal sealed class ClusterControlManager(ControllerState state, BrokerHeartbe
             incarnationEnded(request.BrokerId, existing is not null && existing.Epoch == request.PreviousBrokerEpoch, records);
         }
         records.Add(record, MetadataRules.RegisterBrokerVersion(state.MetadataVersion));
-        if (!sameIncarnation)
-            heartbeats.Remove(request.BrokerId);
         return ControllerResult.Of(records.Records, new BrokerRegistrationResponse { BrokerEpoch = record.BrokerEpoch });
     }
 

@@ -47,7 +47,7 @@ internal sealed partial class ReplicationControlManager
             }
         }
         var isFenced = next is BrokerControlState.Fenced or BrokerControlState.ShutdownNow;
-        cluster.Heartbeats.Touch(request.BrokerId, isFenced, request.CurrentMetadataOffset);
+        cluster.Heartbeats.Touch(request.BrokerId, request.CurrentMetadataOffset);
         if (MetadataRules.CordonedDirectories(state.MetadataVersion))
             CordonDirectories(request, records);
         return ControllerResult.Of(
