@@ -25,6 +25,21 @@ internal readonly record struct ShareFetchOutcome(
 /// <summary>Acquires records for share group members. If none are available, waits asynchronously for appended or released records. Stateless.</summary>
 internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider time)
 {
+    // The number of passes that can skip records after the maximum wait time.
+    private const int MaxLatePasses = 64;
+
+    private enum Pass
+    {
+        /// <summary>The fetch has records or read errors, or no partition is left.</summary>
+        Complete,
+
+        /// <summary>All records that were read are aborted or compacted, and others may follow them.</summary>
+        Skipped,
+
+        /// <summary>The fetch must wait for records.</summary>
+        Idle,
+    }
+
     /// <summary>Acquires the available records, waiting up to the request's maximum wait time.</summary>
     public async ValueTask<List<ShareFetchOutcome>> FetchAsync(RequestContext context, ShareFetchParameters fetch, IReadOnlyList<SharedPartition> requested)
     {
@@ -36,20 +51,37 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
         var startedAt = time.GetTimestamp();
         var maxWait = TimeSpan.FromMilliseconds(fetch.MaxWaitMs);
         // With a backlog, the fetch needs no timer and watches no partition.
-        if (maxWait > TimeSpan.Zero && Acquire(context, fetch, partitions, outcomes, takesAnything: false))
+        if (maxWait > TimeSpan.Zero && await AcquireAsync(context, fetch, partitions, outcomes, takesAnything: false) == Pass.Complete)
             return outcomes;
         while (maxWait - time.GetElapsedTime(startedAt) is var left && left > TimeSpan.Zero)
         {
             using var wait = new ShareWait(partitions.ConvertAll(one => one.Share), left, time, context.Cancellation);
             // Records may have arrived before the wait began.
-            if (Acquire(context, fetch, partitions, outcomes, takesAnything: false))
+            var pass = await AcquireAsync(context, fetch, partitions, outcomes, takesAnything: false);
+            if (pass == Pass.Complete)
                 return outcomes;
             context.ReleaseFrame();
-            await wait.Completion;
+            if (pass == Pass.Idle)
+                await wait.Completion;
+            else
+                await YieldAsync(context);
         }
 
-        Acquire(context, fetch, partitions, outcomes, takesAnything: true);
+        for (var passes = 0; passes < MaxLatePasses; passes++)
+        {
+            if (await AcquireAsync(context, fetch, partitions, outcomes, takesAnything: true) != Pass.Skipped)
+                break;
+            await YieldAsync(context);
+        }
+
         return outcomes;
+    }
+
+    // A long aborted transaction must not occupy a request thread.
+    private static async Task YieldAsync(RequestContext context)
+    {
+        await Task.Yield();
+        context.Cancellation.ThrowIfCancellationRequested();
     }
 
     private List<Target> Find(RequestContext context, string groupId, IReadOnlyList<SharedPartition> requested, List<ShareFetchOutcome> outcomes)
@@ -79,13 +111,12 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     /// <summary>One pass over the partitions, which ends as soon as the fetch has reached one of its limits.</summary>
-    /// <returns>Whether the fetch is complete: it has records or read errors, or no partition is left.</returns>
-    private bool Acquire(RequestContext context, ShareFetchParameters fetch, List<Target> partitions, List<ShareFetchOutcome> outcomes, bool takesAnything)
+    private async ValueTask<Pass> AcquireAsync(RequestContext context, ShareFetchParameters fetch, List<Target> partitions, List<ShareFetchOutcome> outcomes, bool takesAnything)
     {
         RemoveFailed(partitions, outcomes);
         var reads = new Queue<PendingRead>();
         var isolation = manager.Settings.IsolationOf(fetch.GroupId);
-        var (recordsLeft, bytes, outcomesBefore) = (fetch.Acquisition.MaxRecords, 0L, outcomes.Count);
+        var (recordsLeft, bytes, outcomesBefore, hasAdvanced) = (fetch.Acquisition.MaxRecords, 0L, outcomes.Count, false);
         try
         {
             for (var i = 0; i < partitions.Count && recordsLeft > 0 && bytes < fetch.MaxBytes; i++)
@@ -98,7 +129,8 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
                 {
                     // Released records can be anywhere in the window. Whole reads are also needed to tell when a larger minimum size is reached.
                     var records = newRecords is { } capacity && fetch.MinBytes <= 1 ? Math.Min(capacity, recordsLeft) : int.MaxValue;
-                    (fetchOffset, data) = Read(share, fetchOffset, new(records, share.BytesPerRecord, (int)(fetch.MaxBytes - bytes)), isolation);
+                    var size = new ShareReadSize(records, share.BytesPerRecord, (int)(fetch.MaxBytes - bytes));
+                    (fetchOffset, data) = await ReadAsync(share, fetchOffset, size, isolation, context.Cancellation);
                 }
                 catch (KafkaException e)
                 {
@@ -113,12 +145,12 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
                 takesAnything |= newRecords is null || bytes >= fetch.MinBytes;
                 while (takesAnything && reads.TryDequeue(out var read))
                 {
-                    var (acquiredRecords, unusedBytes) = Take(context, fetch.MemberId, fetch.Acquisition with { MaxRecords = recordsLeft }, read, outcomes);
-                    (recordsLeft, bytes) = (recordsLeft - acquiredRecords, bytes - unusedBytes);
+                    var taken = Take(context, fetch.MemberId, fetch.Acquisition with { MaxRecords = recordsLeft }, read, outcomes);
+                    (recordsLeft, bytes, hasAdvanced) = (recordsLeft - taken.Records, bytes - taken.UnusedBytes, hasAdvanced || taken.HasAdvanced);
                 }
             }
 
-            return outcomes.Count > outcomesBefore || partitions.Count == 0;
+            return outcomes.Count > outcomesBefore || partitions.Count == 0 ? Pass.Complete : hasAdvanced ? Pass.Skipped : Pass.Idle;
         }
         finally
         {
@@ -131,7 +163,7 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     /// <summary>Acquires records from a read, and ends the partition's fetch.</summary>
-    private static (int Records, int UnusedBytes) Take(
+    private static (int Records, int UnusedBytes, bool HasAdvanced) Take(
         RequestContext context,
         string memberId,
         ShareAcquisition acquisition,
@@ -144,15 +176,16 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
         {
             if (data is not { Records.Length: > 0 and var readBytes })
                 return default;
-            if (share.Acquire(memberId, acquisition, fetchOffset, data) is not { Count: > 0 } acquired)
-                return (0, readBytes);
+            var (acquired, hasAdvanced) = share.Acquire(memberId, acquisition, fetchOffset, data);
+            if (acquired.Count == 0)
+                return (0, readBytes, hasAdvanced);
             var records = ShareFetchRecords.Slice(data.Records, acquired[0].First, acquired[^1].Last);
             outcomes.Add(new ShareFetchOutcome(requested, null, records, acquired));
             share.Partition.TopicTraffic.CountOut(records.Length);
             // The response now owns the records.
             context.DisposeWhenSent(data);
             data = null;
-            return ((int)Math.Min(acquisition.MaxRecords, acquired.Sum(static range => range.Count)), readBytes - records.Length);
+            return ((int)Math.Min(acquisition.MaxRecords, acquired.Sum(static range => range.Count)), readBytes - records.Length, true);
         }
         finally
         {
@@ -162,17 +195,17 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     /// <summary>Reads one partition. If the fetch offset has been deleted, reads from the log start offset instead.</summary>
-    private (long FetchOffset, ShareRead? Data) Read(SharePartition share, long fetchOffset, ShareReadSize size, FetchIsolation isolation)
+    private async ValueTask<(long FetchOffset, ShareRead? Data)> ReadAsync(SharePartition share, long fetchOffset, ShareReadSize size, FetchIsolation isolation, CancellationToken cancellation)
     {
         ShareRead? data;
         try
         {
-            data = ReadEitherTier(share, fetchOffset, size, isolation);
+            data = await ReadEitherTierAsync(share, fetchOffset, size, isolation, cancellation);
         }
         catch (KafkaException e) when (e.ErrorCode == ErrorCode.OffsetOutOfRange)
         {
             var next = share.MoveStart(share.Partition.Log.LogStartOffset);
-            (fetchOffset, data) = next > fetchOffset ? (next, ReadEitherTier(share, next, size, isolation)) : (fetchOffset, null);
+            (fetchOffset, data) = next > fetchOffset ? (next, await ReadEitherTierAsync(share, next, size, isolation, cancellation)) : (fetchOffset, null);
         }
 
         // A waiting fetch can outlive the leadership. The log may then hold records that the new leader has already delivered.
@@ -183,14 +216,14 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     /// <returns>Null if the records are being read from remote storage. The share partition's fetches are woken afterwards.</returns>
-    private ShareRead? ReadEitherTier(SharePartition share, long offset, ShareReadSize size, FetchIsolation isolation)
+    private async ValueTask<ShareRead?> ReadEitherTierAsync(SharePartition share, long offset, ShareReadSize size, FetchIsolation isolation, CancellationToken cancellation)
     {
         var log = share.Partition.Log;
         while (manager.RemoteReads is null || !log.IsRemote(offset, FetchReader.ReadableEndOffset(log, isolation)))
         {
             try
             {
-                return ShareRead.Of(log, offset, size, isolation);
+                return await ShareRead.OfAsync(log, offset, size, isolation, cancellation);
             }
             catch (KafkaException e) when (e.ErrorCode == ErrorCode.OffsetMovedToTieredStorage)
             {

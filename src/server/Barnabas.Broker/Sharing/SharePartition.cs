@@ -130,18 +130,19 @@ internal sealed partial class SharePartition : IDisposable
     }
 
     /// <summary>Acquires records for a member from the fetched data.</summary>
-    public List<AcquiredRange> Acquire(string memberId, ShareAcquisition request, long fetchOffset, ShareRead read)
+    /// <returns>The records, and whether the next fetch starts at a higher offset. It can do so without records if they were aborted or compacted.</returns>
+    public (List<AcquiredRange> Acquired, bool HasAdvanced) Acquire(string memberId, ShareAcquisition request, long fetchOffset, ShareRead read)
     {
         lock (_lock)
         {
             if (_state is null)
-                return [];
+                return ([], false);
             BytesPerRecord = read.BytesPerRecord;
             var acquired = _state.Acquire(memberId, request, fetchOffset, read.Records, _settings(), NowMs);
             if (read.AbortedTransactions is { Count: > 0 } aborted)
                 acquired = AbortedRecords.Remove(acquired, read.Records, aborted, _state);
             ArmLockTimer();
-            return acquired;
+            return (acquired, acquired.Count > 0 || _state.NextFetchOffset > fetchOffset);
         }
     }
 

@@ -55,15 +55,15 @@ internal sealed class ShareRead : IDisposable
 
     private int HeldBytes => _rented?.Length ?? Records.Length;
 
-    public static ShareRead Of(UnifiedLog log, long offset, ShareReadSize size, FetchIsolation isolation)
+    public static async ValueTask<ShareRead> OfAsync(UnifiedLog log, long offset, ShareReadSize size, FetchIsolation isolation, CancellationToken cancellation)
     {
         var (expected, limit) = SizesOf(log, size);
-        var first = log.Read(offset, expected, isolation, minOneMessage: true);
+        var first = await log.ReadCopyAsync(offset, expected, isolation, cancellation);
         var endOffset = Math.Min(offset + size.Records, FetchReader.ReadableEndOffset(log, isolation));
         var read =
             first.Records.Length == 0 || first.Records.Length >= limit || first.NextOffset >= endOffset
                 ? new ShareRead(first)
-                : Join(log, first, limit, endOffset, isolation);
+                : await JoinAsync(log, first, limit, endOffset, isolation, cancellation);
         read._countedIn = log.FetchMemory;
         read._countedIn.Add(read.HeldBytes);
         return read;
@@ -92,7 +92,7 @@ internal sealed class ShareRead : IDisposable
 
     private static int Average(int bytes, long offsets) => (int)((bytes + offsets - 1) / Math.Max(1, offsets));
 
-    private static ShareRead Join(UnifiedLog log, FetchDataInfo first, int limit, long endOffset, FetchIsolation isolation)
+    private static async ValueTask<ShareRead> JoinAsync(UnifiedLog log, FetchDataInfo first, int limit, long endOffset, FetchIsolation isolation, CancellationToken cancellation)
     {
         var joined = ByteArrayPool.Instance.Rent(limit);
         var aborted = new List<AbortedTransaction>();
@@ -113,7 +113,7 @@ internal sealed class ShareRead : IDisposable
                 if (length == limit || nextOffset >= endOffset)
                     break;
                 var expected = Estimate(endOffset - nextOffset, Average(length, nextOffset - baseOffset), limit - length);
-                next = log.Read(nextOffset, expected, isolation, minOneMessage: true);
+                next = await log.ReadCopyAsync(nextOffset, expected, isolation, cancellation);
             }
 
             return new ShareRead(joined, length, nextOffset - baseOffset, aborted);

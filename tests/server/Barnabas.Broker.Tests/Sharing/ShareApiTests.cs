@@ -33,6 +33,33 @@ public sealed class ShareApiTests
         Assert.Equal((2L, 3L), (acquired.FirstOffset, acquired.LastOffset));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(int.MaxValue)]
+    public async Task One_fetch_reads_past_a_long_aborted_transaction_without_waiting(int maxWaitMs)
+    {
+        const int Batches = 50;
+        var values = Enumerable.Repeat("aborted", 100).ToArray();
+        await using var broker = await Brokers.StartAsync(("transaction.partition.verification.enable", "false"));
+        await using var client = await TopicClient.CreateAsync(broker);
+        var isolation = new IncrementalAlterConfigsRequest
+        {
+            Resources = [new() { ResourceType = 32, ResourceName = "g", Configs = [new() { Name = "share.isolation.level", Value = "read_committed" }] }],
+        };
+        Assert.Equal(ErrorCode.None, (await client.Raw.CallAsync(isolation, 1)).Responses[0].ErrorCode);
+        var topicId = await SubscribeAsync(client);
+        await FetchAsync(client, topicId, 0);
+        for (var i = 0; i < Batches; i++)
+            Assert.Equal(ErrorCode.None, (await client.ProduceAsync(Records.Transactional(1, 0, i * values.Length, values))).ErrorCode);
+        var committed = await client.ProduceAsync(Records.Batch("committed"));
+        var abort = new WriteTxnMarkersRequest { Markers = [new() { ProducerId = 1, Topics = [new() { Name = client.Topic, PartitionIndexes = [0] }] }] };
+        Assert.Equal(ErrorCode.None, (await client.Raw.CallAsync(abort, 1)).Markers[0].Topics[0].Partitions[0].ErrorCode);
+
+        var fetched = await FetchAsync(client, topicId, 1, maxWaitMs: maxWaitMs);
+
+        Assert.Equal(committed.BaseOffset, fetched.Responses[0].Partitions[0].AcquiredRecords[0].FirstOffset);
+    }
+
     [Fact]
     public async Task A_waiting_fetch_acquires_nothing_from_the_state_of_an_earlier_leader_epoch()
     {
