@@ -68,7 +68,15 @@ internal sealed class FormationWorld
         Until(() => hosts.All(host => host.Node is not null));
     }
 
-    public void Administer(Host host, Func<AdminClient, Task> action)
+    public void Administer(Host host, Func<AdminClient, Task> action) =>
+        RunClients(async environment =>
+        {
+            await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [$"{host.Machine.Host}:9092"] }, environment);
+            await action(admin);
+        });
+
+    /// <summary>Runs a client process until its action has completed.</summary>
+    public void RunClients(Func<ClientEnvironment, Task> action)
     {
         var process = _world.NewProcess("admin");
         var environment = new ClientEnvironment
@@ -78,11 +86,7 @@ internal sealed class FormationWorld
             Random = _world.NewRandom(),
             LoggerFactory = new WorldLoggers(_world, process),
         };
-        var task = process.RunAsync(async () =>
-        {
-            await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [$"{host.Machine.Host}:9092"] }, environment);
-            await action(admin);
-        });
+        var task = process.RunAsync(() => action(environment));
         Until(() => task.IsCompleted);
         task.GetAwaiter().GetResult();
     }
