@@ -23,7 +23,6 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
 {
     // Other nodes may have seen later elections than the survivor, and would not follow a leader with a lower epoch.
     private const int EpochMargin = 1000;
-    private const int CopyBytes = 1024 * 1024;
 
     private static readonly Protocol.TopicPartition MetadataPartition = new(LogFileNames.ClusterMetadataTopic, 0);
 
@@ -126,21 +125,5 @@ internal sealed class QuorumRebuilder(IDisk disk, string metadataLogDir, int nod
     }
 
     /// <returns>A new stray directory, which Barnabas and Apache Kafka ignore.</returns>
-    private string CopyLog()
-    {
-        var targetPath = Path.Combine(metadataLogDir, LogFileNames.StrayDirectory(MetadataPartition, random.GetHexString(32, lowercase: true)));
-        var files = disk.List(LogPath).Where(entry => !entry.IsDirectory).ToList();
-        disk.CreateDurableDirectory(targetPath);
-        var buffer = new byte[CopyBytes];
-        foreach (var file in files)
-        {
-            using var from = disk.Open(Path.Combine(LogPath, file.Name), DiskFileMode.OpenExisting);
-            using var to = disk.Open(Path.Combine(targetPath, file.Name), DiskFileMode.CreateOrTruncate);
-            for (var position = 0L; from.Read(buffer, position) is > 0 and var read; position += read)
-                to.Write(buffer.AsSpan(0, read), position);
-            to.Flush();
-        }
-        disk.FlushDirectory(targetPath);
-        return targetPath;
-    }
+    private string CopyLog() => MetadataLogCopy.Create(disk, LogPath, random.GetHexString(32, lowercase: true));
 }

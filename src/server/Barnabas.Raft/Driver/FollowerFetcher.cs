@@ -144,7 +144,10 @@ internal sealed class FollowerFetcher(
     /// <param name="resume">Receives the response again after the comparison, or the error of the comparison's request.</param>
     private bool TryStartComparison(VoterEndpoint server, FetchResponse fetched, int epoch, Action<FetchResponse?, KafkaException?> resume)
     {
-        if (epoch != node.Epoch || node.LeaderId is not { } leader || _comparer.SelectBatch(fetched) is not { } own)
+        if (epoch != node.Epoch || node.LeaderId is not { } leader)
+            return false;
+        _comparer.EnsureCoversSnapshot(fetched, leader);
+        if (_comparer.SelectBatch(fetched) is not { } own)
             return false;
         var request = BuildFetchRequest(epoch);
         // Without a replica id, the leader does not take the lower offset for this node's progress.
@@ -332,6 +335,9 @@ internal sealed class FollowerFetcher(
                         FetchSnapshotChunk(download, epoch, round);
                         return;
                     }
+                    // The logs have no record in common to compare. If the only controller was formatted again, this log is the cluster's last copy.
+                    if (storage.Log.EndOffset > 0 && storage.VoterHistory.Latest.Voters.Count <= 1)
+                        RaftRecoveryLogMessages.LogCopied(logger, storage.CopyLog());
                     if (TryFinishDownload(download) is { } snapshot)
                     {
                         InstallSnapshot(snapshot);

@@ -16,6 +16,20 @@ internal sealed class LogComparer(string logDirectory, ReplicaStorage storage)
     /// <summary>Requires a new comparison. Called whenever the leader may have been replaced, and after a truncation.</summary>
     internal void Reset() => _isCompared = false;
 
+    /// <summary>Throws if a fetch response would end the local log before its latest snapshot, whose records every leader must have.</summary>
+    /// <exception cref="InvalidDataException">The leader's log cannot have the same history as this one.</exception>
+    internal void EnsureCoversSnapshot(FetchResponse fetched, int leader)
+    {
+        if (fetched.Responses is not [{ Partitions: [{ ErrorCode: ErrorCode.None, SnapshotId: var offered, DivergingEpoch: var diverging }] }])
+            return;
+        var keptEnd =
+            diverging.Epoch >= 0 ? Math.Min(diverging.EndOffset, storage.TruncationOffset(new OffsetAndEpoch(diverging.EndOffset, diverging.Epoch)))
+            : offered.Epoch >= 0 ? offered.EndOffset
+            : long.MaxValue;
+        if (keptEnd < storage.Snapshots.Latest?.Offset)
+            throw Unrelated(leader, keptEnd);
+    }
+
     /// <summary>Returns the local batch to compare before a fetch response is applied, or null if no comparison is needed.</summary>
     internal RecordBatch? SelectBatch(FetchResponse fetched)
     {
@@ -53,12 +67,15 @@ internal sealed class LogComparer(string logDirectory, ReplicaStorage storage)
             return;
         if (other.BaseOffset > own.BaseOffset || other.LastOffset < own.BaseOffset)
             return;
-        throw new InvalidDataException(
-            $"The metadata log of controller {leader} is not the log that this node has replicated: they differ at offset {own.BaseOffset}. "
+        throw Unrelated(leader, own.BaseOffset);
+    }
+
+    private InvalidDataException Unrelated(int leader, long offset) =>
+        new(
+            $"The metadata log of controller {leader} is not the log that this node has replicated: they differ at offset {offset}. "
                 + $"The controllers were probably formatted again with the same cluster id. {logDirectory} may be the only copy of the cluster's "
                 + "metadata: restore the controller from it (docs/recovery.md)."
         );
-    }
 
     /// <returns>Null if there is no batch or if it is corrupt. The ordinary fetch reports corruption.</returns>
     private static RecordBatch? FirstBatch(ReadOnlyMemory<byte> records)

@@ -33,4 +33,12 @@ internal static partial class RaftRecoveryLogMessages
             + "If that majority is permanently lost, see docs/recovery.md#rebuilding-the-quorum."
     )]
     internal static partial void VoterDirectoryLost(ILogger logger, int nodeId, Protocol.Uuid directoryId);
+
+    [LoggerMessage(
+        3579,
+        LogLevel.Warning,
+        "Copied the metadata log to {Path} before replacing it with the only controller's snapshot. If that controller was formatted again, restore it "
+            + "from this copy (docs/recovery.md). Otherwise, you can delete the copy"
+    )]
+    internal static partial void LogCopied(ILogger logger, string path);
 }

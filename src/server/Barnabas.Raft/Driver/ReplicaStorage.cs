@@ -31,6 +31,9 @@ internal sealed class ReplicaStorage(string directory, VoterSet staticVoters, IR
         : own.Epoch == diverging.Epoch ? Math.Min(own.Offset, diverging.Offset)
         : own.Offset;
 
+    /// <summary>Copies the log and its snapshots to a stray directory, and returns its path. The name depends only on the end of the log.</summary>
+    internal string CopyLog() => MetadataLogCopy.Create(disk, directory, FormattableString.Invariant($"{LogEnd.Offset:x16}{LogEnd.Epoch:x16}"));
+
     /// <summary>Reads the voter history from the latest snapshot, if any, and from the log after it.</summary>
     internal void LoadVoters(SnapshotReader? snapshot)
     {

@@ -11,7 +11,9 @@ namespace Barnabas.Testing.Tests.Formation;
 /// <summary>The quorum while controllers lose their disks.</summary>
 public sealed class QuorumRepairTests
 {
-    private const string MetadataSegment = "/data/__cluster_metadata-0/00000000000000000000.log";
+    private const string MetadataLog = "/data/__cluster_metadata-0";
+    private const string MetadataSegment = MetadataLog + "/00000000000000000000.log";
+    private const string ShortRetention = "metadata.log.max.snapshot.interval.ms=5000\nmetadata.log.segment.ms=2000\nmetadata.max.retention.bytes=1";
     private static readonly string First = $"controller.quorum.bootstrap.servers={ControllerOf(1)}";
 
     private readonly FormationWorld _world = new(seed: 1);
@@ -203,6 +205,57 @@ public sealed class QuorumRepairTests
         _world.Until(() => broker.Failure is not null);
         Assert.Contains("is not the log that this node has replicated", broker.Failure!.ToString(), StringComparison.Ordinal);
         Assert.Equal(copy, broker.Disk.ReadAllBytes(MetadataSegment));
+    }
+
+    [Fact]
+    public void A_broker_whose_snapshot_has_replaced_its_log_detects_that_the_only_controller_was_formatted_again()
+    {
+        var (controller, broker) = FormatOnlyControllerAgain(brokerLines: ShortRetention, controllerLines: "", brokerSeconds: 130);
+        var files = broker.Disk.List(MetadataLog).Select(entry => entry.Name).Where(name => name.EndsWith(".checkpoint", StringComparison.Ordinal)).ToList();
+
+        broker.Start();
+
+        _world.Until(() => broker.Failure is not null);
+        Assert.Contains("is not the log that this node has replicated", broker.Failure!.ToString(), StringComparison.Ordinal);
+        Assert.NotEmpty(files);
+        Assert.All(files, name => Assert.True(broker.Disk.FileExists($"{MetadataLog}/{name}")));
+        Assert.Null(controller.Image.Topics.Find("orders"));
+    }
+
+    [Fact]
+    public void A_broker_keeps_a_copy_of_a_log_that_it_cannot_compare_and_the_controller_is_restored_from_it()
+    {
+        var (controller, broker) = FormatOnlyControllerAgain(brokerLines: "", controllerLines: ShortRetention, brokerSeconds: 10);
+        _world.Advance(130);
+
+        _world.Serve(broker);
+
+        var copy = Assert.Single(broker.Disk.List("/data"), entry => entry.Name.StartsWith("__cluster_metadata-0.", StringComparison.Ordinal)).Name;
+        broker.Kill();
+        controller.Kill();
+        controller.Disk.DeleteDirectory(MetadataLog);
+        controller.Disk.CreateDirectory(MetadataLog);
+        foreach (var file in broker.Disk.List($"/data/{copy}"))
+        {
+            using var restored = controller.Disk.Open($"{MetadataLog}/{file.Name}", DiskFileMode.CreateOrTruncate);
+            restored.Write(broker.Disk.ReadAllBytes($"/data/{copy}/{file.Name}"), 0);
+        }
+        _world.Serve(controller);
+        Assert.NotNull(controller.Image.Topics.Find("orders"));
+    }
+
+    private (Host Controller, Host Broker) FormatOnlyControllerAgain(string brokerLines, string controllerLines, int brokerSeconds)
+    {
+        var quorum = $"controller.quorum.voters=1@{ControllerOf(1)}\nbarnabas.cluster.id=MkU3OEVBNTcwNTJENDM2Qg";
+        var (controller, broker) = (_world.Add(1, quorum), _world.Add(2, $"{quorum}\nprocess.roles=broker\nlisteners=PLAINTEXT://node-2:9092\n{brokerLines}"));
+        _world.Serve(controller, broker);
+        _world.Administer(broker, admin => admin.CreateTopicsAsync([new NewTopic { Name = "orders" }]));
+        _world.Advance(brokerSeconds);
+        broker.Kill();
+        controller.ReplaceMachine();
+        controller.Configure(controllerLines);
+        _world.Serve(controller);
+        return (controller, broker);
     }
 
     private (Host, Host, Host) Grow(string lines = "")
