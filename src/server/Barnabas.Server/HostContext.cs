@@ -28,6 +28,9 @@ internal class HostContext
     /// <summary>Cancelled when shutdown is requested.</summary>
     public required CancellationToken Stop { get; init; }
 
+    /// <summary>Reports that the process is about to exit. As after <see cref="Stop"/>, writes then wait only briefly for a reader that has stalled.</summary>
+    public Action BeginExit { get; init; } = static () => { };
+
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 }

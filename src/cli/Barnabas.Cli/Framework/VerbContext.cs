@@ -60,7 +60,10 @@ internal sealed class VerbContext : HostContext
     /// <summary>The context of this process.</summary>
     public static VerbContext OfProcess(CancellationToken stop)
     {
-        var output = StandardOutput.Open();
+        // It lives as long as the process.
+        var exiting = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var output = InterruptibleOutput.OfOutput(StandardOutput.Open(), exiting.Token);
+        var error = InterruptibleOutput.OfError(Console.OpenStandardError(), exiting.Token);
         // The launcher scripts set BARNABAS_HOME. A .NET tool has no distribution directory and logs under the working directory.
         var (home, launcher, logs) = Environment.GetEnvironmentVariable("BARNABAS_HOME") is { Length: > 0 } distribution
             ? (distribution, (string?)null, distribution)
@@ -71,12 +74,13 @@ internal sealed class VerbContext : HostContext
             OutputStream = output,
             Out = new StreamWriter(output, new UTF8Encoding(false), 16 * 1024),
             // The node's logger and the command write from different threads.
-            Error = TextWriter.Synchronized(new StreamWriter(Console.OpenStandardError(), new UTF8Encoding(false), 1024) { AutoFlush = true }),
+            Error = TextWriter.Synchronized(new StreamWriter(error, new UTF8Encoding(false), 1024) { AutoFlush = true }),
             Home = home,
             Launcher = launcher!,
             LogDirectory = Environment.GetEnvironmentVariable("LOG_DIR") ?? Path.Combine(logs, "logs"),
             IsTerminal = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("TERM") is not "dumb",
             Stop = stop,
+            BeginExit = exiting.Cancel,
             StallWarningDelay = TimeSpan.FromSeconds(3.5),
         };
     }

@@ -6,14 +6,15 @@ namespace Barnabas.Server.Logging;
 /// <param name="output">The output writer.</param>
 /// <param name="lowest">The minimum level to write.</param>
 /// <param name="hasColours">Whether to colour warnings and errors.</param>
-internal sealed class LogConsole(TextWriter output, LogLevel lowest, bool hasColours)
+/// <param name="beginExit">Limits the wait for the output's reader, or null if writes cannot block.</param>
+internal sealed class LogConsole(TextWriter output, LogLevel lowest, bool hasColours, Action? beginExit = null)
 {
     private const string Yellow = "\e[33m";
     private const string Red = "\e[31m";
     private const string Plain = "\e[0m";
 
     /// <summary>Logs all levels to standard output, like Kafka's servers.</summary>
-    public static LogConsole OfServer(HostContext context) => new(context.Out, LogLevel.Trace, context.IsTerminal);
+    public static LogConsole OfServer(HostContext context) => new(context.Out, LogLevel.Trace, context.IsTerminal, context.BeginExit);
 
     public void Write(LogLevel level, string line)
     {
@@ -23,6 +24,9 @@ internal sealed class LogConsole(TextWriter output, LogLevel lowest, bool hasCol
     }
 
     public void Flush() => Try(null);
+
+    /// <summary>Keeps the current and later writes from blocking indefinitely. Thread-safe.</summary>
+    public void BeginExit() => beginExit?.Invoke();
 
     private void Try(string? text)
     {
@@ -35,7 +39,7 @@ internal sealed class LogConsole(TextWriter output, LogLevel lowest, bool hasCol
         }
         catch (IOException)
         {
-            // The pipe or terminal is closed, which must not interrupt a shutdown. A server's log file is still written.
+            // The pipe or terminal is closed or stalled, which must not interrupt a shutdown. A server's log file is still written.
         }
     }
 }

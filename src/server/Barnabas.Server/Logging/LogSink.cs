@@ -42,6 +42,7 @@ internal sealed class LogSink : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _lines.Writer.TryComplete();
+        _console?.BeginExit();
         await _writer;
         _file?.Dispose();
     }
