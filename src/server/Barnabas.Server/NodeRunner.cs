@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Barnabas.Broker.Formation;
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Telemetry;
 using Barnabas.Broker.Tiering;
@@ -36,6 +37,7 @@ internal static class NodeRunner
     /// <param name="status">Shows log loading progress. Null if the node logs to the console.</param>
     /// <param name="warning">A warning about the configuration to log first, or null.</param>
     /// <param name="wrapControllerTransport">Decorates the transport of a dedicated controller. May be null.</param>
+    /// <param name="isLocal">Whether this is a development node, which starts a new cluster after its data directory has been deleted.</param>
     public static async Task<int> RunAsync(
         HostContext context,
         BrokerConfig config,
@@ -45,7 +47,8 @@ internal static class NodeRunner
         Func<BrokerNode, NodeLoggerFactory, Task<IAsyncDisposable?>>? startServices = null,
         IStartupProgress? status = null,
         string? warning = null,
-        Func<ITransport, ITransport>? wrapControllerTransport = null
+        Func<ITransport, ITransport>? wrapControllerTransport = null,
+        bool isLocal = false
     )
     {
         var levels = LogLevels.Load(Path.Combine(context.Home, "config"), "log4j");
@@ -71,9 +74,14 @@ internal static class NodeRunner
         try
         {
             ValidateHostSettings(config);
-            if (DirectoryRecord.Of(config)?.Check() is { } removed)
+            var record = DirectoryRecord.Of(config, context.LogDirectory);
+            if (record?.Check() is { } removed)
                 ServerLogMessages.ConfigurationWarning(logger, removed);
-            await RunAsync(context, config, loggers, logger, onStarted, startServices, status, wrapControllerTransport);
+            if (TemporaryDirectories.Describe(config) is { } temporary)
+                ServerLogMessages.ConfigurationWarning(logger, temporary);
+            var previous = record?.FindPreviousCluster(acceptsDeletion: isLocal);
+            using var disk = new NodeDisk(config, new PhysicalDisk(), context.Time);
+            await disk.RunAsync(() => RunAsync(context, config, disk, previous, loggers, logger, onStarted, startServices, status, wrapControllerTransport));
             return 0;
         }
         catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
@@ -100,7 +108,7 @@ internal static class NodeRunner
         try
         {
             ValidateHostSettings(config);
-            DirectoryRecord.Of(config)?.Check();
+            DirectoryRecord.Of(config, context.LogDirectory)?.Check();
             var transport = new SocketTransport(NodeSockets.Of(config));
             if (await StartupValidation.DryRunAsync(config, transport, new PhysicalDisk(), context.Time, Random.Shared) is { } remoteStorage)
                 await CheckRemoteStorageAsync(context, config, remoteStorage);
@@ -144,6 +152,8 @@ internal static class NodeRunner
     private static async Task RunAsync(
         HostContext context,
         BrokerConfig config,
+        NodeDisk disk,
+        PreviousCluster? previous,
         NodeLoggerFactory loggers,
         ILogger logger,
         Action<BrokerNode>? onStarted,
@@ -169,7 +179,11 @@ internal static class NodeRunner
         }
 
         using var service = new ServiceManager(context.Time);
-        var environment = new NodeEnvironment(transport, new PhysicalDisk(), context.Time, random, loggers, status) { AwaitingPeers = service.NotifySoon };
+        var environment = new NodeEnvironment(transport, disk.Disk, context.Time, random, loggers, status)
+        {
+            AwaitingPeers = service.NotifySoon,
+            PreviousCluster = previous,
+        };
         if (config is { IsController: true, IsBroker: false })
         {
             await using var controller = await ControllerNode.StartInAsync(
@@ -180,20 +194,19 @@ internal static class NodeRunner
                 },
                 context.Stop
             );
-            OnStarted();
+            OnStarted(controller.ClusterId);
             await using var exported = OtlpOptions.Of(config) is { } target ? StartExport(target, controller.ReadMetrics, context.Time, loggers) : null;
             ServerLogMessages.Started(logger, config.NodeId);
             await WaitAsync(context, controller.Failed);
             return;
         }
 
-        using var disk = new NodeDisk(config, context.Time);
-        environment = environment with { Disk = disk.Disk, OpenRemoteStore = options => OpenRemoteStore(context, config, options) };
+        environment = environment with { OpenRemoteStore = options => OpenRemoteStore(context, config, options) };
         var node = await BrokerNode.StartInAsync(config, environment, context.Stop);
         try
         {
             status?.Clear();
-            OnStarted();
+            OnStarted(node.ClusterId);
             await using var export = OtlpOptions.Of(config) is { } options
                 ? StartExport(options, node.ReadMetrics, context.Time, loggers, node.RefreshMetricsAsync)
                 : null;
@@ -209,9 +222,9 @@ internal static class NodeRunner
                 ServerLogMessages.ShutdownAbandoned(logger, config.NodeId);
         }
 
-        void OnStarted()
+        void OnStarted(string clusterId)
         {
-            if (DirectoryRecord.Of(config)?.Save() is { } problem)
+            if (DirectoryRecord.Of(config, context.LogDirectory)?.Save(clusterId) is { } problem)
                 ServerLogMessages.ConfigurationWarning(logger, problem);
             service.NotifyReady();
         }

@@ -8,7 +8,7 @@ namespace Barnabas.Server;
 internal static class UnmountedDisks
 {
     private const string Configured = "/etc/fstab";
-    private const string Mounted = "/proc/self/mounts";
+    public const string Mounted = "/proc/self/mounts";
 
     /// <exception cref="ConfigException">A directory that would be formatted is on such a file system.</exception>
     public static void Check(BrokerConfig config)
@@ -41,7 +41,7 @@ internal static class UnmountedDisks
         return nearest is null || MountPoints(mounted).Any(point => Contains(nearest, point) && Contains(point, path)) ? null : nearest;
     }
 
-    private static bool Contains(string parent, string path) => (path + "/").StartsWith(parent + "/", StringComparison.Ordinal);
+    internal static bool Contains(string parent, string path) => (path + "/").StartsWith(parent + "/", StringComparison.Ordinal);
 
     internal static IEnumerable<string> MountPoints(string[] table) =>
         from line in table

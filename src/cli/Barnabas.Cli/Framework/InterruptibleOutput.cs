@@ -45,10 +45,12 @@ internal sealed class InterruptibleOutput(Stream output, TimeSpan timeout, Cance
     }
 
     /// <summary>Wraps standard output, unless it is a file.</summary>
-    public static Stream OfOutput(Stream output, CancellationToken exiting) => IsFile(descriptor: 1) ? output : new InterruptibleOutput(output, ExitTimeout, exiting);
+    public static Stream OfOutput(Stream output, CancellationToken exiting) =>
+        IsFile(descriptor: 1) ? output : new InterruptibleOutput(output, ExitTimeout, exiting);
 
     /// <summary>Wraps standard error, unless it is a file.</summary>
-    public static Stream OfError(Stream error, CancellationToken exiting) => IsFile(descriptor: 2) ? error : new InterruptibleOutput(error, ExitTimeout, exiting) { DiscardsWrites = true };
+    public static Stream OfError(Stream error, CancellationToken exiting) =>
+        IsFile(descriptor: 2) ? error : new InterruptibleOutput(error, ExitTimeout, exiting) { DiscardsWrites = true };
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 

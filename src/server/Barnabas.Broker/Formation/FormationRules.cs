@@ -47,7 +47,8 @@ internal abstract record FormationStep
 /// <param name="NodeId">This node.</param>
 /// <param name="IsStaticVoter">Whether <c>controller.quorum.voters</c> lists this node.</param>
 /// <param name="Membership">The record of the cluster that this node belonged to, or null.</param>
-internal sealed record FormationRules(int NodeId, bool IsStaticVoter, MembershipRecord? Membership)
+/// <param name="Previous">The host's record of the node's last start, or null.</param>
+internal sealed record FormationRules(int NodeId, bool IsStaticVoter, MembershipRecord? Membership, PreviousCluster? Previous)
 {
     /// <param name="configured">The other controllers in the configuration.</param>
     /// <param name="recorded">The other controllers in <see cref="Membership"/>.</param>
@@ -64,7 +65,7 @@ internal sealed record FormationRules(int NodeId, bool IsStaticVoter, Membership
         if (configured.Count > 0)
             return new FormationStep.Wait($"No controller at {Addresses(configured)} has reported a cluster id");
         return recorded.Count > 0
-            ? new FormationStep.Wait($"No controller at {Addresses(recorded)} has reported this node's cluster. {Membership!.Explain()}")
+            ? new FormationStep.Wait($"No controller at {Addresses(recorded)} has reported this node's cluster. {Membership!.Explain(Previous)}")
             : CreateUnlessKnown(contact);
     }
 
@@ -95,7 +96,8 @@ internal sealed record FormationRules(int NodeId, bool IsStaticVoter, Membership
                 $"Node {contact.NodeId} of cluster {contact.ClusterId} uses this address as a controller, so a new cluster here would be a second one. "
                     + "If this node's disk is not mounted, mount it. To create a new cluster, stop the nodes of the old one and restart this node"
             )
-        : Membership is not null ? new FormationStep.Refuse($"The log directories are empty, and no other controller has the metadata. {Membership.Explain()}")
+        : Membership is not null
+            ? new FormationStep.Refuse($"The log directories are empty, and no other controller has the metadata. {Membership.Explain(Previous)}")
         : new FormationStep.Create();
 
     private static string Addresses(IEnumerable<Peer> peers) => string.Join(",", peers.Select(peer => peer.Address));

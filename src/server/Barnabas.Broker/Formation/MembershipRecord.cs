@@ -23,11 +23,17 @@ internal sealed record MembershipRecord(string Path, string ClusterId, IReadOnly
     {
         if (!config.IsController || !config.FormatsEmptyDirectories || config.GetOptionalString("barnabas.membership.dir") is not { Length: > 0 } directory)
             return null;
+        var name = string.Create(CultureInfo.InvariantCulture, $"node-{config.NodeId}-{HashMetadataPath(config)}.membership");
+        return System.IO.Path.GetFullPath(System.IO.Path.Combine(directory, name));
+    }
+
+    /// <summary>Returns a short text for file names that identifies the node's metadata directory.</summary>
+    public static string HashMetadataPath(BrokerConfig config)
+    {
         var hash = 0u;
         foreach (var letter in System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(config.MetadataLogDir)))
             hash = BitOperations.Crc32C(hash, (ushort)letter);
-        var name = string.Create(CultureInfo.InvariantCulture, $"node-{config.NodeId}-{hash:x8}.membership");
-        return System.IO.Path.GetFullPath(System.IO.Path.Combine(directory, name));
+        return hash.ToString("x8", CultureInfo.InvariantCulture);
     }
 
     /// <returns>Null if there is no record.</returns>
@@ -58,9 +64,9 @@ internal sealed record MembershipRecord(string Path, string ClusterId, IReadOnly
     /// <summary>
     /// Returns a message that explains why this membership record prevents the node from formatting its storage, and what the operator can do.
     /// </summary>
-    public string Explain() =>
+    public string Explain(PreviousCluster? previous) =>
         $"This node belongs to cluster {ClusterId}, which has other nodes. If its disk is not mounted, mount it. "
-        + $"To abandon that cluster and create a new one, delete {Path} and restart the node";
+        + $"To abandon that cluster and create a new one, delete {Path}{(previous is null ? "" : $" and {previous.RecordPath},")} and restart the node";
 
     public static string FormatAddress((string Host, int Port) address) => HostAndPort.Join(address.Host, address.Port);
 

@@ -39,6 +39,9 @@ internal sealed record NodeEnvironment(
     /// <summary>Called, possibly repeatedly, when the node has passed its local checks and its startup depends on other nodes.</summary>
     public Action? AwaitingPeers { get; init; }
 
+    /// <summary>The cluster to which the node belonged at its last start, if the host knows it. Empty directories then cannot become a new cluster.</summary>
+    public PreviousCluster? PreviousCluster { get; init; }
+
     /// <summary>Opens a store that is not a directory of <see cref="Disk"/>. If it is unset or returns null, only such a directory can be used.</summary>
     public Func<Tiering.RemoteStorageOptions, Barnabas.Tiering.Stores.IRemoteStore?>? OpenRemoteStore { get; init; }
 
@@ -186,7 +189,8 @@ internal sealed class NodeCore
         };
         // The log manager holds the directory locks.
         var logs = await NodeLogs.OpenAsync(config, services, cancellation);
-        (environment.Disk as MonitoredDisk)?.Watch(logs.Directories.Select(directory => directory.State));
+        var metadataDirectory = NodeLogs.MetadataDirectory(config, logs, logger);
+        (environment.Disk as MonitoredDisk)?.Watch(logs.Directories.Select(directory => directory.State).Union([metadataDirectory]));
         disk.Reserve = logs.StartMetadataReserve(config.IsBroker);
         NodeCore? core = null;
         shutdown.Add(() =>
@@ -200,7 +204,7 @@ internal sealed class NodeCore
         var network = new NodeNetwork(OutgoingLogin.ToControllers(config), environment, environment.Loggers.CreateLogger("Barnabas.Network"));
         shutdown.Add(network.DisposeAsync);
         var isNew = !LogDirStatus.HasMetadataLog(environment.Disk, Path.GetFullPath(config.MetadataLogDir));
-        var quorum = NodeLogs.OpenQuorum(config, logs, services, network, environment.Random, environment.Loggers);
+        var quorum = NodeLogs.OpenQuorum(config, metadataDirectory, services, network, environment.Random, environment.Loggers);
         shutdown.Add(quorum.DisposeAsync);
         LostMetadataCheck.Verify(quorum.Raft, logs, environment.Disk, config.MetadataLogDir);
         shutdown.Add(async () =>

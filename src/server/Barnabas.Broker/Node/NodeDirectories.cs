@@ -78,6 +78,8 @@ internal static class NodeDirectories
                 case FormationStep.Join join:
                     Format(config, directories, join.ClusterId, isFirstVoter: false, environment, logger);
                     break;
+                case FormationStep.Create when environment.PreviousCluster is { } previous:
+                    throw new ConfigException(previous.Explain(directories[0].Path));
                 case FormationStep.Create:
                     LogDirTypoCheck.Check(directories.Select(directory => directory.Path), disk, logger);
                     var clusterId = config.GetOptionalString("barnabas.cluster.id") ?? Uuid.Random(environment.Random).ToString();

@@ -48,22 +48,26 @@ internal static class NodeLogs
         }
     }
 
-    /// <summary>Opens the metadata log, in one of the log directories or in a dedicated directory.</summary>
+    /// <summary>Returns the state of the metadata directory, which is one of the log directories or a dedicated directory.</summary>
+    public static LogDirectoryState MetadataDirectory(BrokerConfig config, LogManager logs, ILogger logger)
+    {
+        var path = Path.GetFullPath(config.MetadataLogDir);
+        return logs.Directories.FirstOrDefault(directory => directory.Path == path)?.State ?? new LogDirectoryState(path, logger);
+    }
+
+    /// <summary>Opens the metadata log.</summary>
     /// <exception cref="ConfigException">The directory is not formatted.</exception>
     public static MetadataNode OpenQuorum(
         BrokerConfig config,
-        LogManager logs,
+        LogDirectoryState state,
         LogServices services,
         IRaftNetwork network,
         Random random,
         ILoggerFactory loggers
     )
     {
-        var metadataPath = Path.GetFullPath(config.MetadataLogDir);
-        var state = logs.Directories.FirstOrDefault(d => d.Path == metadataPath)?.State ?? new LogDirectoryState(metadataPath, services.Logger);
         state.EnsureOnline();
-        var properties = MetaProperties.Read(services.Disk, metadataPath)
-            ?? throw new ConfigException($"No readable meta.properties file found in {metadataPath}");
+        var properties = MetaProperties.Read(services.Disk, state.Path) ?? throw new ConfigException($"No readable meta.properties file found in {state.Path}");
         return MetadataNode.Open(WithRecordedControllers(config, services.Disk), properties, services, state, network, new Random(random.Next()), loggers);
     }
 

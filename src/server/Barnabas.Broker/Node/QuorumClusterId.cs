@@ -28,7 +28,12 @@ internal static class QuorumClusterId
     )
     {
         var others = Others(config);
-        var rules = new FormationRules(config.NodeId, config.IsController && config.QuorumVoters.Count > 0, MembershipRecord.Read(config, environment.Disk));
+        var rules = new FormationRules(
+            config.NodeId,
+            config.IsController && config.QuorumVoters.Count > 0,
+            MembershipRecord.Read(config, environment.Disk),
+            environment.PreviousCluster
+        );
         var listenTime = ListenTime(config);
         await CheckAdvertisedAddressAsync(config, environment, cancellation);
         if (others.Count == 0 && rules.Membership is null && listenTime == TimeSpan.Zero)

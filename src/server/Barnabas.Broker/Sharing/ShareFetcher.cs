@@ -111,7 +111,13 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     /// <summary>One pass over the partitions, which ends as soon as the fetch has reached one of its limits.</summary>
-    private async ValueTask<Pass> AcquireAsync(RequestContext context, ShareFetchParameters fetch, List<Target> partitions, List<ShareFetchOutcome> outcomes, bool takesAnything)
+    private async ValueTask<Pass> AcquireAsync(
+        RequestContext context,
+        ShareFetchParameters fetch,
+        List<Target> partitions,
+        List<ShareFetchOutcome> outcomes,
+        bool takesAnything
+    )
     {
         RemoveFailed(partitions, outcomes);
         var reads = new Queue<PendingRead>();
@@ -150,7 +156,9 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
                 }
             }
 
-            return outcomes.Count > outcomesBefore || partitions.Count == 0 ? Pass.Complete : hasAdvanced ? Pass.Skipped : Pass.Idle;
+            return outcomes.Count > outcomesBefore || partitions.Count == 0 ? Pass.Complete
+                : hasAdvanced ? Pass.Skipped
+                : Pass.Idle;
         }
         finally
         {
@@ -195,7 +203,13 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     /// <summary>Reads one partition. If the fetch offset has been deleted, reads from the log start offset instead.</summary>
-    private async ValueTask<(long FetchOffset, ShareRead? Data)> ReadAsync(SharePartition share, long fetchOffset, ShareReadSize size, FetchIsolation isolation, CancellationToken cancellation)
+    private async ValueTask<(long FetchOffset, ShareRead? Data)> ReadAsync(
+        SharePartition share,
+        long fetchOffset,
+        ShareReadSize size,
+        FetchIsolation isolation,
+        CancellationToken cancellation
+    )
     {
         ShareRead? data;
         try
@@ -216,7 +230,13 @@ internal sealed class ShareFetcher(SharePartitionManager manager, TimeProvider t
     }
 
     /// <returns>Null if the records are being read from remote storage. The share partition's fetches are woken afterwards.</returns>
-    private async ValueTask<ShareRead?> ReadEitherTierAsync(SharePartition share, long offset, ShareReadSize size, FetchIsolation isolation, CancellationToken cancellation)
+    private async ValueTask<ShareRead?> ReadEitherTierAsync(
+        SharePartition share,
+        long offset,
+        ShareReadSize size,
+        FetchIsolation isolation,
+        CancellationToken cancellation
+    )
     {
         var log = share.Partition.Log;
         while (manager.RemoteReads is null || !log.IsRemote(offset, FetchReader.ReadableEndOffset(log, isolation)))

@@ -92,7 +92,14 @@ internal sealed class ShareRead : IDisposable
 
     private static int Average(int bytes, long offsets) => (int)((bytes + offsets - 1) / Math.Max(1, offsets));
 
-    private static async ValueTask<ShareRead> JoinAsync(UnifiedLog log, FetchDataInfo first, int limit, long endOffset, FetchIsolation isolation, CancellationToken cancellation)
+    private static async ValueTask<ShareRead> JoinAsync(
+        UnifiedLog log,
+        FetchDataInfo first,
+        int limit,
+        long endOffset,
+        FetchIsolation isolation,
+        CancellationToken cancellation
+    )
     {
         var joined = ByteArrayPool.Instance.Rent(limit);
         var aborted = new List<AbortedTransaction>();

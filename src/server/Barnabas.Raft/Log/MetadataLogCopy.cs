@@ -16,7 +16,9 @@ internal static class MetadataLogCopy
     {
         var target = Path.Combine(Path.GetDirectoryName(logDirectory)!, LogFileNames.StrayDirectory(new(LogFileNames.ClusterMetadataTopic, 0), unique));
         // Other threads rename and delete the temporary files.
-        var files = disk.List(logDirectory).Where(entry => !entry.IsDirectory && Path.GetExtension(entry.Name) is not (".part" or ".tmp" or ".deleted")).ToList();
+        var files = disk.List(logDirectory)
+            .Where(entry => !entry.IsDirectory && Path.GetExtension(entry.Name) is not (".part" or ".tmp" or ".deleted"))
+            .ToList();
         disk.CreateDurableDirectory(target);
         try
         {

@@ -24,6 +24,9 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
         _timer = time.CreateTimer(_ => Tick(), null, timeout / TicksPerTimeout, timeout / TicksPerTimeout);
     }
 
+    /// <summary>Raised once for each directory that times out, after it has gone offline.</summary>
+    public event Action<LogDirectoryState>? DirectoryTimedOut;
+
     /// <summary>Completes the first time that a disk operation in any monitored log directory exceeds the timeout.</summary>
     public Task TimedOut => _timedOut.Task;
 
@@ -37,6 +40,11 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
         foreach (var directory in _directories)
             directory.State.IsMonitored = true;
     }
+
+    /// <summary>Applies the timeout to an operation that uses a file's handle directly, such as <c>sendfile</c>.</summary>
+    /// <returns>The operation, which the caller must dispose; null if the file is not monitored.</returns>
+    /// <exception cref="IOException">The directory has timed out. Disposal can also throw it.</exception>
+    public static Operation? BeginDirect(IDiskFile file) => (file as MonitoredFile)?.Begin();
 
     public IDiskFile Open(string path, DiskFileMode mode)
     {
@@ -60,8 +68,16 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
 
     public bool DeleteFile(string path) => Run(path, () => _disk.DeleteFile(path));
 
-    // Not monitored: it deletes any number of files.
-    public void DeleteDirectory(string path) => _disk.DeleteDirectory(path);
+    public void DeleteDirectory(string path)
+    {
+        // A partition can have any number of files, so each one gets the full timeout.
+        if (DirectoryOf(path) is not null && DirectoryExists(path))
+        {
+            foreach (var file in List(path).Where(entry => !entry.IsDirectory))
+                DeleteFile(Path.Combine(path, file.Name));
+        }
+        Run(path, () => _disk.DeleteDirectory(path));
+    }
 
     public void FlushDirectory(string path) => Run(path, () => _disk.FlushDirectory(path));
 
@@ -71,7 +87,11 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private DirectoryOperations? DirectoryOf(string path) => Array.Find(_directories, directory => directory.Contains(path));
+    private DirectoryOperations? DirectoryOf(string path)
+    {
+        var fullPath = Path.GetFullPath(path);
+        return Array.Find(_directories, directory => directory.Contains(fullPath));
+    }
 
     private T Run<T>(string path, Func<T> action)
     {
@@ -92,6 +112,7 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
             if (directory.Tick() <= TicksPerTimeout || directory.State.HasTimedOut)
                 continue;
             directory.State.TimeOut(_timeout);
+            DirectoryTimedOut?.Invoke(directory.State);
             _timedOut.TrySetResult();
         }
     }
@@ -100,7 +121,7 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
     /// Counts the disk operations in progress in one log directory. The counts are grouped by the timer tick in which each operation started, which gives the
     /// age of the oldest operation.
     /// </summary>
-    private sealed class DirectoryOperations(LogDirectoryState state)
+    internal sealed class DirectoryOperations(LogDirectoryState state)
     {
         private const int Slots = 2 * TicksPerTimeout;
 
@@ -144,7 +165,7 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
         }
     }
 
-    private readonly struct Operation(DirectoryOperations directory, uint slot) : IDisposable
+    internal readonly struct Operation(DirectoryOperations directory, uint slot) : IDisposable
     {
         public void Dispose() => directory.End(slot);
     }
@@ -163,6 +184,8 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
                 return file.Length;
             }
         }
+
+        public Operation Begin() => directory.Begin();
 
         public int Read(Span<byte> buffer, long position)
         {

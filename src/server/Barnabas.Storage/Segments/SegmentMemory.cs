@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Barnabas.Protocol.Buffers;
+using Barnabas.Storage.Disks;
 
 namespace Barnabas.Storage.Segments;
 
@@ -16,13 +17,32 @@ internal sealed class SegmentMemory(IDiskFile file, SafeHandle handle, int posit
 
     internal override async ValueTask<IDisposable?> BeginReadAsync(CancellationToken cancellationToken)
     {
+        IoGate.Permit? permit = null;
         try
         {
-            return Gate is null ? null : await Gate.EnterAsync(cancellationToken);
+            if (Gate is not null)
+                permit = await Gate.EnterAsync(cancellationToken);
+            return new DirectRead(permit, file);
         }
         catch (KafkaStorageException e)
         {
             throw new IOException(e.Message, e);
+        }
+        catch
+        {
+            permit?.Dispose();
+            throw;
+        }
+    }
+
+    private sealed class DirectRead(IoGate.Permit? permit, IDiskFile file) : IDisposable
+    {
+        private readonly MonitoredDisk.Operation? _operation = MonitoredDisk.BeginDirect(file);
+
+        public void Dispose()
+        {
+            permit?.Dispose();
+            _operation?.Dispose();
         }
     }
 }

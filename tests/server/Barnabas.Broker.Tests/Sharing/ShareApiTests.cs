@@ -44,7 +44,15 @@ public sealed class ShareApiTests
         await using var client = await TopicClient.CreateAsync(broker);
         var isolation = new IncrementalAlterConfigsRequest
         {
-            Resources = [new() { ResourceType = 32, ResourceName = "g", Configs = [new() { Name = "share.isolation.level", Value = "read_committed" }] }],
+            Resources =
+            [
+                new()
+                {
+                    ResourceType = 32,
+                    ResourceName = "g",
+                    Configs = [new() { Name = "share.isolation.level", Value = "read_committed" }],
+                },
+            ],
         };
         Assert.Equal(ErrorCode.None, (await client.Raw.CallAsync(isolation, 1)).Responses[0].ErrorCode);
         var topicId = await SubscribeAsync(client);

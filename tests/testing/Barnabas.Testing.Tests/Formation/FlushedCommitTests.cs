@@ -31,16 +31,11 @@ public sealed class FlushedCommitTests
     [InlineData(Setting.Topic)]
     [InlineData(Setting.Broker)]
     public void A_committed_offset_survives_only_with_flush_messages(Setting setting) =>
-        AssertSurvival(
-            setting,
-            offset =>
-                _world.Administer(_host, async admin =>
+        AssertSurvival(setting, offset => _world.Administer(_host, async admin =>
                 {
                     Assert.True((await admin.AlterGroupOffsetsAsync("group", OffsetsOf(offset)))[Orders].IsSuccess);
                     CutPower();
-                }),
-            ReadCommittedOffset
-        );
+                }), ReadCommittedOffset);
 
     [Theory]
     [InlineData(Setting.None)]
@@ -52,7 +47,10 @@ public sealed class FlushedCommitTests
             offset =>
                 _world.RunClients(async environment =>
                 {
-                    await using var producer = new Producer<string?, string?>(new() { BootstrapServers = [Server], TransactionalId = "id" }, environment: environment);
+                    await using var producer = new Producer<string?, string?>(
+                        new() { BootstrapServers = [Server], TransactionalId = "id" },
+                        environment: environment
+                    );
                     await producer.InitTransactionsAsync();
                     producer.BeginTransaction();
                     await producer.SendOffsetsToTransactionAsync(OffsetsOf(offset), new("group"));
@@ -69,18 +67,27 @@ public sealed class FlushedCommitTests
     public void A_share_acknowledgement_survives_only_with_flush_messages(Setting setting)
     {
         // After each restart, a new record must be the first to be delivered.
-        AssertSurvival(setting, _ => Consume(accepts: true), () =>
-        {
-            Produce();
-            return Consume(accepts: false);
-        });
+        AssertSurvival(
+            setting,
+            _ => Consume(accepts: true),
+            () =>
+            {
+                Produce();
+                return Consume(accepts: false);
+            }
+        );
 
         long Consume(bool accepts)
         {
             var first = -1L;
             _world.RunClients(async environment =>
             {
-                var options = new ConsumerOptions { BootstrapServers = [Server], GroupId = "workers", ShareAcknowledgementMode = ShareAcknowledgementMode.Explicit };
+                var options = new ConsumerOptions
+                {
+                    BootstrapServers = [Server],
+                    GroupId = "workers",
+                    ShareAcknowledgementMode = ShareAcknowledgementMode.Explicit,
+                };
                 await using var consumer = new ShareConsumer<string?, string?>(options, Deserializers.Utf8, Deserializers.Utf8, environment);
                 consumer.Subscribe([Orders.Topic]);
                 var records = await consumer.PollAsync(TimeSpan.FromMinutes(1));
@@ -118,7 +125,13 @@ public sealed class FlushedCommitTests
         _world.Serve(_host);
         _world.Administer(_host, async admin =>
         {
-            await admin.CreateTopicsAsync([new NewTopic { Name = Orders.Topic, Configs = new Dictionary<string, string?> { ["flush.messages"] = "1" } }]);
+            await admin.CreateTopicsAsync([
+                new NewTopic
+                {
+                    Name = Orders.Topic,
+                    Configs = new Dictionary<string, string?> { ["flush.messages"] = "1" },
+                },
+            ]);
             await AlterAsync(admin, new(ConfigResourceType.Group, "workers"), "share.auto.offset.reset", "earliest");
             // Each internal topic is created on first use.
             await admin.DescribeTransactionsAsync(["id"]);
@@ -135,7 +148,8 @@ public sealed class FlushedCommitTests
         }
     }
 
-    private void Produce() => _world.RunClients(async environment =>
+    private void Produce() =>
+        _world.RunClients(async environment =>
         {
             await using var producer = new Producer<string?, string?>(new() { BootstrapServers = [Server] }, environment: environment);
             await producer.ProduceAsync(new(Orders.Topic, null, "value"));

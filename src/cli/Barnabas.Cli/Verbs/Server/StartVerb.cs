@@ -135,11 +135,12 @@ internal sealed class StartVerb : Verb
             context,
             config,
             setup is null ? "The command line" : "The container's configuration",
-            setup is null ? new LogConsole(context.Error, LogLevel.Error, context.IsTerminal) : LogConsole.OfServer(context),
+            setup is null ? new LogConsole(context.Error, LogLevel.Error, context.IsTerminal, context.BeginExit) : LogConsole.OfServer(context),
             node => PrintBanner(context, node, config.LogDirs[0], consolePart + connectPart + registryPart),
             StartOthersAsync,
             setup is null ? new StatusLine(context) : null,
-            warning
+            warning,
+            isLocal: setup is null
         );
 
         // The node keeps serving clients even if these services fail to start.
