@@ -97,6 +97,7 @@ public sealed partial class LogManager
                 }
 
                 future.Flush();
+                CopyOrigin(log, future);
             }
 
             void Replace()

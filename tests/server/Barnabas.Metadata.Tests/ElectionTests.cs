@@ -130,6 +130,8 @@ public sealed class ElectionTests
         harness.Alter(ConfigResource.ForTopic("t"), ("unclean.leader.election.enable", 0, "true"));
         Assert.False(Partition(harness).HasLeader);
         harness.Advance(TimeSpan.FromSeconds(2));
+        // The election waits for the reports of the replicas.
+        harness.Advance(TimeSpan.FromSeconds(5));
         Assert.Equal(2, Partition(harness).Leader);
         Assert.Equal(1, harness.Controller.UncleanElectionCount);
     }

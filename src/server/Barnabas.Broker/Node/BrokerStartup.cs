@@ -220,7 +220,6 @@ internal sealed class BrokerStartup(
     {
         Loader.InstallPublisher(replication.Directories);
         await core.UnlessFailedAsync(replication.Directories.FirstPublished, cancellation);
-        replication.LogComparison.Checkpoint();
         replication.Assignments.Start();
         shutdown.Add(async () => await replication.Assignments.StopAsync());
         await core.UnlessFailedAsync(replication.Assignments.Drained, cancellation);

@@ -13,7 +13,8 @@ internal sealed class ReplicationServices
         var (nodeId, logs, metadata, config) = (core.Config.NodeId, core.Logs, core.Metadata, core.DynamicConfig);
         var (time, logger) = (core.Environment.Time, core.Logger);
         var context = new ReplicationContext(nodeId, metadata, config, time);
-        Assignments = new AssignmentsManager(nodeId, epoch, logs, core.Controller, metadata, time, logger);
+        var origins = new LogOriginStore(nodeId, logs, core.Environment.Disk, Path.GetFullPath(core.Config.MetadataLogDir), logger);
+        Assignments = new AssignmentsManager(nodeId, epoch, logs, origins, core.Controller, metadata, time, logger);
         Replicas = new ReplicaManager(context, logs, Assignments, metadata, config, logger);
         if (remoteStorage is not null)
         {
@@ -31,12 +32,11 @@ internal sealed class ReplicationServices
         Moves = new ReplicaAlterLogDirsManager(Replicas, fetchers, logs, core.Services.Workers, Assignments, metadata, config, time, logger);
 
         var logEnds = new ReplicaLogEnds(nodeId, brokers, logger);
-        var nominationTimeout = core.Config.GetInterval("barnabas.election.replica.wait.ms");
-        var nominator = new LeaderNominator(nodeId, core.Controller, nominationTimeout, time, logger);
-        var eligible = new EligibleReplicaCheckpoint(core.Environment.Disk, Path.GetFullPath(core.Config.MetadataLogDir), logger);
-        LogComparison = new ReplicaLogComparison(nodeId, epoch, Replicas, Assignments, logEnds, nominator, eligible, metadata, time, logger);
-        Directories = new ReplicaDirectories(nodeId, core.HasOnlyNewDirectories, logs, Replicas, Assignments, Moves, LogComparison, eligible, metadata, logger);
-        Subscribe(core, fetchers, new DiskFullHandler(nodeId, Replicas, context, Assignments, metadata));
+        var replicaTimeout = core.Config.GetInterval("barnabas.election.replica.wait.ms");
+        var reporter = new LogReporter(nodeId, core.Controller, () => core.Quorum.Raft.LeaderAndEpoch.Epoch, replicaTimeout, time, logger);
+        LogComparison = new ReplicaLogComparison(nodeId, epoch, Replicas, Assignments, logEnds, reporter, metadata, time, logger);
+        Directories = new ReplicaDirectories(nodeId, core.HasOnlyNewDirectories, logs, Replicas, Assignments, Moves, LogComparison, origins, metadata, logger);
+        Subscribe(core, fetchers, origins, new DiskFullHandler(nodeId, Replicas, context, Assignments, metadata));
     }
 
     public AssignmentsManager Assignments { get; }
@@ -54,12 +54,13 @@ internal sealed class ReplicationServices
     public ReplicaDirectories Directories { get; }
 
     // Each subscriber depends on the component that notifies it, so it cannot be a constructor argument of that component.
-    private void Subscribe(NodeCore core, ReplicaFetchers fetchers, DiskFullHandler diskFull)
+    private void Subscribe(NodeCore core, ReplicaFetchers fetchers, LogOriginStore origins, DiskFullHandler diskFull)
     {
         Replicas.ReplicaCreated += Directories.OnCreated;
         Replicas.RoleChanged += fetchers.Update;
         Replicas.ReplicaStopped += fetchers.Remove;
         Replicas.ReplicaStopped += Moves.Remove;
+        Replicas.ReplicaStopped += origins.Remove;
         core.DynamicConfig.Changed += fetchers.Reconfigure;
         core.Logs.RoomChecked += diskFull.CheckDirectory;
         core.Logs.Cleaner.HasLaggingReplica = Replicas.HasLaggingReplica;

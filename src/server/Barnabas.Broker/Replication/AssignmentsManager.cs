@@ -11,12 +11,14 @@ namespace Barnabas.Broker.Replication;
 
 /// <summary>
 /// Holds the <see cref="ReplicaState"/> of each local replica, and reports its <see cref="ReplicaState.Assignment"/> to the controller whenever the metadata
-/// differs from it. Thread-safe. Runs one loop, from <see cref="Start"/> to <see cref="StopAsync"/>.
+/// differs from it. Stores the origins of the logs first, because an assignment overwrites the evidence for them.
+/// Thread-safe. Runs one loop, from <see cref="Start"/> to <see cref="StopAsync"/>.
 /// </summary>
 internal sealed class AssignmentsManager(
     int brokerId,
     BrokerEpoch epoch,
     LogManager logs,
+    LogOriginStore origins,
     ControllerChannel controller,
     MetadataCache metadata,
     TimeProvider time,
@@ -93,12 +95,14 @@ internal sealed class AssignmentsManager(
         {
             try
             {
-                if (TakeChanges() is { Count: > 0 } batch)
+                if (TakeChanges() is { Replicas.Count: > 0 } batch)
                 {
                     await ReportAsync(batch);
                     backoff = InitialBackoff;
                     continue;
                 }
+                if (!_drained.Task.IsCompleted)
+                    origins.CompleteMigration();
                 _drained.TrySetResult();
                 await _wake.PauseAsync(Timeout.InfiniteTimeSpan, _stopping.Token);
             }
@@ -113,15 +117,15 @@ internal sealed class AssignmentsManager(
         }
     }
 
-    private Dictionary<TopicIdPartition, Uuid> TakeChanges()
+    private Batch TakeChanges()
     {
-        var batch = new Dictionary<TopicIdPartition, Uuid>();
+        var batch = new Batch([], []);
         lock (_lock)
         {
             var image = metadata.Image;
             foreach (var id in _changed)
             {
-                if (batch.Count == MaxPerRequest)
+                if (batch.Assignments.Count == MaxPerRequest)
                     break;
                 _changed.Remove(id);
                 var registration = image.Topics.Find(id.TopicId)?.Partition(id.Partition);
@@ -131,11 +135,12 @@ internal sealed class AssignmentsManager(
                     || !_replicas.TryGetValue(id, out var replica)
                 )
                     continue;
+                batch.Replicas.Add((id, registration, replica.State));
                 var assigned = registration.Directory(brokerId);
                 var directory = replica.State.Assignment(assigned, IsOnline(assigned));
                 // The metadata may not show the last request yet.
                 if (directory != assigned || directory != (replica.Requested ?? assigned))
-                    replica.Requested = batch[id] = directory;
+                    replica.Requested = batch.Assignments[id] = directory;
             }
         }
         return batch;
@@ -144,16 +149,18 @@ internal sealed class AssignmentsManager(
     private bool IsOnline(Uuid directory) =>
         directory == DirectoryId.Unassigned || directory == DirectoryId.Migrating || logs.LiveDirectories.Any(live => live.Id == directory);
 
-    private async Task ReportAsync(Dictionary<TopicIdPartition, Uuid> batch)
+    private async Task ReportAsync(Batch batch)
     {
         try
         {
-            await SendAsync(epoch.Value, batch);
+            origins.Store(batch.Replicas);
+            if (batch.Assignments.Count > 0)
+                await SendAsync(epoch.Value, batch.Assignments);
         }
         catch
         {
             lock (_lock)
-                _changed.UnionWith(batch.Keys);
+                _changed.UnionWith(batch.Replicas.Select(replica => replica.Id));
             throw;
         }
     }
@@ -187,6 +194,12 @@ internal sealed class AssignmentsManager(
         if (error != ErrorCode.None)
             throw new KafkaException(error);
     }
+
+    /// <summary>The replicas that have changed, and the assignments of those whose metadata must be corrected.</summary>
+    private sealed record Batch(
+        List<(TopicIdPartition Id, PartitionRegistration Registration, ReplicaState State)> Replicas,
+        Dictionary<TopicIdPartition, Uuid> Assignments
+    );
 
     private sealed class Replica
     {

@@ -21,14 +21,16 @@ internal sealed class ReplicaDirectories(
     AssignmentsManager assignments,
     ReplicaAlterLogDirsManager moves,
     ReplicaLogComparison comparison,
-    EligibleReplicaCheckpoint eligible,
+    LogOriginStore origins,
     MetadataCache metadata,
     ILogger logger
 ) : IMetadataPublisher
 {
     private readonly TaskCompletionSource _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MetadataImage? _beforeRegistration;
-    private bool _hasCheckedAll;
+
+    // Whether directories were tracked when all replicas were last reconciled.
+    private bool? _wereTracked;
 
     /// <summary>Completes when the first metadata image has been processed and the resulting directory assignments are queued.</summary>
     public Task FirstPublished => _first.Task.Joined();
@@ -58,7 +60,7 @@ internal sealed class ReplicaDirectories(
         {
             foreach (var (index, partition) in topic.Partitions)
             {
-                if (partition.Isr.Contains(localId) || partition.Elr.Contains(localId))
+                if (partition.IsInIsrOrElr(localId))
                     missing[LogFileNames.PartitionDirectory(new TopicPartition(topic.Name, index))] = partition;
             }
         }
@@ -97,18 +99,17 @@ internal sealed class ReplicaDirectories(
         var (registration, actual) = (partition.Registration, logs.DirectoryOf(partition.Log));
         var assigned = registration.Directory(localId);
         var future = logs.GetFutureLog(partition.TopicPartition);
-        var isEmptyReplacement = IsEmptyReplacement(partition, assigned, actual, logs.TakeRemovedLog(partition.TopicPartition));
         var before = _beforeRegistration?.Topics.Find(partition.Id.TopicId)?.Partition(partition.Id.Partition);
-        var wasListed = before is not null && (before.Isr.Contains(localId) || before.Elr.Contains(localId));
-        var state = new ReplicaState(actual.Id)
+        var opened = new OpenedLog(registration, localId, actual.Id, partition.Log.LogEndOffset)
         {
-            AwaitsFirstRecords = isEmptyReplacement && registration is { HasLeader: true, Replicas.Length: > 1 },
-            WasEligible = !isEmptyReplacement && (wasListed || eligible.WasEligible(partition.Id, registration, partition.Log.LogEndOffset)),
-            IsOriginal =
-                !isEmptyReplacement || (assigned == actual.Id && partition.Log.HadSegments) || eligible.HasOriginalEmptyLog(partition.Id, registration),
+            HadSegments = partition.Log.HadSegments,
+            HadRecords = logs.TakeRemovedLog(partition.TopicPartition) || logs.CheckpointedHighWatermark(partition.TopicPartition) > 0,
+            WasListed = before?.IsInIsrOrElr(localId) == true,
+            Stored = origins.Load(partition),
         };
+        var state = new ReplicaState(actual.Id) { Origin = opened.Origin };
         // An ELR member has shut down cleanly, with all of its logs, since it was last in sync.
-        if (isEmptyReplacement && AreDirectoriesTracked(metadata.Image) && !registration.HasLeader && !registration.Elr.Contains(localId))
+        if (state.IsEmptied && AreDirectoriesTracked(metadata.Image) && !registration.HasLeader && !registration.Elr.Contains(localId))
         {
             if (future is { LogEndOffset: > 0 })
             {
@@ -130,9 +131,7 @@ internal sealed class ReplicaDirectories(
     {
         try
         {
-            if (!AreDirectoriesTracked(image))
-                return;
-            if (!_hasCheckedAll)
+            if (_wereTracked != AreDirectoriesTracked(image))
                 ReconcileAll(image);
             else if (delta.Topics is { } topics)
                 ReconcileChanges(topics);
@@ -146,14 +145,6 @@ internal sealed class ReplicaDirectories(
 
     /// <summary>False until the metadata.version stores directories and this broker has registered its own.</summary>
     private bool AreDirectoriesTracked(MetadataImage image) => image.Cluster.Broker(localId) is { Directories.Count: > 0 };
-
-    /// <summary>
-    /// Whether the log is empty and may have replaced a log that had records. This is assumed if the log is not in its assigned directory, or if a high
-    /// watermark was checkpointed for the partition.
-    /// </summary>
-    private bool IsEmptyReplacement(Partition partition, Uuid assigned, LogDirectory actual, bool wasRemoved) =>
-        partition.Log.LogEndOffset == 0
-        && (assigned == actual.Id ? wasRemoved || logs.CheckpointedHighWatermark(partition.TopicPartition) > 0 : assigned != DirectoryId.Unassigned);
 
     private Ineligibility ReasonsOfEmptyReplacement(Partition partition, Uuid assigned, LogDirectory actual)
     {
@@ -188,7 +179,7 @@ internal sealed class ReplicaDirectories(
             foreach (var (index, registration) in topic.Partitions)
                 Reconcile(new TopicIdPartition(topic.Id, topic.Name, index), registration);
         }
-        _hasCheckedAll = true;
+        _wereTracked = AreDirectoriesTracked(image);
     }
 
     private void ReconcileChanges(TopicsDelta topics)
@@ -265,9 +256,9 @@ internal static partial class ReplicaDirectoriesLogMessages
     )]
     public static partial void AwaitingReplicas(ILogger logger, int count, TopicPartition partition, string brokerIds, long timeoutMs);
 
-    [LoggerMessage(3461, LogLevel.Warning, "Failed to access {Path}: {Reason}. Offline partitions may wait for all of their replicas after a restart.")]
-    public static partial void EligibleReplicaCheckpointFailed(ILogger logger, string path, string reason);
+    [LoggerMessage(EventId = 3461, Message = "Failed to access {Path}: {Reason}. Offline partitions may wait for all of their replicas after a restart.")]
+    public static partial void OriginAccessFailed(ILogger logger, LogLevel level, string path, string reason);
 
-    [LoggerMessage(3458, LogLevel.Warning, "Failed to nominate leaders for offline partitions: {Reason}. Retrying.")]
-    public static partial void NominationFailed(ILogger logger, string reason);
+    [LoggerMessage(3458, LogLevel.Warning, "Failed to report the logs of offline partitions to the controller: {Reason}. Retrying.")]
+    public static partial void ReportFailed(ILogger logger, string reason);
 }

@@ -1,4 +1,5 @@
 using Barnabas.Broker.Cache;
+using Barnabas.Metadata.Controller;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
@@ -9,9 +10,9 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
-/// Compares the logs of the available replicas of each offline partition. A replica that is behind another one reports itself as lost, so that every
-/// controller elects the most complete log, also in an unclean election. If all replicas are empty, one that was withheld from elections becomes electable
-/// again. Thread-safe; runs as one background loop.
+/// Reads the log ends of the available replicas of each offline partition, and reports them to the controller. A replica that is behind another one also
+/// reports itself as lost, which is the only signal that Apache Kafka's controllers understand. If all replicas are empty, one that was withheld from elections
+/// becomes electable again. Thread-safe; runs as one background loop.
 /// </summary>
 internal sealed class ReplicaLogComparison(
     int localId,
@@ -19,8 +20,7 @@ internal sealed class ReplicaLogComparison(
     ReplicaManager replicas,
     AssignmentsManager assignments,
     ReplicaLogEnds logEnds,
-    LeaderNominator nominator,
-    EligibleReplicaCheckpoint eligible,
+    LogReporter reporter,
     MetadataCache metadata,
     TimeProvider time,
     ILogger logger
@@ -34,21 +34,17 @@ internal sealed class ReplicaLogComparison(
     private readonly CancellationTokenSource _stopping = new();
     private readonly Signal _wake = new(time);
     private Task _running = Task.CompletedTask;
-    private bool _hasStored;
 
     public bool IsNeeded(PartitionRegistration registration) =>
         !registration.HasLeader && registration.Replicas.Length > 1 && registration.Replicas.Contains(localId);
 
-    /// <summary>Compares the logs of a partition periodically, for as long as <see cref="IsNeeded"/> is true.</summary>
+    /// <summary>Compares the logs of a partition now, and periodically for as long as <see cref="IsNeeded"/> is true.</summary>
     public void Add(TopicIdPartition id)
     {
         lock (_lock)
             _partitions.Add(id);
         _wake.Set();
     }
-
-    /// <summary>Writes the checkpoint at startup. Call it before the first directory assignments are sent, and before <see cref="Start"/>.</summary>
-    public void Checkpoint() => Checkpoint(TakeUndecided());
 
     public void Start() => _running = BackgroundLoop.RunAsync("replica-log-comparison", RunAsync, time, logger, _stopping.Token);
 
@@ -63,29 +59,16 @@ internal sealed class ReplicaLogComparison(
         while (!_stopping.IsCancellationRequested)
         {
             var undecided = TakeUndecided();
-            Checkpoint(undecided);
-            if (undecided.Count > 0)
-            {
-                var cluster = metadata.Image.Cluster;
-                var partitions = await ReadLogEndsAsync(undecided, cluster);
-                partitions.ForEach(Decide);
-                var withNominee = partitions.FindAll(partition => partition.Nominee is not null);
-                await nominator.NominateAsync(withNominee, cluster, epoch.Value, _stopping.Token);
-                await Task.Delay(withNominee.Count > 0 ? NominationInterval : Interval, time, _stopping.Token);
-            }
-            else
-            {
-                await _wake.PauseAsync(Timeout.InfiniteTimeSpan, _stopping.Token);
-            }
+            var cluster = metadata.Image.Cluster;
+            var partitions = await CompareAsync(undecided, cluster);
+            partitions.ForEach(UpdateEligibility);
+            await reporter.ReportAsync(partitions, cluster, _stopping.Token);
+            var pause =
+                undecided.Count == 0 ? Timeout.InfiniteTimeSpan
+                : partitions.Exists(partition => partition.Facts.Nominee is not null) ? NominationInterval
+                : Interval;
+            await _wake.PauseAsync(pause, _stopping.Token);
         }
-    }
-
-    // Precedes each decision, because the metadata forgets the directory of a replica that reports itself as lost.
-    private void Checkpoint(List<(TopicIdPartition Id, PartitionRegistration Registration)> undecided)
-    {
-        _hasStored |= undecided.Count > 0;
-        if (_hasStored)
-            eligible.Store(undecided.Select(partition => ViewOf(partition.Id, partition.Registration, [])).OfType<OfflinePartition>());
     }
 
     private PartitionRegistration? FindRegistration(TopicIdPartition id) => metadata.Image.Topics.Find(id.TopicId)?.Partition(id.Partition);
@@ -110,45 +93,52 @@ internal sealed class ReplicaLogComparison(
         return undecided;
     }
 
-    private async Task<List<OfflinePartition>> ReadLogEndsAsync(List<(TopicIdPartition Id, PartitionRegistration Registration)> undecided, ClusterImage cluster)
+    private async Task<List<ComparedPartition>> CompareAsync(List<(TopicIdPartition Id, PartitionRegistration Registration)> undecided, ClusterImage cluster)
     {
         var remote = await logEnds.ReadAsync(undecided, cluster, _stopping.Token);
-        List<OfflinePartition> partitions = [];
-        foreach (var (id, registration) in undecided)
+        List<ComparedPartition> partitions = [];
+        foreach (var (id, before) in undecided)
         {
+            // The log ends remain valid for the whole leader epoch.
+            if (FindRegistration(id) is not { } registration || registration.LeaderEpoch != before.LeaderEpoch)
+                continue;
             var topicPartition = new TopicPartition(id.Topic, id.Partition);
-            var ends = registration
-                .Replicas.Where(broker => remote.ContainsKey((broker, topicPartition)))
-                .ToDictionary(broker => broker, broker => remote[(broker, topicPartition)]);
-            if (FindRegistration(id)?.PartitionEpoch == registration.PartitionEpoch && ViewOf(id, registration, ends) is { } partition)
-                partitions.Add(partition);
+            List<ReportedLog> logs =
+            [
+                .. registration
+                    .Replicas.Where(broker => remote.ContainsKey((broker, topicPartition)))
+                    .Select(broker => new ReportedLog(broker, cluster.Broker(broker)!.Epoch, remote[(broker, topicPartition)])),
+            ];
+            var (replica, state) = (replicas.Find(topicPartition), assignments.StateOf(id));
+            if (replica is { Log.LogDirectory.IsOffline: false })
+                logs.Add(new(localId, epoch.Value, EndOf(replica.Log, registration)));
+            var report = new LogReport(localId, epoch.Value, registration.LeaderEpoch, logs)
+            {
+                Origin = state.Origin,
+                IsHealthy = state.IsHealthy,
+                HasWaited = reporter.HasWaited(id, registration.LeaderEpoch),
+            };
+            partitions.Add(new(id, report, OfflinePartition.Of(registration, replica?.MinInSyncReplicas ?? 1, cluster, [report])));
         }
         return partitions;
     }
 
-    /// <summary>Adds the local log to the ends of the remote ones. Returns null if the local log is not open.</summary>
-    private OfflinePartition? ViewOf(TopicIdPartition id, PartitionRegistration registration, Dictionary<int, OffsetAndEpoch> ends)
+    private OffsetAndEpoch EndOf(UnifiedLog log, PartitionRegistration registration)
     {
-        if (replicas.Find(new TopicPartition(id.Topic, id.Partition)) is not { Log: var log } replica)
-            return null;
         var (offset, leaderEpoch) = (log.LogEndOffset, log.LatestEpoch ?? -1);
         // The last known leader may have committed older records in an epoch in which it appended none.
         if (registration.UnverifiedLeader == localId && log.CheckpointedEpoch is { } last && last.StartOffset == offset)
             leaderEpoch = Math.Max(leaderEpoch, last.Epoch);
-        ends[localId] = new(offset, leaderEpoch);
-        return new(id, registration, localId, ends, replica.MinInSyncReplicas, assignments.StateOf(id));
+        return new(offset, leaderEpoch);
     }
 
-    private void Decide(OfflinePartition partition)
+    private void UpdateEligibility(ComparedPartition partition)
     {
-        if (partition.IsBehind is not { } isBehind)
+        var (facts, local) = (partition.Facts, partition.Facts[localId]);
+        if (local.End is null || facts.IsBehind(localId) is not { } isBehind)
             return;
-        var (registration, best) = (partition.Registration, partition.MostComplete);
-        if (registration.HasNoLeaderCandidate && isBehind != (registration.Directory(localId) == DirectoryId.Lost))
-            ReplicaDirectoriesLogMessages.MostCompleteLog(logger, partition.TopicPartition, best, partition.Ends[best].Offset);
-        var endsWithholding = !isBehind && partition.IsComplete && partition.Ends[best].Offset == 0;
-        assignments.Update(partition.Id, state =>
-            endsWithholding ? state.With(Ineligibility.Behind | Ineligibility.Emptied, false) : state.With(Ineligibility.Behind, isBehind)
-        );
+        if (facts.Registration.HasNoLeaderCandidate && isBehind != local.IsLost && facts.MostComplete is { End: { } end } best)
+            ReplicaDirectoriesLogMessages.MostCompleteLog(logger, partition.TopicPartition, best.BrokerId, end.Offset);
+        assignments.Update(partition.Id, state => state.AfterComparison(isBehind, facts.AreAllLogsEmpty));
     }
 }

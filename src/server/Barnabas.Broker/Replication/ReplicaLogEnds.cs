@@ -1,6 +1,7 @@
 using Barnabas.Broker.Cluster;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
 using Barnabas.Storage.Epochs;
 using Microsoft.Extensions.Logging;
@@ -13,7 +14,9 @@ internal sealed class ReplicaLogEnds(int localId, BrokerNetwork brokers, ILogger
     // Lets ListOffsets read from a replica that is not the leader.
     private const int DebuggingReplicaId = -2;
     private const int FailuresBeforeWarning = 5;
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+
+    // A broker that does not respond must not delay this broker's report beyond the wait of an automatic unclean election.
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<int, int> _failures = [];
 
@@ -29,23 +32,25 @@ internal sealed class ReplicaLogEnds(int localId, BrokerNetwork brokers, ILogger
             .SelectMany(partition => partition.Registration.Replicas, (partition, broker) => (Partition: partition, Broker: broker))
             .Where(replica => replica.Broker != localId && cluster.AliveBroker(replica.Broker) is not null)
             .GroupBy(replica => replica.Broker, replica => (replica.Partition.Id, replica.Partition.Registration.LeaderEpoch));
-        foreach (var replicas in byBroker)
-            await ReadAsync(replicas.Key, replicas, ends, cancellation);
+        var requests = byBroker.Select(replicas => (BrokerId: replicas.Key, Response: SendAsync(replicas.Key, replicas, cancellation))).ToList();
+        foreach (var (brokerId, response) in requests)
+            await AddEndsAsync(brokerId, response, ends);
         return ends;
     }
 
-    private async Task ReadAsync(
+    private async Task<ListOffsetsResponse> SendAsync(
         int brokerId,
         IEnumerable<(TopicIdPartition Id, int LeaderEpoch)> partitions,
-        Dictionary<(int, TopicPartition), OffsetAndEpoch> ends,
         CancellationToken cancellation
-    )
+    ) =>
+        await brokers.SendAsync(brokerId, ListOffsetsRequests.Create(DebuggingReplicaId, partitions, UnifiedLog.LatestTimestamp), RequestTimeout, cancellation);
+
+    private async Task AddEndsAsync(int brokerId, Task<ListOffsetsResponse> response, Dictionary<(int, TopicPartition), OffsetAndEpoch> ends)
     {
-        var request = ListOffsetsRequests.Create(DebuggingReplicaId, partitions, UnifiedLog.LatestTimestamp);
         string? failure = null;
         try
         {
-            foreach (var topic in (await brokers.SendAsync(brokerId, request, RequestTimeout, cancellation)).Topics)
+            foreach (var topic in (await response).Topics)
             {
                 foreach (var partition in topic.Partitions)
                 {

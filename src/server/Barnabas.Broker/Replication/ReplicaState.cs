@@ -1,3 +1,4 @@
+using Barnabas.Metadata.Controller;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 
@@ -34,20 +35,14 @@ internal enum Ineligibility
 /// <param name="Destination">The destination of a move whose copy has caught up, or null.</param>
 internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reasons = Ineligibility.None, Uuid? Destination = null)
 {
-    /// <summary>Whether the log is an empty replacement that may fetch from a leader. It counts as emptied if the partition goes offline first.</summary>
-    public bool AwaitsFirstRecords { get; init; }
+    /// <summary>The origin of the log, which <see cref="LogOriginStore"/> persists.</summary>
+    public LogOrigin Origin { get; init; }
 
-    /// <summary>
-    /// Whether the replica was in the ISR or ELR when its broker started, and nothing can have been committed without it since. It then has all committed
-    /// records, except any that a power failure has cost it. KIP-966 calls this a last known ELR member, but the metadata stores only the last leader.
-    /// </summary>
-    public bool WasEligible { get; init; }
+    /// <summary>Whether the replica could lead if no other log were more complete.</summary>
+    public bool IsHealthy => !Has(~Ineligibility.Behind);
 
-    /// <summary>
-    /// Whether the log has not replaced another one. If it is empty, it never had records or has lost them in place, as after a power failure, so no other disk
-    /// can bring them back.
-    /// </summary>
-    public bool IsOriginal { get; init; }
+    /// <summary>Whether the log is empty, and may have lost or replaced records.</summary>
+    public bool IsEmptied => Origin is LogOrigin.Wiped or LogOrigin.Replacement;
 
     public bool Has(Ineligibility reasons) => (Reasons & reasons) != 0;
 
@@ -59,16 +54,24 @@ internal readonly record struct ReplicaState(Uuid? Directory, Ineligibility Reas
         // With a leader, the replica can catch up, or an unclean election has accepted the loss.
         var ended = registration.HasLeader ? Ineligibility.DirectoryMissing | Ineligibility.Emptied | Ineligibility.Behind : Ineligibility.Unreachable;
         var commitsWithoutIt = !registration.Isr.Contains(localId) && registration.Isr.Length >= registration.EffectiveMinIsr(minIsr);
-        var state = With(ended, false) with { AwaitsFirstRecords = false, WasEligible = WasEligible && !commitsWithoutIt };
-        if (!isLogEmpty || registration.Isr.Contains(localId))
-            return state;
-        return registration.HasLeader ? state with { AwaitsFirstRecords = AwaitsFirstRecords || Has(Ineligibility.Emptied) }
-            : AwaitsFirstRecords ? state.With(Ineligibility.Emptied, true)
-            : state;
+        // Without the ELR feature, the last ISR member of an offline partition stays in the ISR even if it is emptied.
+        var isInSync = registration.IsInIsrOrElr(localId) && (registration.HasLeader || !Has(Ineligibility.Emptied));
+        var hasOriginEnded = IsEmptied ? !isLogEmpty || isInSync : commitsWithoutIt;
+        var state = With(ended, false) with { Origin = hasOriginEnded ? LogOrigin.Original : Origin };
+        // An emptied replica may fetch from a leader, and is withheld if the partition goes offline first.
+        return state.With(Ineligibility.Emptied, state.IsEmptied && registration is { HasLeader: false, Replicas.Length: > 1 });
+    }
+
+    /// <summary>Returns the state after the logs of an offline partition have been compared.</summary>
+    public ReplicaState AfterComparison(bool isBehind, bool areAllLogsEmpty)
+    {
+        var state = With(Ineligibility.Behind, isBehind);
+        var hasCaughtUp = IsEmptied && areAllLogsEmpty && !isBehind;
+        return hasCaughtUp ? state.With(Ineligibility.Emptied, false) with { Origin = LogOrigin.Original } : state;
     }
 
     /// <summary>Returns the state after a move has completed or failed, with the log in the given directory.</summary>
-    public ReplicaState InDirectory(Uuid directory) => new(directory, directory == Directory ? Reasons : Reasons & ~Ineligibility.DiskFull);
+    public ReplicaState InDirectory(Uuid directory) => new(directory, directory == Directory ? Reasons : Reasons & ~Ineligibility.DiskFull) { Origin = Origin };
 
     /// <summary>Returns the directory that the metadata should assign to the replica. No controller elects a replica whose directory is not online.</summary>
     /// <param name="assigned">The directory that the metadata assigns now.</param>

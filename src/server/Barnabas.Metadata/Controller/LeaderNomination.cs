@@ -3,9 +3,9 @@ using Barnabas.Metadata.Image;
 namespace Barnabas.Metadata.Controller;
 
 /// <summary>
-/// An extension of KIP-966 for offline partitions with an empty ISR. A broker that has registered with <see cref="Feature"/> compares the replicas' logs and
-/// names the new leader as the only ISR member of an AlterPartition request. If the last known leader has the feature, the controller does not elect it at
-/// once. Controllers without this extension ignore the feature. A last known leader that has not registered the feature is elected as in Apache Kafka.
+/// An extension of KIP-966 for offline partitions with an empty ISR. A broker that has registered with <see cref="Feature"/> compares the replicas' logs, so the
+/// controller does not elect it at once if it is the last known leader. The broker sends a <see cref="LogReport"/> in an AlterPartition request, and names its
+/// nominee as the only ISR member. Version 0.2.0 sends and reads only the nominee. Apache Kafka's controllers ignore the feature.
 /// </summary>
 internal static class LeaderNomination
 {

@@ -5,19 +5,6 @@ using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Metadata.Controller;
 
-/// <summary>The type of leader election.</summary>
-internal enum Election
-{
-    /// <summary>Elect the preferred replica if possible; otherwise keep the current leader or elect any ISR member.</summary>
-    Preferred,
-
-    /// <summary>Keep the current leader if possible; otherwise elect any ISR member.</summary>
-    Online,
-
-    /// <summary>Like <see cref="Online"/>, but falls back to any live replica, which may lose data.</summary>
-    Unclean,
-}
-
 /// <summary>
 /// Builds the record for a partition change. Elects a leader, maintains the eligible leader replicas (KIP-966) and completes a reassignment whose new replicas
 /// have caught up.
@@ -77,17 +64,14 @@ internal sealed record PartitionChangeBuilder(
     /// <summary>New directories of replicas, by broker.</summary>
     internal IReadOnlyDictionary<int, Uuid> Directories { get; init; } = ReadOnlyDictionary<int, Uuid>.Empty;
 
-    /// <summary>
-    /// Returns whether a broker is live and may be elected even though its replica is reported as lost. Used only in an unclean election when no other replica
-    /// is available.
-    /// </summary>
-    internal Func<int, bool> LastResort { get; init; } = static _ => false;
+    /// <summary>The brokers' current reports, if the partition is offline.</summary>
+    internal IReadOnlyList<LogReport> Reports { get; init; } = [];
 
-    /// <summary>Whether an ElectLeaders request, and not the controller, has started the election.</summary>
-    internal bool IsRequested { get; init; }
-
-    /// <summary>The replica that a broker has nominated after comparing the logs.</summary>
+    /// <summary>The replica that a broker has nominated without a report, as version 0.2.0 does.</summary>
     internal int? Nominee { get; init; }
+
+    /// <summary>Whether <see cref="Build"/> has postponed an unclean election until more replicas have reported.</summary>
+    internal bool AwaitsReports { get; private set; }
 
     /// <summary>The record, or null when nothing changes.</summary>
     internal PartitionChangeRecord? Build()
@@ -192,7 +176,7 @@ internal sealed record PartitionChangeBuilder(
 
     private void Elect(PartitionChangeRecord record)
     {
-        var (node, unclean) = Election == Election.Preferred ? ElectPreferred() : ElectAny();
+        var (node, unclean) = ElectFromIsrOrElr() is { } member ? (member, false) : ElectFromOtherReplicas();
         if (node == Partition.Leader)
             return;
         if (_elr.Contains(node))
@@ -212,71 +196,35 @@ internal sealed record PartitionChangeBuilder(
         }
     }
 
-    private (int Node, bool Unclean) ElectPreferred()
+    private int? ElectFromIsrOrElr()
     {
-        if (_replicas.Length > 0 && IsValidLeader(_replicas[0]))
-            return (_replicas[0], false);
+        if (Election == Election.Preferred && _replicas.Length > 0 && IsValidLeader(_replicas[0]))
+            return _replicas[0];
         if (IsValidLeader(Partition.Leader))
-            return (Partition.Leader, false);
+            return Partition.Leader;
         foreach (var replica in _replicas)
         {
             if (IsValidLeader(replica))
-                return (replica, false);
+                return replica;
         }
-        return LeaderWithoutIsr() is { } fallback ? (fallback, true) : (PartitionRegistration.NoLeader, false);
+        return null;
     }
 
-    private (int Node, bool Unclean) ElectAny()
-    {
-        if (IsValidLeader(Partition.Leader))
-            return (Partition.Leader, false);
-        foreach (var replica in _replicas)
-        {
-            if (IsValidLeader(replica))
-                return (replica, false);
-        }
-        if (LeaderWithoutIsr() is { } fallback)
-            return (fallback, true);
-        if (Election == Election.Unclean)
-        {
-            foreach (var replica in _replicas)
-            {
-                if (AcceptableLeader(replica))
-                    return (replica, true);
-            }
-            foreach (var replica in _replicas)
-            {
-                // An only replica keeps the ID of its missing or failed directory, which may return.
-                if (!(IsLost(replica) || (IsRequested && _replicas.Length == 1)) || !LastResort(replica))
-                    continue;
-                _lostLeader = replica;
-                return (replica, true);
-            }
-        }
-        return (PartitionRegistration.NoLeader, false);
-    }
-
-    /// <summary>
-    /// Chooses the leader of a partition without an available ISR or ELR member: the nominee, or else the last known leader if the ELR is empty. If there is no
-    /// last known leader, the brokers compare their logs and report all replicas except the most complete one as lost. The remaining replica may then lead.
-    /// </summary>
-    private int? LeaderWithoutIsr()
+    private (int Node, bool Unclean) ElectFromOtherReplicas()
     {
         if (Nominee is { } nominee)
-            return AcceptableLeader(nominee) ? nominee : null;
-        if (_isr.Length > 0 || _elr.Length > 0)
-            return null;
-        var awaitsNomination =
-            Partition.LastKnownElr is [var last]
-            && _replicas.Length > 1
-            && _replicas.Contains(last)
-            && LeaderNomination.IsSupportedBy(State.Image.Cluster.Broker(last));
-        if (awaitsNomination && Election != Election.Unclean)
-            return null;
-        List<int> candidates = Partition.HasNoLeaderCandidate
-            ? [.. _replicas.Where(replica => !IsLost(replica))]
-            : [.. Partition.LastKnownElr.Where(replica => _replicas.Contains(replica))];
-        return candidates is [var only] && AcceptableLeader(only) ? only : null;
+            return AcceptableLeader(nominee) ? (nominee, true) : (PartitionRegistration.NoLeader, false);
+        if (!_replicas.Any(MayLead))
+            return (PartitionRegistration.NoLeader, false);
+        var replicas = _replicas.Select(id => ReplicaFacts.Of(id, DirectoryOf(id), State.Image.Cluster, Reports) with { IsActive = MayLead(id) });
+        var partition = new OfflinePartition(Partition, MinIsr, [.. replicas]) { HasIsrOrElr = _isr.Length > 0 || _elr.Length > 0 };
+        var result = partition.ChooseLeader(Election);
+        AwaitsReports = result.AwaitsReports;
+        if (result.Leader is not { } leader)
+            return (PartitionRegistration.NoLeader, false);
+        if (!leader.HasOnlineDirectory)
+            _lostLeader = leader.BrokerId;
+        return (leader.BrokerId, true);
     }
 
     private bool AcceptableLeader(int replica)
@@ -287,8 +235,6 @@ internal sealed record PartitionChangeBuilder(
             return broker.HasOnlineDirectory(directory);
         return !Partition.Replicas.Contains(replica) || broker.HasOnlineDirectory(Partition.Directory(replica));
     }
-
-    private bool IsLost(int replica) => DirectoryOf(replica) == DirectoryId.Lost;
 
     private bool IsValidLeader(int replica) => (_isr.Contains(replica) || (_isr.Length == 0 && _elr.Contains(replica))) && AcceptableLeader(replica);
 

@@ -131,9 +131,15 @@ public sealed partial class QuorumController
                 Append(expired);
         });
         var uncleanInterval = config.GetInterval("unclean.leader.election.interval.ms");
-        Periodically(epoch, uncleanInterval, () => ElectInBatches(epoch, () => _replication.ElectMissingLeaders(allowUnclean: true)));
-        // Apache Kafka and earlier releases do not elect a leader when a replica's directory is corrected.
-        _loop.PostDelayed(session / 8, () => Guard(() => ElectInBatches(epoch, () => _replication.ElectMissingLeaders(allowUnclean: false))));
+        Periodically(epoch, uncleanInterval, () => ElectInBatches(epoch, () => _replication.ElectMissingLeaders(Election.PeriodicUnclean)));
+        // Apache Kafka and earlier releases do not elect a leader when a replica's directory is corrected, and the previous controller's waits are lost.
+        _loop.PostDelayed(session / 8, () => Guard(() => ElectInBatches(epoch, () => _replication.ElectMissingLeaders(Election.Unclean))));
+    }
+
+    private void ElectAfterWait()
+    {
+        if (_claimedEpoch is { } epoch)
+            ElectInBatches(epoch, _replication.ElectAfterWait);
     }
 
     /// <summary>Runs one batch of elections, and schedules the next one behind the waiting requests if partitions remain.</summary>

@@ -63,7 +63,8 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
         _cluster = new ClusterControlManager(_state, heartbeats);
         _configuration = new ConfigurationControlManager(_state);
         _clientQuotas = new ClientQuotaControlManager(_state);
-        _replication = new ReplicationControlManager(_state, _configuration, _cluster, new StripedReplicaPlacer(random), random);
+        var uncleanWaits = new UncleanElectionWaits(time, delay => _loop.PostDelayed(delay, () => Guard(ElectAfterWait)));
+        _replication = new ReplicationControlManager(_state, _configuration, _cluster, new StripedReplicaPlacer(random), random, uncleanWaits);
         _features = new FeatureControlManager(_state, _configuration);
         _producerIds = new ProducerIdControlManager(_state, _cluster);
         _acls = new AclControlManager(_state, random);
@@ -205,6 +206,7 @@ public sealed partial class QuorumController : IRaftListener, IAsyncDisposable
         if (_images.Revert() is { } image)
             _state.Revert(image);
         _transactions.Clear();
+        _replication.Deactivate();
         _deferred.FailAll(NotController(leader));
     }
 

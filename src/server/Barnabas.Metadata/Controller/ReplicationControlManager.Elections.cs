@@ -13,7 +13,7 @@ internal sealed partial class ReplicationControlManager
         {
             throw new KafkaException(ErrorCode.InvalidRequest, $"Unknown election type {request.ElectionType}");
         }
-        var election = request.ElectionType == 0 ? Election.Preferred : Election.Unclean;
+        var election = request.ElectionType == 0 ? Election.Preferred : Election.RequestedUnclean;
         var records = new RecordList();
         var response = new ElectLeadersResponse();
         if (request.TopicPartitions is null)
@@ -68,7 +68,11 @@ internal sealed partial class ReplicationControlManager
                     apiVersion < 3
                         ? data.NewIsr.ConvertAll(id => new AlterPartitionRequest.BrokerState { BrokerId = id, BrokerEpoch = -1 })
                         : data.NewIsrWithEpochs;
-                result.Partitions.Add(AlterPartition(request.BrokerId, topic, data, newIsr, records));
+                result.Partitions.Add(
+                    LogReport.Read(request.BrokerId, request.BrokerEpoch, data) is { } report
+                        ? ReportLogs(topic, data.PartitionIndex, report, records)
+                        : AlterPartition(request.BrokerId, topic, data, newIsr, records)
+                );
             }
         }
         return ControllerResult.Of(records.Records, response);
@@ -88,9 +92,10 @@ internal sealed partial class ReplicationControlManager
     }
 
     /// <summary>Elects leaders for offline partitions. The result is true if more partitions may remain.</summary>
-    /// <param name="allowUnclean">Whether to elect uncleanly for topics with unclean.leader.election.enable.</param>
-    internal ControllerResult<bool> ElectMissingLeaders(bool allowUnclean)
+    /// <param name="unclean">The election for topics with unclean.leader.election.enable.</param>
+    internal ControllerResult<bool> ElectMissingLeaders(Election unclean)
     {
+        _reports.RemoveObsolete();
         var records = new RecordList();
         foreach (var (topic, index, partition) in state.LeaderlessPartitions())
         {
@@ -98,9 +103,32 @@ internal sealed partial class ReplicationControlManager
                 break;
             if (!partition.Replicas.Any(state.IsActive))
                 continue;
-            AddChange(records, Change(topic, index, partition, state.IsActive, allowUnclean ? null : Election.Online) with { LastResort = state.IsActive });
+            AddChange(records, Change(topic, index, partition, state.IsActive, IfUncleanIsEnabled(topic, unclean)));
         }
         return ControllerResult.Of(records.Records, records.Count >= MaxElectionsPerRun);
+    }
+
+    /// <summary>Runs the automatic unclean elections whose wait has elapsed. The result is false, because the remaining waits schedule another call.</summary>
+    internal ControllerResult<bool> ElectAfterWait()
+    {
+        var records = new RecordList();
+        // A partition whose leader epoch has changed can have two waits, but must not get two records in one batch.
+        foreach (var waits in uncleanWaits.TakeElapsed(MaxElectionsPerRun).GroupBy(wait => (wait.TopicId, wait.Index)))
+        {
+            var (topicId, index) = waits.Key;
+            if (state.Image.Topics.Find(topicId) is not { } topic || topic.Partition(index) is not { HasLeader: false } partition)
+                continue;
+            var unclean = waits.Any(wait => wait.LeaderEpoch == partition.LeaderEpoch) ? Election.UncleanAfterWait : Election.Unclean;
+            AddChange(records, Change(topic, index, partition, state.IsActive, IfUncleanIsEnabled(topic, unclean)));
+        }
+        return ControllerResult.Of(records.Records, false);
+    }
+
+    /// <summary>Discards the state that is not in the metadata log, when this controller is no longer active.</summary>
+    internal void Deactivate()
+    {
+        _reports.Clear();
+        uncleanWaits.Clear();
     }
 
     /// <summary>
@@ -163,12 +191,33 @@ internal sealed partial class ReplicationControlManager
         {
             return new ApiError(ErrorCode.ElectionNotNeeded);
         }
-        if ((Change(topic, index, partition, state.IsActive, election) with { LastResort = state.IsActive, IsRequested = true }).Build() is not { } record)
+        if (AddChange(records, Change(topic, index, partition, state.IsActive, election)) is null)
         {
             return new ApiError(election == Election.Preferred ? ErrorCode.PreferredLeaderNotAvailable : ErrorCode.EligibleLeadersNotAvailable);
         }
-        records.Add(record, MetadataRules.PartitionVersion(state.MetadataVersion));
         return ApiError.None;
+    }
+
+    /// <summary>Stores a broker's report about an offline partition, and elects a leader if the reports now allow it.</summary>
+    private AlterPartitionResponse.PartitionData ReportLogs(TopicImage? topic, int index, LogReport report, RecordList records)
+    {
+        var partition = topic?.Partition(index);
+        var error = partition switch
+        {
+            null => topic is null ? ErrorCode.UnknownTopicId : ErrorCode.UnknownTopicOrPartition,
+            _ when report.LeaderEpoch > partition.LeaderEpoch => ErrorCode.NotController,
+            _ when report.LeaderEpoch < partition.LeaderEpoch => ErrorCode.FencedLeaderEpoch,
+            _ when partition.HasLeader || !partition.Replicas.Contains(report.BrokerId) || report.Logs.Count > partition.Replicas.Length =>
+                ErrorCode.InvalidRequest,
+            _ => ErrorCode.None,
+        };
+        if (error == ErrorCode.None)
+        {
+            _reports.Add(topic!.Id, index, report);
+            if (AddChange(records, Change(topic, index, partition!, state.IsActive)) is { Leader: >= 0 })
+                error = ErrorCode.NewLeaderElected;
+        }
+        return new() { PartitionIndex = index, ErrorCode = error };
     }
 
     private AlterPartitionResponse.PartitionData AlterPartition(
@@ -200,9 +249,8 @@ internal sealed partial class ReplicationControlManager
             {
                 Nominee = newIsr[0].BrokerId,
             };
-        if (builder.Build() is { } change)
+        if (AddChange(records, builder) is { } change)
         {
-            records.Add(change, MetadataRules.PartitionVersion(state.MetadataVersion));
             partition = partition.Merge(change);
             if (change.Leader != PartitionRegistration.NoLeaderChange && change.Leader != brokerId)
             {

@@ -127,7 +127,9 @@ internal sealed partial class ReplicationControlManager
                     $"Unable to revert partition assignment for {topic.Name}:{index} because it would require an unclean leader election."
                 );
             }
-            isr = [replicas[0]];
+            // An empty ISR leads to an unclean election of the most complete log, but only the ELR feature allows one.
+            if (!state.ElrEnabled)
+                isr = [replicas[0]];
         }
         AddChange(records, Change(topic, index, partition, state.IsActive, replicas: replicas) with { Isr = isr, Removing = [], Adding = [] });
     }

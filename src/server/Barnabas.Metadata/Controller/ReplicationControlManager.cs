@@ -15,13 +15,16 @@ internal sealed partial class ReplicationControlManager(
     ConfigurationControlManager configuration,
     ClusterControlManager cluster,
     IReplicaPlacer placer,
-    Random random
+    Random random,
+    UncleanElectionWaits uncleanWaits
 )
 {
     /// <summary>The maximum number of elections per periodic run.</summary>
     internal const int MaxElectionsPerRun = 1000;
 
     private static readonly Uuid[] ReservedIds = [Uuid.Zero, Uuid.One, new(0, 2)];
+
+    private readonly LogReports _reports = new(state);
 
     /// <summary>Creates a partition change builder. With default arguments, it only elects a leader if one is needed.</summary>
     private PartitionChangeBuilder Change(
@@ -34,20 +37,28 @@ internal sealed partial class ReplicationControlManager(
         IReadOnlyDictionary<int, Uuid>? directories = null
     )
     {
-        var config = state.TopicConfigOf(topic.Name);
-        var minIsr = Math.Min(config.GetInt("min.insync.replicas"), (replicas ?? partition.Replicas).Length);
+        var minIsr = Math.Min(state.TopicConfigOf(topic.Name).GetInt("min.insync.replicas"), (replicas ?? partition.Replicas).Length);
         return new PartitionChangeBuilder(state, partition, topic.Id, index, acceptable, minIsr)
         {
-            Election = election ?? (config.GetBoolean("unclean.leader.election.enable") ? Election.Unclean : Election.Online),
+            Election = election ?? IfUncleanIsEnabled(topic, Election.Unclean),
+            Reports = _reports.Find(topic.Id, index, partition),
             Replicas = replicas ?? partition.Replicas,
             Directories = directories ?? ReadOnlyDictionary<int, Uuid>.Empty,
         };
     }
 
-    private void AddChange(RecordList records, PartitionChangeBuilder builder)
+    private Election IfUncleanIsEnabled(TopicImage topic, Election unclean) =>
+        state.TopicConfigOf(topic.Name).GetBoolean("unclean.leader.election.enable") ? unclean : Election.Online;
+
+    /// <summary>Adds and returns the record of a change, or returns null if nothing changes.</summary>
+    private PartitionChangeRecord? AddChange(RecordList records, PartitionChangeBuilder builder)
     {
-        if (builder.Build() is { } record)
+        var record = builder.Build();
+        if (builder.AwaitsReports)
+            uncleanWaits.Begin(new(builder.TopicId, builder.Index, (record is null ? builder.Partition : builder.Partition.Merge(record)).LeaderEpoch));
+        if (record is not null)
             records.Add(record, MetadataRules.PartitionVersion(state.MetadataVersion));
+        return record;
     }
 
     private PartitionRegistration NewPartition(List<int> replicas, int[] isr) =>

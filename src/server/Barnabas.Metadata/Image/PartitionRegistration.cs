@@ -86,6 +86,8 @@ public sealed class PartitionRegistration
     internal int? UnverifiedLeader =>
         !HasLeader && Isr.Length == 0 && Elr.Length == 0 && Replicas.Length > 1 && LastKnownElr is [var last] && Replicas.Contains(last) ? last : null;
 
+    internal bool IsInIsrOrElr(int brokerId) => Isr.Contains(brokerId) || Elr.Contains(brokerId);
+
     /// <summary>Returns the ISR size that a commit requires: min.insync.replicas, but at most the number of replicas.</summary>
     internal int EffectiveMinIsr(int minInSyncReplicas) => Math.Min(minInSyncReplicas, Replicas.Length);
 

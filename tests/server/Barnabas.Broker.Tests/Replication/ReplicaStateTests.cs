@@ -1,4 +1,5 @@
 using Barnabas.Broker.Replication;
+using Barnabas.Metadata.Controller;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 
@@ -30,6 +31,15 @@ public sealed class ReplicaStateTests
         Assert.Equal(s_destination, new ReplicaState(s_directory, Destination: s_destination).Assignment(s_directory, isAssignedOnline: true));
         Assert.Equal(s_missing, new ReplicaState(null).Assignment(s_missing, isAssignedOnline: false));
     }
+
+    [Fact]
+    public void A_move_keeps_the_origin() =>
+        Assert.Equal(
+            LogOrigin.Eligible,
+            new ReplicaState(s_directory) { Origin = LogOrigin.Eligible }
+                .InDirectory(s_destination)
+                .Origin
+        );
 
     [Fact]
     public void The_end_of_one_reason_leaves_the_others_in_effect()

@@ -1,9 +1,7 @@
-using Barnabas.Broker.Replication;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Storage;
-using Barnabas.Storage.Epochs;
 
 namespace Barnabas.Testing.Tests.Controllers;
 
@@ -396,17 +394,6 @@ public sealed class LostRecordsTests
     }
 
     [Theory]
-    [InlineData(5, 101, true)]
-    [InlineData(6, 101, true)]
-    [InlineData(5, 100, false)]
-    [InlineData(4, 200, false)] // A divergent tail from an earlier leader.
-    [InlineData(6, 90, false)] // A later leader may have committed offsets 90 to 99.
-    [InlineData(8, 90, true)] // The last leader wrote these records, so the local tail has diverged.
-    [InlineData(9, 200, false)] // Apache Kafka reports the current epoch.
-    public void IsAheadOfLastLeader_compares_the_leader_epoch_and_log_end_offset(int epoch, long endOffset, bool expected) =>
-        Assert.Equal(expected, OfflinePartition.IsAheadOfLastLeader(new OffsetAndEpoch(endOffset, epoch), new OffsetAndEpoch(100, 5), currentEpoch: 9));
-
-    [Theory]
     [InlineData(0, 5, false)]
     [InlineData(0, 5, true)]
     [InlineData(2, 2, false)]
@@ -455,7 +442,7 @@ public sealed class LostRecordsTests
         return cluster;
     }
 
-    private static void KillInTurn(DedicatedCluster cluster, params int[] ids)
+    internal static void KillInTurn(DedicatedCluster cluster, params int[] ids)
     {
         foreach (var id in ids)
         {
@@ -465,7 +452,7 @@ public sealed class LostRecordsTests
         }
     }
 
-    private static void AssertRecovers(DedicatedCluster cluster, int leader, long endOffset)
+    internal static void AssertRecovers(DedicatedCluster cluster, int leader, long endOffset)
     {
         cluster.RunUntil(() => cluster.Partition.Isr.Length == cluster.Partition.Replicas.Length, ShortWait);
         Assert.All(cluster.Partition.Replicas, id => Assert.Equal(endOffset, cluster.EndOffset(id)));

@@ -5,23 +5,23 @@ namespace Barnabas.Broker.Tests.Replication.Elections;
 /// <summary>Checks the election of a leader in every <see cref="ElectionState"/>.</summary>
 public sealed class ElectionEnumerationTests
 {
-    private static readonly Lazy<(ElectionState State, int Leader)[]> s_outcomes = new(() => [.. All.Select(state => (state, new ElectionModel(state).Run()))]);
+    private static readonly Lazy<(ElectionState State, int Leader)[]> s_outcomes = new(() => Run(usesReports: true));
+    private static readonly Lazy<Dictionary<ElectionState, int>> s_previousLeaders = new(ReadPreviousLeaders);
 
     [Fact]
-    public void The_outcomes_are_those_of_version_0_2_0()
+    public void Elections_that_are_not_unclean_choose_the_same_leader_as_version_0_2_0() =>
+        Check((state, _) => !state.IsUnclean, (state, leader) => leader == s_previousLeaders.Value[state]);
+
+    /// <summary>Version 0.2.0 compared no logs for an automatic election, and none for a requested one if the metadata had no candidate.</summary>
+    [Fact]
+    public void Unclean_elections_differ_from_version_0_2_0_only_by_choosing_a_log_that_is_at_least_as_complete() =>
+        Check((state, leader) => state.IsUnclean && leader != s_previousLeaders.Value[state], IsAtLeastAsCompleteAsBefore);
+
+    [Fact]
+    public void Assignments_and_nominations_without_reports_choose_the_same_leader_as_version_0_2_0_unless_an_unclean_election_has_waited()
     {
-        // One line per membership, min.insync.replicas and trigger, with one character per combination of replicas: the leader, or a period.
-        var path = Path.Combine(Repository.Root, "tests/server/Barnabas.Broker.Tests/Replication/Elections/leaders-0.2.0.txt");
-        if (Environment.GetEnvironmentVariable("BARNABAS_UPDATE") == "1")
-        {
-            var rows = s_outcomes.Value.GroupBy(
-                o => $"{o.State.Membership} {o.State.MinIsr} {o.State.Trigger}",
-                o => o.Leader < 0 ? '.' : (char)('0' + o.Leader)
-            );
-            File.WriteAllLines(path, rows.Select(row => $"{row.Key} {string.Concat(row)}"));
-        }
-        var pinned = File.ReadLines(path).SelectMany(line => line.Split(' ')[^1]).Select(leader => leader == '.' ? -1 : leader - '0');
-        Assert.Equal(All.Zip(pinned), s_outcomes.Value);
+        foreach (var (state, leader) in Run(usesReports: false).Where(outcome => outcome.Leader != s_previousLeaders.Value[outcome.State]))
+            Assert.True(state.Trigger == Trigger.AutomaticUnclean && IsAtLeastAsCompleteAsBefore(state, leader), $"{state} elects {leader}");
     }
 
     [Fact]
@@ -61,14 +61,8 @@ public sealed class ElectionEnumerationTests
         Check((state, leader) => !state.IsUnclean && !state.Has(Replica.Kafka) && IsElectedByComparison(state, leader), HasMostCommittedRecords);
 
     [Fact]
-    public void Safety_a_requested_unclean_election_among_Barnabas_replicas_keeps_all_available_committed_records() =>
-        Check(
-            (state, leader) =>
-                state is { Trigger: Trigger.RequestedUnclean, Membership: not Membership.None }
-                && !state.Has(Replica.Kafka)
-                && IsElectedByComparison(state, leader),
-            HasMostCommittedRecords
-        );
+    public void Safety_an_unclean_election_among_Barnabas_replicas_keeps_all_available_committed_records() =>
+        Check((state, leader) => state.IsUnclean && !state.Has(Replica.Kafka) && IsElectedByComparison(state, leader), HasMostCommittedRecords);
 
     [Fact]
     public void Liveness_a_listed_replica_with_its_log_is_elected_at_once() =>
@@ -103,6 +97,26 @@ public sealed class ElectionEnumerationTests
             (state, _) => state.Trigger == Trigger.AutomaticUnclean && Brokers.Any(broker => state.CommittedRecordsOf(broker) > 0),
             (_, leader) => leader > 0
         );
+
+    private static (ElectionState State, int Leader)[] Run(bool usesReports) => [.. All.Select(state => (state, new ElectionModel(state, usesReports).Run()))];
+
+    // The file has one line per membership, min.insync.replicas and trigger, with one character per combination of replicas: the leader, or a period.
+    private static Dictionary<ElectionState, int> ReadPreviousLeaders()
+    {
+        var path = Path.Combine(Repository.Root, "tests/server/Barnabas.Broker.Tests/Replication/Elections/leaders-0.2.0.txt");
+        return All.Zip(File.ReadLines(path).SelectMany(line => line.Split(' ')[^1]), (state, leader) => (state, leader == '.' ? -1 : leader - '0'))
+            .ToDictionary();
+    }
+
+    private static bool IsAtLeastAsCompleteAsBefore(ElectionState state, int leader)
+    {
+        var previous = s_previousLeaders.Value[state];
+        if (leader < 0 || previous < 0)
+            return false;
+        // Apache Kafka does not report the epoch of its log, so only offsets are compared, which cannot reveal a diverged log.
+        var isComparable = !state.Has(Replica.Kafka) || !state.Has(Replica.Diverged);
+        return !isComparable || state.CommittedRecordsOf(leader) >= state.CommittedRecordsOf(previous);
+    }
 
     // The controller elects an ISR or ELR member, and a last leader on Apache Kafka, without a comparison.
     private static bool IsElectedByComparison(ElectionState state, int leader) =>

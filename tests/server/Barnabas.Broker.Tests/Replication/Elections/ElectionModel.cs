@@ -32,11 +32,16 @@ internal sealed class ElectionModel
 
     private readonly ElectionState _state;
     private readonly ControllerState _controller;
+    private readonly bool _usesReports;
+    private readonly Dictionary<int, LogReport> _reports = [];
     private PartitionRegistration _partition;
+    private bool _awaitsReports;
 
-    public ElectionModel(ElectionState state)
+    /// <param name="state">The initial state.</param>
+    /// <param name="usesReports">False if the brokers or the controller have version 0.2.0, so that only assignments and nominations take effect.</param>
+    public ElectionModel(ElectionState state, bool usesReports)
     {
-        (_state, _controller) = (state, ControllerOf(state));
+        (_state, _controller, _usesReports) = (state, ControllerOf(state), usesReports);
         _partition = new()
         {
             Replicas = ElectionState.Brokers,
@@ -58,10 +63,14 @@ internal sealed class ElectionModel
     {
         Apply(Change());
         var states = ComparingBrokers.ToDictionary(broker => broker, StateOf);
-        for (var round = 0; !_partition.HasLeader && Compare(states); round++)
+        for (var round = 0; Compare(states, hasWaited: false); round++)
             Assert.True(round < MaxRounds, $"The directory assignments do not settle in {_state}");
-        if (_state.Trigger == Trigger.RequestedUnclean && !_partition.HasLeader)
-            Apply(Change() with { Election = Election.Unclean, LastResort = _controller.IsActive, IsRequested = true });
+        if (_state.Trigger == Trigger.Waited)
+            Compare(states, hasWaited: true);
+        if (_awaitsReports)
+            Apply(Change() with { Election = Election.UncleanAfterWait });
+        if (_state.Trigger == Trigger.RequestedUnclean)
+            Apply(Change() with { Election = Election.RequestedUnclean });
         return _partition.Leader;
     }
 
@@ -100,41 +109,52 @@ internal sealed class ElectionModel
     private ReplicaState StateOf(int broker) =>
         new(DirectoryOf(broker), IsEmptied(broker) ? Ineligibility.Emptied : Ineligibility.None)
         {
-            IsOriginal = _state[broker] != Replica.Replaced,
-            WasEligible = _state[broker] is Replica.TailLost or Replica.Complete,
+            Origin = _state[broker] switch
+            {
+                Replica.Replaced => LogOrigin.Replacement,
+                Replica.Wiped => LogOrigin.Wiped,
+                Replica.TailLost or Replica.Complete => LogOrigin.Eligible,
+                _ => LogOrigin.Original,
+            },
         };
 
-    /// <summary>Runs one comparison on every broker, and returns whether a directory assignment has changed.</summary>
-    private bool Compare(Dictionary<int, ReplicaState> states)
+    /// <summary>Runs one comparison on every broker, and returns whether the partition has changed and is still offline.</summary>
+    private bool Compare(Dictionary<int, ReplicaState> states, bool hasWaited)
     {
-        var ends = ElectionState
-            .Brokers.Where(broker => _state.EndOf(broker) is not null)
-            .ToDictionary(broker => broker, broker => _state.EndOf(broker)!.Value);
+        if (_partition.HasLeader)
+            return false;
         var before = _partition;
-        var views = ComparingBrokers
-            .Select(broker => new OfflinePartition(new(Uuid.One, "t", 0), before, broker, ends, _state.MinIsr, states[broker]))
-            .ToList();
-        foreach (var view in views.TakeWhile(_ => !_partition.HasLeader))
+        var views = ComparingBrokers.Select(broker => ViewOf(broker, states[broker], hasWaited)).ToList();
+        foreach (var (report, facts) in views)
         {
-            if (view.IsBehind is not { } isBehind)
-                continue;
-            var endsWithholding = !isBehind && view.IsComplete && ends[view.MostComplete].Offset == 0;
-            var state = states[view.LocalId] = view
-                .Local.With(Ineligibility.Behind, isBehind)
-                .With(Ineligibility.Emptied, view.Local.Has(Ineligibility.Emptied) && !endsWithholding);
-            Assign(view.LocalId, state.Assignment(before.Directory(view.LocalId), isAssignedOnline: true));
+            var broker = report.BrokerId;
+            if (_usesReports)
+            {
+                _reports[broker] = report;
+                Apply(Change());
+            }
+            if (facts.IsBehind(broker) is { } isBehind)
+                states[broker] = states[broker].AfterComparison(isBehind, facts.AreAllLogsEmpty);
+            Assign(broker, states[broker].Assignment(before.Directory(broker), isAssignedOnline: true));
         }
-        if (_partition != before)
-            return true;
-        var cluster = _controller.Image.Cluster;
-        foreach (var view in views.TakeWhile(_ => !_partition.HasLeader))
+        foreach (var (_, facts) in views.TakeWhile(_ => !_usesReports && _partition == before))
         {
-            var isWaiting = _state.Trigger != Trigger.Waited && ElectionState.Brokers.Any(broker => LeaderNominator.IsAwaited(view, cluster, broker));
-            if (view.Nominee is { } nominee && !isWaiting && LeaderNominator.IsElectable(cluster, before, nominee))
-                Apply(Change() with { Election = Election.Online, Nominee = nominee });
+            if (facts.ChooseLeader(Election.Online).Leader is { } nominee)
+                Apply(Change() with { Election = Election.Online, Nominee = nominee.BrokerId });
         }
-        return false;
+        return _partition != before && !_partition.HasLeader;
     }
+
+    private (LogReport Report, OfflinePartition Facts) ViewOf(int broker, ReplicaState state, bool hasWaited)
+    {
+        var logs = ElectionState.Brokers.Where(id => _state.EndOf(id) is not null).Select(id => new ReportedLog(id, 0, _state.EndOf(id)!.Value));
+        var report = new LogReport(broker, 0, ElectionState.LeaderEpoch, [.. logs]) { Origin = state.Origin, IsHealthy = state.IsHealthy };
+        if (hasWaited && FactsOf(report).Nominee is not null)
+            report = report with { HasWaited = true };
+        return (report, FactsOf(report));
+    }
+
+    private OfflinePartition FactsOf(LogReport report) => OfflinePartition.Of(_partition, _state.MinIsr, _controller.Image.Cluster, [report]);
 
     private void Assign(int broker, Uuid directory)
     {
@@ -154,11 +174,15 @@ internal sealed class ElectionModel
         new(_controller, _partition, Uuid.One, 0, _controller.IsActive, _state.MinIsr)
         {
             Election = _state.Trigger == Trigger.AutomaticUnclean ? Election.Unclean : Election.Online,
+            Reports = [.. _reports.Values],
         };
 
     private void Apply(PartitionChangeBuilder change)
     {
+        if (_partition.HasLeader)
+            return;
         if (change.Build() is { } record)
             _partition = _partition.Merge(record);
+        _awaitsReports |= change.AwaitsReports;
     }
 }
