@@ -4,7 +4,8 @@ namespace Barnabas.Coordination.Runtime;
 
 /// <summary>
 /// The timers of one shard. Extending a deadline, as every heartbeat does, costs only a dictionary lookup: the entry is requeued lazily when its old deadline
-/// arrives. Not thread-safe; owned by the shard's context.
+/// arrives. Operations run in the order of their deadlines, and then of their keys, so the order does not depend on how the shard was loaded. Not thread-safe;
+/// owned by the shard's context.
 /// </summary>
 public sealed class TimerQueue : ICoordinatorTimer
 {
@@ -13,8 +14,12 @@ public sealed class TimerQueue : ICoordinatorTimer
     /// </summary>
     private const long MaxDelayMs = long.MaxValue / 2;
 
+    private static readonly Comparer<Entry> QueueOrder = Comparer<Entry>.Create(static (a, b) =>
+        a.QueuedAtMs != b.QueuedAtMs ? a.QueuedAtMs.CompareTo(b.QueuedAtMs) : string.CompareOrdinal(a.Key, b.Key)
+    );
+
     private readonly Dictionary<string, Entry> _entries = [];
-    private readonly PriorityQueue<Entry, long> _queue = new();
+    private readonly SortedSet<Entry> _queue = new(QueueOrder);
     private readonly Func<long> _nowMs;
 
     /// <summary>A queue that reads the time from <paramref name="nowMs"/>, in milliseconds.</summary>
@@ -24,32 +29,23 @@ public sealed class TimerQueue : ICoordinatorTimer
     public int Count => _entries.Count;
 
     /// <summary>The next time to poll the queue in milliseconds, or null if it is empty. Never later than the earliest deadline.</summary>
-    public long? NextWakeMs => _queue.TryPeek(out _, out var at) ? at : null;
+    public long? NextWakeMs => _queue.Min?.QueuedAtMs;
 
     /// <inheritdoc/>
     public void Schedule(string key, long delayMs, Func<CoordinatorResult> operation)
     {
         var deadline = _nowMs() + Math.Clamp(delayMs, 0, MaxDelayMs);
-        if (!_entries.TryGetValue(key, out var entry))
-        {
-            entry = new Entry(key);
-            _entries.Add(key, entry);
-        }
-
-        entry.Operation = operation;
-        entry.DeadlineMs = deadline;
-        if (deadline < entry.QueuedAtMs)
-        {
-            entry.QueuedAtMs = deadline;
-            _queue.Enqueue(entry, deadline);
-        }
+        if (_entries.TryGetValue(key, out var entry) && entry.QueuedAtMs <= deadline)
+            (entry.Operation, entry.DeadlineMs) = (operation, deadline);
+        else
+            Enqueue(new Entry(key, deadline, operation), entry);
     }
 
     /// <inheritdoc/>
     public void Cancel(string key)
     {
         if (_entries.Remove(key, out var entry))
-            entry.Operation = null;
+            _queue.Remove(entry);
     }
 
     /// <inheritdoc/>
@@ -58,22 +54,16 @@ public sealed class TimerQueue : ICoordinatorTimer
     /// <summary>Dequeues the next operation whose deadline is at or before <paramref name="nowMs"/>.</summary>
     public bool TryTakeDue(long nowMs, [NotNullWhen(true)] out Func<CoordinatorResult>? operation)
     {
-        while (_queue.TryPeek(out var entry, out var at) && at <= nowMs)
+        while (_queue.Min is { } entry && entry.QueuedAtMs <= nowMs)
         {
-            _queue.Dequeue();
-            if (entry.Operation is null || at != entry.QueuedAtMs)
-                continue;
-
-            if (entry.DeadlineMs > nowMs)
+            if (entry.DeadlineMs > entry.QueuedAtMs)
             {
-                entry.QueuedAtMs = entry.DeadlineMs;
-                _queue.Enqueue(entry, entry.DeadlineMs);
+                Enqueue(new Entry(entry.Key, entry.DeadlineMs, entry.Operation), entry);
                 continue;
             }
 
-            _entries.Remove(entry.Key);
+            Cancel(entry.Key);
             operation = entry.Operation;
-            entry.Operation = null;
             return true;
         }
 
@@ -81,18 +71,25 @@ public sealed class TimerQueue : ICoordinatorTimer
         return false;
     }
 
-    private sealed class Entry(string key)
+    // The steps that allocate come first, so that a failure leaves the previous timer in place.
+    private void Enqueue(Entry entry, Entry? previous)
+    {
+        _entries.EnsureCapacity(_entries.Count + 1);
+        _queue.Add(entry);
+        _entries[entry.Key] = entry;
+        if (previous is not null)
+            _queue.Remove(previous);
+    }
+
+    private sealed class Entry(string key, long deadlineMs, Func<CoordinatorResult> operation)
     {
         public string Key { get; } = key;
 
-        public Func<CoordinatorResult>? Operation { get; set; }
+        public Func<CoordinatorResult> Operation { get; set; } = operation;
 
-        public long DeadlineMs { get; set; }
+        public long DeadlineMs { get; set; } = deadlineMs;
 
-        /// <summary>
-        /// The earliest deadline under which this timer is stored in the priority queue. If the queue also holds this timer under later deadlines, those items
-        /// are stale.
-        /// </summary>
-        public long QueuedAtMs { get; set; } = long.MaxValue;
+        /// <summary>The deadline that determines the position in the queue. Never later than <see cref="DeadlineMs"/>.</summary>
+        public long QueuedAtMs { get; } = deadlineMs;
     }
 }

@@ -136,8 +136,7 @@ internal sealed class GroupWorkload(LoadedShard<GroupCoordinatorShard> coordinat
             GroupId = groupId,
             MemberId = memberId,
             GroupInstanceId = instanceId,
-            // Never expires together with a KIP-848 member's session. The undefined order of equal deadlines would decide on a downgrade.
-            SessionTimeoutMs = 44_500,
+            SessionTimeoutMs = 45_000,
             RebalanceTimeoutMs = 20_000,
             ProtocolType = "consumer",
             Protocols = [new() { Name = "range", Metadata = GroupClient.Subscription("t0") }],

@@ -5,7 +5,7 @@ namespace Barnabas.Coordination.Tests.Runtime;
 public sealed class TimerQueueTests
 {
     [Fact]
-    public void A_rescheduled_operation_runs_once_at_the_most_recently_set_deadline()
+    public void A_rescheduled_operation_runs_once_at_the_most_recently_set_deadline_in_the_order_of_deadlines_and_keys()
     {
         for (var seed = 0; seed < 200; seed++)
         {
@@ -28,7 +28,8 @@ public sealed class TimerQueueTests
                         due.Clear();
                         while (queue.TryTakeDue(now, out var operation))
                             operation();
-                        Assert.Equal(expected.Where(timer => timer.Value <= now).Select(timer => timer.Key).Order(), due.Order());
+                        var inOrder = expected.OrderBy(timer => timer.Value).ThenBy(timer => timer.Key, StringComparer.Ordinal);
+                        Assert.Equal(inOrder.Where(timer => timer.Value <= now).Select(timer => timer.Key), due);
                         foreach (var fired in due)
                             expected.Remove(fired);
                         break;
