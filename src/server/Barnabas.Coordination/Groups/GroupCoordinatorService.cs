@@ -43,8 +43,8 @@ public sealed class GroupCoordinatorService(
         var reply = new ParkedReply<T>();
         try
         {
-            reply.FailWhen(Runtime.AbandonedToken(ShardOf(groupId)));
-            await WriteAsync(groupId, shard => operation(shard, reply).Answering(true));
+            reply.FailWhen(Runtime.UnloadedToken(ShardOf(groupId)));
+            await WriteAsync(groupId, shard => (reply.IsCompleted ? CoordinatorResult.Empty : operation(shard, reply)).Answering(true));
         }
         catch (KafkaException e)
         {

@@ -26,15 +26,8 @@ internal sealed partial class CoordinatorContext<TShard>
         if (_state is CoordinatorContextState.Closed)
             return;
 
-        try
-        {
-            Close(CoordinatorContextState.Loading);
-            OpenAndLoad();
-        }
-        catch (Exception e)
-        {
-            Fail(e);
-        }
+        Close(CoordinatorContextState.Loading);
+        OpenAndLoad();
     }
 
     private void OpenAndLoad()
@@ -43,6 +36,7 @@ internal sealed partial class CoordinatorContext<TShard>
         try
         {
             partition = _environment.Logs.Open(_topicPartition, highWatermark => PostHighWatermark(partition, highWatermark));
+            FailurePoint.Reach("coordinator.load.open");
             var rollback = new RollbackLog { IsRecording = false };
             var timers = new TimerQueue(() => TickMs);
             var context = new CoordinatorShardContext(_topicPartition, timers, rollback, NewRandom(), _environment.Logger)
@@ -70,22 +64,16 @@ internal sealed partial class CoordinatorContext<TShard>
         if (!ReferenceEquals(_parts, parts))
             return;
 
-        try
+        if (load.NextOffset >= parts.Partition.LogEndOffset)
         {
-            if (load.NextOffset < parts.Partition.LogEndOffset)
-            {
-                using var timeout = AbandonOnTimeout(parts);
-                load.ReplayNext(parts.Partition, _environment, _topicPartition, parts.Shard);
-                _mailbox.Post(() => Guard(self => self.LoadStep(parts, load)));
-                return;
-            }
-
             FinishLoad(parts, load);
+            return;
         }
-        catch (Exception e)
-        {
-            Fail(e);
-        }
+
+        using (AbandonOnTimeout(parts))
+            load.ReplayNext(parts.Partition, _environment, _topicPartition, parts.Shard);
+        FailurePoint.Reach("coordinator.load.replay");
+        _mailbox.Post(() => Guard(self => self.LoadStep(parts, load)));
     }
 
     private void FinishLoad(LoadedShard parts, CoordinatorLoad load)
@@ -94,8 +82,9 @@ internal sealed partial class CoordinatorContext<TShard>
         parts.CommittedOffset = parts.Partition.HighWatermark;
         parts.Rollback.IsRecording = true;
         parts.Context.NowMs = NowMs;
-        _state = CoordinatorContextState.Active;
         parts.Shard.OnLoaded();
+        FailurePoint.Reach("coordinator.load.finish");
+        _state = CoordinatorContextState.Active;
         _loadBackoffMs = 0;
         if (load.UnknownRecordCount > 0)
             _environment.Logger.UnknownRecords(_topicPartition, load.UnknownRecordCount, load.FirstUnknownOffset);

@@ -1,6 +1,7 @@
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 
 namespace Barnabas.Coordination.Runtime;
@@ -9,7 +10,7 @@ internal sealed partial class CoordinatorContext<TShard>
 {
     public Task<T> WriteTransactionalAsync<T>(TransactionalProducer producer, Func<TShard, CoordinatorResult<T>> operation)
     {
-        var reply = new ParkedReply<T>().FailWhen(Abandoned);
+        var reply = new ParkedReply<T>().FailWhen(Unloaded);
         PostRequest(self =>
             self.Execute(operation, reply, (parts, result) =>
                 self.WriteTransactional(parts, producer, result, new DeferredReply<T>(result.OnCommitted, result.Response, reply))
@@ -20,7 +21,7 @@ internal sealed partial class CoordinatorContext<TShard>
 
     public Task CompleteTransactionAsync(TransactionEnd end)
     {
-        var reply = new ParkedReply<bool>().FailWhen(Abandoned);
+        var reply = new ParkedReply<bool>().FailWhen(Unloaded);
         Post(self =>
             self.Execute(
                 static _ => new CoordinatorResult<bool>([], true),
@@ -70,34 +71,18 @@ internal sealed partial class CoordinatorContext<TShard>
             parts.Rollback.UnwindToCheckpoint();
             reply.Complete(e.Cause);
         }
-        catch (Exception e)
-        {
-            // Fail the request now; the exception causes the shard to be reloaded.
-            reply.Complete(CoordinatorErrors.Wrap(e));
-            throw;
-        }
     }
 
     private void WriteMarker(LoadedShard parts, TransactionEnd end, DeferredReply reply)
     {
-        try
-        {
-            Flush();
-            EnsureStillOpen(parts);
-            var batch = new EndTransactionMarker(end.IsCommit, end.CoordinatorEpoch).BuildBatch(0, parts.Context.NowMs, -1, end.ProducerId, end.ProducerEpoch);
-            parts.Shard.ReplayEndTransactionMarker(end.ProducerId, end.IsCommit);
-            AppendTransactional(parts, batch, new TransactionAppend(null, end.TransactionVersion), 1, reply);
-        }
-        catch (KafkaException e)
-        {
-            reply.Complete(e);
-        }
-        catch (Exception e)
-        {
-            // Fail the request now; the exception causes the shard to be reloaded.
-            reply.Complete(CoordinatorErrors.Wrap(e));
-            throw;
-        }
+        Flush();
+        // The flush reloaded the shard, which has failed the request.
+        if (!ReferenceEquals(_parts, parts))
+            return;
+
+        var batch = new EndTransactionMarker(end.IsCommit, end.CoordinatorEpoch).BuildBatch(0, parts.Context.NowMs, -1, end.ProducerId, end.ProducerEpoch);
+        parts.Shard.ReplayEndTransactionMarker(end.ProducerId, end.IsCommit);
+        AppendTransactional(parts, batch, new TransactionAppend(null, end.TransactionVersion), 1, reply);
     }
 
     private void AppendTransactional(LoadedShard parts, Memory<byte> bytes, TransactionAppend transaction, int recordCount, DeferredReply reply)
@@ -106,9 +91,11 @@ internal sealed partial class CoordinatorContext<TShard>
         try
         {
             using var timeout = AbandonOnTimeout(parts);
+            FailurePoint.Reach("coordinator.transactional.append");
             endOffset = parts.Partition.Append(bytes, _epoch, transaction);
+            FailurePoint.Reach("coordinator.transactional.written");
         }
-        catch (Exception e)
+        catch (Exception e) when (IsAppendAbsent(parts, e))
         {
             var failure = CoordinatorErrors.Wrap(e);
             _environment.RequestLogger.AppendFailed(e, _topicPartition, bytes.Length, failure.ErrorCode);
@@ -129,14 +116,7 @@ internal sealed partial class CoordinatorContext<TShard>
         parts.WrittenOffset = endOffset;
         reply.Offset = endOffset;
         reply.DeadlineMs = TickMs + _environment.Options.WriteTimeoutMs;
-        _deferred.Add(reply);
+        parts.Deferred.Add(reply);
         Advance(parts, parts.Partition.HighWatermark);
-    }
-
-    /// <exception cref="KafkaException">NOT_COORDINATOR: flushing the previous batch caused the shard to be unloaded.</exception>
-    private void EnsureStillOpen(LoadedShard parts)
-    {
-        if (!ReferenceEquals(_parts, parts))
-            throw new KafkaException(ErrorCode.NotCoordinator);
     }
 }

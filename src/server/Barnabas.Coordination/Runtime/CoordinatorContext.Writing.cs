@@ -1,5 +1,6 @@
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Coordination.Runtime;
 
@@ -45,7 +46,7 @@ internal sealed partial class CoordinatorContext<TShard>
         else
         {
             reply.Offset = parts.WrittenOffset;
-            _deferred.Add(reply);
+            parts.Deferred.Add(reply);
         }
     }
 
@@ -63,6 +64,7 @@ internal sealed partial class CoordinatorContext<TShard>
         {
             var offset = parts.WrittenOffset + batch.RecordCount;
             batch.Add(entries[i], parts.Context.NowMs);
+            FailurePoint.Reach("coordinator.write.replay");
             if (result.ReplayRecords)
                 parts.Shard.Replay(offset, -1, result.Records[start + i]);
         }
@@ -74,25 +76,28 @@ internal sealed partial class CoordinatorContext<TShard>
     /// <exception cref="RecordsRejectedException">The records cannot be written. None of them has been replayed.</exception>
     private CoordinatorBatch.Entry[] Prepare(LoadedShard parts, IReadOnlyList<CoordinatorRecord> records, int start, int count, bool needsOwnBatch)
     {
+        var limit = parts.Partition.MaxBatchBytes;
+        // Compression makes incompressible records slightly larger.
+        var safeSize = _environment.Options.Compression == CompressionType.None ? limit : limit - (limit / 8);
+        CoordinatorBatch.Entry[] entries;
+        int maxSize;
         try
         {
-            var entries = CoordinatorBatch.Serialize(records, start, count);
-            var limit = parts.Partition.MaxBatchBytes;
-            // Compression makes incompressible records slightly larger.
-            var safeSize = _environment.Options.Compression == CompressionType.None ? limit : limit - (limit / 8);
-            var maxSize = CoordinatorBatch.SizeOf(entries);
+            FailurePoint.Reach("coordinator.write.serialize");
+            entries = CoordinatorBatch.Serialize(records, start, count);
+            maxSize = CoordinatorBatch.SizeOf(entries);
             if (CoordinatorBatch.HeaderBytes + maxSize > safeSize)
                 EnsureBatchFits(entries, limit, parts.Context.NowMs);
-            // If the open batch fails, the state from which these records were computed is rolled back.
-            if (parts.Batch is { } batch && (needsOwnBatch || batch.SizeInBytes + maxSize > safeSize) && Flush() is { } failure)
-                throw failure;
-            EnsureStillOpen(parts);
-            return entries;
         }
         catch (KafkaException e)
         {
             throw new RecordsRejectedException(e);
         }
+
+        // If the open batch fails, the state from which these records were computed is rolled back.
+        if (parts.Batch is { } batch && (needsOwnBatch || batch.SizeInBytes + maxSize > safeSize) && Flush() is { } failure)
+            throw new RecordsRejectedException(failure);
+        return entries;
     }
 
     /// <exception cref="KafkaException">RECORD_LIST_TOO_LARGE: a batch of only these records exceeds max.message.bytes after compression.</exception>
@@ -128,12 +133,14 @@ internal sealed partial class CoordinatorContext<TShard>
             long endOffset;
             try
             {
+                FailurePoint.Reach("coordinator.append.build");
                 bytes = batch.Build();
                 using var timeout = AbandonOnTimeout(parts);
                 _flushingThreadId = Environment.CurrentManagedThreadId;
                 endOffset = parts.Partition.Append(bytes, _epoch);
+                FailurePoint.Reach("coordinator.append.written");
             }
-            catch (Exception e)
+            catch (Exception e) when (IsAppendAbsent(parts, e))
             {
                 var failure = CoordinatorErrors.Wrap(e);
                 // A failed or full log directory logs the error itself, once.
@@ -160,18 +167,37 @@ internal sealed partial class CoordinatorContext<TShard>
             }
 
             parts.WrittenOffset = endOffset;
-            batch.DeferAll(endOffset, _deferred);
+            FailurePoint.Reach("coordinator.append.defer");
+            batch.DeferAll(endOffset, parts.Deferred);
             Advance(parts, parts.Partition.HighWatermark);
             return null;
         }
     }
 
+    /// <summary>Whether an append that threw has left the log unchanged. Otherwise a rollback would make the state differ from the log.</summary>
+    private static bool IsAppendAbsent(LoadedShard parts, Exception failure) =>
+        parts.Partition.LogEndOffset == parts.WrittenOffset || failure is KafkaException { ErrorCode: ErrorCode.NotLeaderOrFollower };
+
     // A flush reads the high watermark after its append, and so needs no event, which would wake another thread.
     private void PostHighWatermark(ICoordinatorPartition? partition, long highWatermark)
     {
-        if (_flushingThreadId != Environment.CurrentManagedThreadId)
-            Post(self => self.OnHighWatermark(partition, highWatermark));
+        if (_flushingThreadId == Environment.CurrentManagedThreadId)
+            return;
+
+        try
+        {
+            FailurePoint.Reach("coordinator.commit.notify");
+            Post(HighWatermarkEvent(partition, highWatermark));
+        }
+        catch (OutOfMemoryException)
+        {
+            WakeUpSoon();
+        }
     }
+
+    // A separate method, because a method allocates its closure before it enters a try block.
+    private static Action<CoordinatorContext<TShard>> HighWatermarkEvent(ICoordinatorPartition? partition, long highWatermark) =>
+        self => self.OnHighWatermark(partition, highWatermark);
 
     private void OnHighWatermark(ICoordinatorPartition? partition, long highWatermark)
     {
@@ -186,7 +212,7 @@ internal sealed partial class CoordinatorContext<TShard>
 
         parts.CommittedOffset = highWatermark;
         parts.Context.NowMs = NowMs;
-        _deferred.CompleteUpTo(highWatermark);
+        parts.Deferred.CompleteUpTo(highWatermark);
     }
 
     /// <summary>Distinguishes records that were rejected before replay from a failure during replay, which requires a reload.</summary>

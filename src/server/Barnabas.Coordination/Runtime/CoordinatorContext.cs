@@ -1,10 +1,12 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Coordination.Runtime;
 
 /// <summary>
 /// Hosts one shard with its log, timers and deferred responses. Public methods are thread-safe and post events to the <see cref="ShardMailbox"/>, which runs
-/// all other code serially. Changes are applied before they are committed; a failed append rolls them back and fails their requests.
+/// all other code serially. Changes are applied before they are committed. A failed operation or append is rolled back, and fails its requests. After any
+/// exception that cannot be rolled back, the shard is reloaded from its log.
 /// </summary>
 internal sealed partial class CoordinatorContext<TShard>
     where TShard : class, ICoordinatorShard
@@ -12,15 +14,17 @@ internal sealed partial class CoordinatorContext<TShard>
     /// <summary>The longest timer delay; <see cref="ITimer"/> rejects delays above 49 days.</summary>
     private const long MaxWakeUpDelayMs = int.MaxValue;
 
+    private static readonly TimeSpan NotificationBackoff = TimeSpan.FromMilliseconds(100);
+
     private readonly TopicPartition _topicPartition;
     private readonly CoordinatorEnvironment _environment;
     private readonly Func<CoordinatorShardContext, TShard> _createShard;
     private readonly ShardMailbox _mailbox;
     private readonly ITimer _wakeUp;
-    private readonly DeferredReplyQueue _deferred = new();
     private readonly CancellationTokenSource _abandoned = new();
 
     private volatile CoordinatorContextState _state = CoordinatorContextState.Loading;
+    private CancellationTokenSource _unloading;
     private int _epoch = -1;
     private int _flushingThreadId;
     private LoadedShard? _parts;
@@ -34,9 +38,11 @@ internal sealed partial class CoordinatorContext<TShard>
         _topicPartition = topicPartition;
         _environment = environment;
         _createShard = createShard;
-        _mailbox = new ShardMailbox(environment.Scheduler, OnPause);
+        _unloading = CancellationTokenSource.CreateLinkedTokenSource(_abandoned.Token);
+        Unloaded = _unloading.Token;
+        _mailbox = new ShardMailbox(environment.Scheduler, OnPause, WakeUpSoon);
         _wakeUp = environment.Time.CreateTimer(
-            static self => ((CoordinatorContext<TShard>)self!).Post(OnWakeUp),
+            static self => ((CoordinatorContext<TShard>)self!).PostWakeUp(),
             this,
             Timeout.InfiniteTimeSpan,
             Timeout.InfiniteTimeSpan
@@ -45,10 +51,14 @@ internal sealed partial class CoordinatorContext<TShard>
 
     public CoordinatorContextState State => _abandoned.IsCancellationRequested ? CoordinatorContextState.Closed : _state;
 
+    /// <summary>Whether the shard's thread is blocked on a disk that has timed out. The context then rejects all requests and cannot be loaded again.</summary>
+    public bool IsAbandoned => _abandoned.IsCancellationRequested;
+
     /// <summary>
-    /// Cancelled when the shard's thread is blocked on a disk that has timed out. The context then rejects all requests and cannot be loaded again.
+    /// Cancelled when the shard is next unloaded or is abandoned. Every pending request is registered with it, so it gets a response even if an exception has
+    /// lost the reference to it.
     /// </summary>
-    public CancellationToken Abandoned => _abandoned.Token;
+    public CancellationToken Unloaded { get; private set; }
 
     public long LoadFailures => Interlocked.Read(ref _loadFailures);
 
@@ -72,6 +82,9 @@ internal sealed partial class CoordinatorContext<TShard>
             self._epoch = leaderEpoch ?? -1;
         });
 
+    /// <summary>Reloads the shard after a failure of work that only a new load resumes.</summary>
+    public void Reload(Exception cause) => Post(self => self.Recover(cause));
+
     /// <summary>Unloads the shard permanently.</summary>
     public void Dispose() =>
         Post(self =>
@@ -85,7 +98,7 @@ internal sealed partial class CoordinatorContext<TShard>
     /// <param name="mayRunInline">Whether an idle shard may run the operation and its append before this method returns.</param>
     public Task<T> WriteAsync<T>(Func<TShard, CoordinatorResult<T>> operation, bool mayRunInline = false)
     {
-        var reply = new ParkedReply<T>().FailWhen(Abandoned);
+        var reply = new ParkedReply<T>().FailWhen(Unloaded);
         Action<CoordinatorContext<TShard>> request = self =>
             self.Execute(operation, reply, (parts, result) => self.Write(parts, result, new DeferredReply<T>(result.OnCommitted, result.Response, reply)));
         if (!(mayRunInline && State == CoordinatorContextState.Active && _mailbox.TryRun(() => Guard(request))))
@@ -102,15 +115,36 @@ internal sealed partial class CoordinatorContext<TShard>
             _mailbox.Post(() => Guard(shardEvent), isRequest);
     }
 
+    private void PostWakeUp()
+    {
+        try
+        {
+            Post(OnWakeUp);
+        }
+        catch (OutOfMemoryException)
+        {
+            WakeUpSoon();
+        }
+    }
+
+    /// <summary>Retries a notification that could not be queued or scheduled. Does not allocate. A wake-up checks the high watermark and all deadlines.</summary>
+    private void WakeUpSoon() => _wakeUp.Change(NotificationBackoff, Timeout.InfiniteTimeSpan);
+
     /// <summary>Abandons the context if the disk times out before the returned registration is disposed.</summary>
     private CancellationTokenRegistration AbandonOnTimeout(LoadedShard parts) =>
         parts.Partition.TimedOut.UnsafeRegister(static self => ((CoordinatorContext<TShard>)self!).Abandon(), this);
 
     private void Abandon()
     {
-        // Releases the shard if the blocked call ever returns.
-        Dispose();
-        _abandoned.Cancel();
+        try
+        {
+            // Releases the shard if the blocked call ever returns.
+            Dispose();
+        }
+        finally
+        {
+            _abandoned.Cancel();
+        }
     }
 
     /// <summary>Runs an event and reloads the shard if it throws, because it may have left a partial change.</summary>
@@ -122,13 +156,16 @@ internal sealed partial class CoordinatorContext<TShard>
         }
         catch (Exception e)
         {
-            _environment.Logger.EventFailed(e, _topicPartition);
-            Reload();
+            Recover(e);
         }
     }
 
     private void Execute<T>(Func<TShard, CoordinatorResult<T>> operation, ParkedReply<T> reply, Action<LoadedShard, CoordinatorResult<T>> write)
     {
+        // The request failed while it was queued, and its buffers may have been released.
+        if (reply.IsCompleted)
+            return;
+
         if (_state != CoordinatorContextState.Active || _parts is not { } parts)
         {
             reply.TryFail(new KafkaException(_state == CoordinatorContextState.Loading ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.NotCoordinator));
@@ -136,11 +173,13 @@ internal sealed partial class CoordinatorContext<TShard>
         }
 
         parts.Context.NowMs = NowMs;
+        parts.Context.HasUntrackedChanges = false;
         parts.Rollback.Checkpoint();
         CoordinatorResult<T> result;
         try
         {
             result = operation(parts.Shard);
+            FailurePoint.Reach("coordinator.operation");
         }
         catch (KafkaException e)
         {
@@ -148,36 +187,29 @@ internal sealed partial class CoordinatorContext<TShard>
             reply.TryFail(e);
             return;
         }
-        catch (Exception e)
+        // Avoid a reload if possible: a client could repeat its request, and each reload interrupts the shard's other clients.
+        catch (Exception e) when (!parts.Context.HasUntrackedChanges)
         {
             parts.Rollback.UnwindToCheckpoint();
-            _environment.RequestLogger.OperationFailed(e, _topicPartition, ErrorCode.UnknownServerError);
-            reply.TryFail(e);
+            _environment.RequestLogger.OperationFailed(e, _topicPartition, CoordinatorErrors.ToClientError(e));
+            reply.TryFail(e is OutOfMemoryException ? CoordinatorErrors.Wrap(e) : e);
             return;
         }
 
-        try
-        {
-            write(parts, result);
-        }
-        catch (Exception e)
-        {
-            _environment.Logger.EventFailed(e, _topicPartition);
-            Reload();
-            // The reload failed the requests in the batch, but this one may not have been added yet.
-            reply.TryFail(new KafkaException(ErrorCode.NotCoordinator));
-        }
+        write(parts, result);
     }
 
+    /// <summary>Runs a timer's operation. An unexpected exception reloads the shard, because only a load schedules the timer again.</summary>
     private void RunTimedOperation(LoadedShard parts, Func<CoordinatorResult> operation)
     {
         parts.Rollback.Checkpoint();
         CoordinatorResult result;
         try
         {
+            FailurePoint.Reach("coordinator.timer");
             result = operation();
         }
-        catch (Exception e)
+        catch (KafkaException e)
         {
             parts.Rollback.UnwindToCheckpoint();
             _environment.RequestLogger.TimedOperationFailed(e, _topicPartition);
@@ -194,7 +226,7 @@ internal sealed partial class CoordinatorContext<TShard>
         // Without an open batch there is no append whose failure could revert these changes.
         if (_parts is { Batch: null } parts)
             parts.Rollback.Clear();
-        Guard(static self => self.ArmWakeUp());
+        ArmWakeUp();
     }
 
     private static void OnWakeUp(CoordinatorContext<TShard> self)
@@ -207,7 +239,8 @@ internal sealed partial class CoordinatorContext<TShard>
 
         var now = self.TickMs;
         parts.Context.NowMs = self.NowMs;
-        self._deferred.FailDue(now);
+        self.Advance(parts, parts.Partition.HighWatermark);
+        parts.Deferred.FailDue(now);
         if (parts.Batch is { } batch && batch.FlushAtMs <= now)
             self.Flush();
         while (ReferenceEquals(self._parts, parts) && parts.Timers.TryTakeDue(now, out var operation))
@@ -220,7 +253,7 @@ internal sealed partial class CoordinatorContext<TShard>
         {
             CoordinatorContextState.Failed => _retryLoadAtMs,
             CoordinatorContextState.Active when _parts is { } parts => Math.Min(
-                Math.Min(parts.Timers.NextWakeMs ?? long.MaxValue, _deferred.NextDeadlineMs ?? long.MaxValue),
+                Math.Min(parts.Timers.NextWakeMs ?? long.MaxValue, parts.Deferred.NextDeadlineMs ?? long.MaxValue),
                 parts.Batch?.FlushAtMs ?? long.MaxValue
             ),
             _ => long.MaxValue,
@@ -229,30 +262,6 @@ internal sealed partial class CoordinatorContext<TShard>
             return;
         _wakeUpAtMs = next;
         _wakeUp.Change(TimeSpan.FromMilliseconds(Math.Clamp(next - TickMs, 0, MaxWakeUpDelayMs)), Timeout.InfiniteTimeSpan);
-    }
-
-    private void Close(CoordinatorContextState state)
-    {
-        var wasOpen = _parts is not null;
-        if (_parts is { } parts)
-        {
-            _parts = null;
-            var failure = new KafkaException(ErrorCode.NotCoordinator);
-            if (parts.Batch is { } batch)
-            {
-                parts.Rollback.Unwind();
-                batch.FailAll(failure);
-                batch.Dispose();
-            }
-
-            _deferred.FailAll(failure);
-            parts.Shard.OnUnloaded();
-            parts.Partition.Dispose();
-        }
-
-        _state = state;
-        if (wasOpen)
-            _environment.Logger.Unloaded(_topicPartition, _epoch);
     }
 
     /// <summary>The objects and offsets that are re-created each time the shard is loaded.</summary>
@@ -267,6 +276,8 @@ internal sealed partial class CoordinatorContext<TShard>
         public RollbackLog Rollback { get; } = rollback;
 
         public TShard Shard { get; } = shard;
+
+        public DeferredReplyQueue Deferred { get; } = new();
 
         /// <summary>The open batch: records that have been replayed but not yet appended.</summary>
         public CoordinatorBatch? Batch { get; set; }

@@ -12,6 +12,8 @@ public static class CoordinatorErrors
             KafkaException error => ToClientError(error.ErrorCode),
             // The node is shutting down.
             OperationCanceledException => ErrorCode.CoordinatorNotAvailable,
+            // Clients retry this error, and the memory may then be available.
+            OutOfMemoryException => ErrorCode.CoordinatorNotAvailable,
             _ => ErrorCode.UnknownServerError,
         };
 
@@ -30,7 +32,11 @@ public static class CoordinatorErrors
     public static string? MessageOf(KafkaException error) =>
         error.ErrorCode == ErrorCode.UnknownServerError || error.Message == ErrorCodes.Message(error.ErrorCode) ? null : error.Message;
 
-    /// <summary>Returns <paramref name="exception"/> if it is a <see cref="KafkaException"/>; otherwise wraps it as UNKNOWN_SERVER_ERROR.</summary>
+    /// <summary>
+    /// Returns <paramref name="exception"/> if it is a <see cref="KafkaException"/>. Wraps a lack of memory as COORDINATOR_NOT_AVAILABLE, and any other exception
+    /// as UNKNOWN_SERVER_ERROR.
+    /// </summary>
     public static KafkaException Wrap(Exception exception) =>
-        exception as KafkaException ?? new KafkaException(ErrorCode.UnknownServerError, exception.Message, exception);
+        exception as KafkaException 
+        ?? new KafkaException(exception is OutOfMemoryException ? ErrorCode.CoordinatorNotAvailable : ErrorCode.UnknownServerError, exception.Message, exception);
 }

@@ -36,15 +36,18 @@ public sealed partial class CoordinatorRuntime<TShard> : IDisposable
     public void Load(TopicPartition topicPartition, int leaderEpoch)
     {
         // After a disk has timed out, the partition can return in another log directory.
-        if (AbandonedToken(topicPartition).IsCancellationRequested)
+        if (_contexts.GetValueOrDefault(topicPartition)?.IsAbandoned == true)
             _contexts.TryRemove(topicPartition, out _);
         _contexts
             .GetOrAdd(topicPartition, static (tp, self) => new CoordinatorContext<TShard>(tp, self._environment, self._createShard), this)
             .Load(leaderEpoch);
     }
 
-    /// <inheritdoc cref="CoordinatorContext{TShard}.Abandoned"/>
-    internal CancellationToken AbandonedToken(TopicPartition topicPartition) => _contexts.GetValueOrDefault(topicPartition)?.Abandoned ?? default;
+    /// <inheritdoc cref="CoordinatorContext{TShard}.Unloaded"/>
+    internal CancellationToken UnloadedToken(TopicPartition topicPartition) => _contexts.GetValueOrDefault(topicPartition)?.Unloaded ?? default;
+
+    /// <inheritdoc cref="CoordinatorContext{TShard}.Reload(Exception)"/>
+    internal void Reload(TopicPartition topicPartition, Exception cause) => _contexts.GetValueOrDefault(topicPartition)?.Reload(cause);
 
     /// <summary>Unloads the shard when this node is no longer the leader of <paramref name="topicPartition"/>.</summary>
     /// <param name="topicPartition">The partition.</param>

@@ -54,6 +54,9 @@ internal static partial class CoordinatorRuntimeLogMessages
     [LoggerMessage(10, LogLevel.Error, "An event on {TopicPartition} failed and may have left inconsistent state. Reloading the shard from the log.")]
     public static partial void EventFailed(this ILogger logger, Exception exception, TopicPartition topicPartition);
 
+    [LoggerMessage(3652, LogLevel.Error, "A step of unloading {TopicPartition} failed. Its state was discarded, and its requests fail with NOT_COORDINATOR.")]
+    public static partial void UnloadFailed(this ILogger logger, Exception exception, TopicPartition topicPartition);
+
     [LoggerMessage(
         3650,
         LogLevel.Warning,

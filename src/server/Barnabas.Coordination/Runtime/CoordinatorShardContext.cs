@@ -36,4 +36,9 @@ public sealed class CoordinatorShardContext
 
     /// <summary>The current time in Unix epoch milliseconds. Constant for the duration of an operation.</summary>
     public long NowMs { get; set; }
+
+    /// <summary>
+    /// Set by an operation before it changes state that <see cref="Rollback"/> does not track. If the operation then throws unexpectedly, the shard is reloaded.
+    /// </summary>
+    internal bool HasUntrackedChanges { get; set; }
 }

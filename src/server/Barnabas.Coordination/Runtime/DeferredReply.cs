@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Coordination.Runtime;
 
@@ -20,6 +21,7 @@ internal abstract class DeferredReply
             return;
 
         IsDone = true;
+        FailurePoint.Reach("coordinator.reply");
         Send(failure);
     }
 

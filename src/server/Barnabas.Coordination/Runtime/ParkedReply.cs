@@ -10,7 +10,7 @@ namespace Barnabas.Coordination.Runtime;
 public sealed class ParkedReply<T>
 {
     private readonly TaskCompletionSource<T> _source = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private CancellationTokenRegistration _abandonment;
+    private CancellationTokenRegistration _cancellation;
 
     /// <summary>A task that completes with the response.</summary>
     public Task<T> Task => _source.Task;
@@ -22,22 +22,25 @@ public sealed class ParkedReply<T>
     /// <returns>False if the reply was already completed.</returns>
     public bool TryComplete(T response)
     {
-        _abandonment.Unregister();
-        return _source.TrySetResult(response);
+        var isFirst = _source.TrySetResult(response);
+        _cancellation.Unregister();
+        return isFirst;
     }
 
     /// <summary>Completes the reply with an exception.</summary>
     /// <returns>False if the reply was already completed.</returns>
     public bool TryFail(Exception exception)
     {
-        _abandonment.Unregister();
-        return _source.TrySetException(exception);
+        // This allocates. If it fails, the token must still complete the reply.
+        var isFirst = _source.TrySetException(exception);
+        _cancellation.Unregister();
+        return isFirst;
     }
 
     /// <summary>Fails the reply with NOT_COORDINATOR when the token is cancelled. Call it before the reply is passed to a shard.</summary>
-    internal ParkedReply<T> FailWhen(CancellationToken abandoned)
+    internal ParkedReply<T> FailWhen(CancellationToken unloaded)
     {
-        _abandonment = abandoned.UnsafeRegister(
+        _cancellation = unloaded.UnsafeRegister(
             static source => ((TaskCompletionSource<T>)source!).TrySetException(new KafkaException(ErrorCode.NotCoordinator)),
             _source
         );

@@ -1,3 +1,5 @@
+using Barnabas.Protocol.Threading;
+
 namespace Barnabas.Coordination.Runtime;
 
 /// <summary>
@@ -15,7 +17,7 @@ public sealed class RollbackLog
     /// <summary>The number of recorded undo actions.</summary>
     public int Count => _undo.Count;
 
-    /// <summary>Records the undo action for a change.</summary>
+    /// <summary>Records the undo action for a change. Call it before the change, because it can fail for lack of memory.</summary>
     public void Add(Action undo)
     {
         if (IsRecording)
@@ -48,6 +50,7 @@ public sealed class RollbackLog
         {
             var undo = _undo[^1];
             _undo.RemoveAt(_undo.Count - 1);
+            FailurePoint.Reach("coordinator.rollback");
             undo();
         }
     }

@@ -1,12 +1,15 @@
 using System.Collections.Concurrent;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Coordination.Runtime;
 
 /// <summary>
-/// Runs a shard's events serially on the scheduler's threads. An event must not throw. After each run of events, <c>onPause</c> is called to flush the open
-/// batch.
+/// Runs a shard's events serially on the scheduler's threads. An event handles its own exceptions; if one escapes, the process ends.
 /// </summary>
-internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause)
+/// <param name="scheduler">Runs the events.</param>
+/// <param name="onPause">Called after each run of events, to flush the open batch.</param>
+/// <param name="onWakeFailed">Called if a run could not be scheduled. It must post another event later, and must not allocate now.</param>
+internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause, Action onWakeFailed)
 {
     /// <summary>The maximum number of events to run before flushing the open batch and yielding the thread.</summary>
     private const int MaxEventsPerRun = 256;
@@ -41,7 +44,15 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause)
         if (Interlocked.CompareExchange(ref _isRunning, 1, 1) != 0)
             return;
         options |= TaskCreationOptions.DenyChildAttach | TaskCreationOptions.HideScheduler;
-        Task.Factory.StartNew(static self => ((ShardMailbox)self!).Run(), this, CancellationToken.None, options, scheduler);
+        try
+        {
+            FailurePoint.Reach("coordinator.mailbox.wake");
+            Task.Factory.StartNew(static self => ((ShardMailbox)self!).Run(), this, CancellationToken.None, options, scheduler);
+        }
+        catch (Exception e) when (e is OutOfMemoryException or TaskSchedulerException)
+        {
+            onWakeFailed();
+        }
     }
 
     private void Run()
@@ -59,12 +70,15 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause)
                 shardEvent();
             onPause();
         }
-        catch (OutOfMemoryException e)
+        catch (Exception e)
         {
             // Even the event's error handling has failed. The shard can neither continue nor reload, and would block its groups while the node looks healthy.
-            Environment.FailFast("A coordinator ran out of memory. Raise the memory limit (docs/operate.md#memory).", e);
+            FatalError.Exit("A coordinator failed to recover from an error. If it ran out of memory, raise the memory limit (docs/operate.md#memory).", e);
         }
-        Interlocked.Exchange(ref _isRunning, 0);
+        finally
+        {
+            Interlocked.Exchange(ref _isRunning, 0);
+        }
         if (!_events.IsEmpty)
             Wake(TaskCreationOptions.PreferFairness);
     }

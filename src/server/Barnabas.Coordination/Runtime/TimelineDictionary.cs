@@ -47,11 +47,11 @@ public sealed class TimelineDictionary<TKey, TValue> : IReadOnlyDictionary<TKey,
     /// <returns>Whether it was present.</returns>
     public bool Remove(TKey key)
     {
-        if (!_items.Remove(key, out var previous))
+        if (!_items.TryGetValue(key, out var previous))
             return false;
 
         _rollback.Add(() => _items[key] = previous);
-        return true;
+        return _items.Remove(key);
     }
 
     /// <inheritdoc/>

@@ -42,11 +42,40 @@ internal sealed class TransactionEffects(
 
     private async Task SendMarkersAsync(TopicPartition shard, PreparedTransaction transaction, CancellationToken unloaded)
     {
+        try
+        {
+            await RetryMarkersAsync(shard, transaction, unloaded);
+        }
+        catch (Exception e)
+        {
+            ResumeByReloading(shard, e);
+        }
+    }
+
+    /// <summary>
+    /// Reloads the shard, which cancels any marker that is still in flight and sends the markers again. The transaction would otherwise stay prepared, and block
+    /// its producer and the consumers of its partitions.
+    /// </summary>
+    private void ResumeByReloading(TopicPartition shard, Exception cause)
+    {
+        try
+        {
+            runtime.Reload(shard, cause);
+        }
+        catch (OutOfMemoryException e)
+        {
+            FatalError.Exit("The transaction coordinator ran out of memory. Raise the memory limit (docs/operate.md#memory).", e);
+        }
+    }
+
+    private async Task RetryMarkersAsync(TopicPartition shard, PreparedTransaction transaction, CancellationToken unloaded)
+    {
         var backoff = RetryBackoff;
         while (true)
         {
             try
             {
+                FailurePoint.Reach("coordinator.markers.send");
                 if (await markers.WriteAsync(transaction, unloaded))
                     await CompleteAsync(shard, transaction, unloaded);
                 else
@@ -58,7 +87,8 @@ internal sealed class TransactionEffects(
                 // The markers are written again by the next load of the shard.
                 return;
             }
-            catch (Exception e)
+            // An await that fails to allocate leaves its write running, so a retry could send the marker twice.
+            catch (Exception e) when (e is not OutOfMemoryException)
             {
                 _retryLogger.MarkersFailed(e, transaction.TransactionalId, (long)backoff.TotalMilliseconds);
             }
@@ -96,6 +126,7 @@ internal sealed class TransactionEffects(
             unloaded.ThrowIfCancellationRequested();
             try
             {
+                FailurePoint.Reach("coordinator.markers.complete");
                 await runtime.WriteAsync(shard, s => s.Complete(transaction.TransactionalId, producer));
                 return;
             }

@@ -4,7 +4,9 @@ using Barnabas.Coordination.Groups.Consumer;
 using Barnabas.Coordination.Groups.Share;
 using Barnabas.Coordination.Groups.Streams;
 using Barnabas.Coordination.Tests.Support;
+using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Barnabas.Protocol.Threading;
 using static Barnabas.Coordination.Tests.Replay.ReplayCheck;
 
 namespace Barnabas.Coordination.Tests.Replay;
@@ -51,6 +53,47 @@ public sealed class GroupReplayTests
         // Offsets, classic groups, and six record types for each of the other three protocols.
         if (TestSeeds.Count(SeedCount) >= SeedCount)
             Assert.Equal(20, recordTypes.Count(type => !type.IsTombstone && recordTypes.Contains((type.Type, true))));
+    }
+
+    [Fact]
+    public void After_a_failed_allocation_at_any_step_the_shard_equals_a_replay_of_its_log()
+    {
+        var failedSteps = new HashSet<string>();
+        ForEachSeed(20, seed =>
+        {
+            var random = new Random(seed);
+            var (config, topics) = (Config(random), new TestTopics());
+            using var live = Load(new CompactableLog(), 0);
+            RunHistory(live, topics, random);
+            var workload = new GroupWorkload(live, topics, random);
+            for (var step = 0; step < 60; step++)
+            {
+                var (remaining, failed) = (random.Next(16), "nothing");
+                live.Log.RejectsAppends = random.Next(8) == 0;
+                using (FailurePoint.InjectOnThisThread(Inject))
+                    Outcome(workload.Step);
+                live.Log.RejectsAppends = false;
+                // The backoffs of a lost wake-up and of a failed load.
+                live.Advance(100);
+                live.Advance(2_000);
+                live.Advance(0);
+                using var replayed = Load(live.Log.Copy(), live.ElapsedMs);
+                AssertSameLines($"after {failed} failed", State(replayed.Shard, topics, withClassic: false), State(live.Shard, topics, withClassic: false));
+
+                void Inject(string name)
+                {
+                    if (remaining-- != 0)
+                        return;
+                    failedSteps.Add(failed = name);
+                    throw new InsufficientMemoryException();
+                }
+            }
+
+            LoadedShard<GroupCoordinatorShard> Load(CompactableLog log, long elapsedMs) =>
+                new(log, new GroupRecordSerde(), context => new GroupCoordinatorShard(context, config, () => topics), elapsedMs);
+        });
+        if (TestSeeds.Count(20) >= 20)
+            Assert.Superset(new HashSet<string> { "coordinator.operation", "coordinator.rollback", "coordinator.transactional.written" }, failedSteps);
     }
 
     private static GroupCoordinatorConfig Config(Random random) =>
@@ -141,7 +184,7 @@ public sealed class GroupReplayTests
             if (shard.Offsets.Find(groupId, topic, 0) is { } offset)
                 yield return $"{groupId}: {topic} {offset with { RecordOffset = 0 }}";
             var request = new OffsetFetchRequest.OffsetFetchRequestGroup { GroupId = groupId, Topics = [new() { Name = topic, PartitionIndexes = [0] }] };
-            if (shard.Offsets.Fetch(request, requireStable: true).Topics[0].Partitions[0].ErrorCode is not Protocol.ErrorCode.None and var error)
+            if (shard.Offsets.Fetch(request, requireStable: true).Topics[0].Partitions[0].ErrorCode is not ErrorCode.None and var error)
                 yield return $"{groupId}: {topic} {error}";
         }
     }

@@ -65,6 +65,9 @@ internal sealed class LoadedShard<TShard> : IDisposable
     private T Complete<T>(Task<T> task)
     {
         _scheduler.RunAll();
+        // A run that could not be scheduled is retried after a backoff.
+        if (!task.IsCompleted)
+            Advance(100);
         Assert.True(task.IsCompleted);
         return task.GetAwaiter().GetResult();
     }

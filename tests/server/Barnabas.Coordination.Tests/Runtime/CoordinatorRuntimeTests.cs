@@ -320,7 +320,7 @@ public sealed class CoordinatorRuntimeTests
         Run(runtime.ReadAsync(Tp, shard =>
             {
                 shard.Context.Timer.Schedule("t", 100, () => new CoordinatorResult([CountingShard.Record("timed")]));
-                shard.Context.Timer.Schedule("bad", 100, () => throw new InvalidOperationException("bug"));
+                shard.Context.Timer.Schedule("bad", 100, () => throw new KafkaException(ErrorCode.InvalidRequest));
                 return true;
             }));
         _time.Advance(99);

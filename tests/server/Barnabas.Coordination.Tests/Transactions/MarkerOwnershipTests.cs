@@ -3,6 +3,7 @@ using Barnabas.Coordination.Tests.Support;
 using Barnabas.Coordination.Transactions;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Coordination.Tests.Transactions;
@@ -69,6 +70,21 @@ public sealed class MarkerOwnershipTests : ITransactionMarkers, IDisposable
         _coordinator.OnElection(0, 2);
         Advance(0);
         Assert.Equal([true, false], _writes.Select(write => write.IsCancellationRequested));
+    }
+
+    [Fact]
+    public void A_failed_allocation_while_sending_markers_reloads_the_shard_which_sends_them_again()
+    {
+        var failures = 0;
+        using var injection = FailurePoint.InjectOnThisThread(step =>
+        {
+            if (step == "coordinator.markers.send" && failures++ == 0)
+                throw new InsufficientMemoryException();
+        });
+        _logs.Commit();
+        Advance(0);
+        Assert.Equal(2, failures);
+        Assert.False(Assert.Single(_writes).IsCancellationRequested);
     }
 
     private void Advance(long ms)

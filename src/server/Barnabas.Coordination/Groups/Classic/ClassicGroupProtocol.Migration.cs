@@ -9,6 +9,7 @@ internal sealed partial class ClassicGroupProtocol
     /// <summary>Fails pending JoinGroup and SyncGroup requests before an upgrade to the consumer protocol, so that the members rejoin.</summary>
     public void PrepareForUpgrade(ClassicGroup group)
     {
+        context.HasUntrackedChanges = true;
         foreach (var member in group.Members)
         {
             group.CompleteJoin(member, JoinError(UnknownMemberId, ErrorCode.RebalanceInProgress));

@@ -114,6 +114,7 @@ internal sealed partial class ClassicGroupProtocol
                 return error;
         }
 
+        context.HasUntrackedChanges = true;
         Timer.Cancel(HeartbeatKey(group.GroupId, memberId));
         context.Logger.MemberLeft(group.GroupId, memberId, identity.Reason ?? "not provided");
         if (group.TryGetMember(memberId, out var member))

@@ -16,6 +16,7 @@ internal sealed partial class ClassicGroupProtocol
         if (error != ErrorCode.None)
             return Reject(reply, error);
 
+        context.HasUntrackedChanges = true;
         var member = group.Member(request.MemberId);
         switch (group.State)
         {
