@@ -37,6 +37,10 @@ public static class CoordinatorErrors
     /// as UNKNOWN_SERVER_ERROR.
     /// </summary>
     public static KafkaException Wrap(Exception exception) =>
-        exception as KafkaException 
-        ?? new KafkaException(exception is OutOfMemoryException ? ErrorCode.CoordinatorNotAvailable : ErrorCode.UnknownServerError, exception.Message, exception);
+        exception as KafkaException
+        ?? new KafkaException(
+            exception is OutOfMemoryException ? ErrorCode.CoordinatorNotAvailable : ErrorCode.UnknownServerError,
+            exception.Message,
+            exception
+        );
 }

@@ -14,8 +14,8 @@ public sealed class TimerQueue : ICoordinatorTimer
     /// </summary>
     private const long MaxDelayMs = long.MaxValue / 2;
 
-    private static readonly Comparer<Entry> QueueOrder = Comparer<Entry>.Create(static (a, b) =>
-        a.QueuedAtMs != b.QueuedAtMs ? a.QueuedAtMs.CompareTo(b.QueuedAtMs) : string.CompareOrdinal(a.Key, b.Key)
+    private static readonly Comparer<Entry> QueueOrder = Comparer<Entry>.Create(
+        static (a, b) => a.QueuedAtMs != b.QueuedAtMs ? a.QueuedAtMs.CompareTo(b.QueuedAtMs) : string.CompareOrdinal(a.Key, b.Key)
     );
 
     private readonly Dictionary<string, Entry> _entries = [];

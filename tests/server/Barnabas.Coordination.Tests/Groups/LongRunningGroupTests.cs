@@ -10,6 +10,8 @@ namespace Barnabas.Coordination.Tests.Groups;
 
 public sealed class LongRunningGroupTests : IDisposable
 {
+    private const long HourMs = 3_600_000;
+
     private static readonly GroupRequestContext Client = GroupClient.AtVersion(1);
 
     private readonly TestTopics _topics = new();
@@ -88,6 +90,72 @@ public sealed class LongRunningGroupTests : IDisposable
         _coordinator.Advance(ShardHarness.DefaultConfig.OffsetsRetentionCheckIntervalMs);
         Assert.Empty(_coordinator.Log.Compact(long.MaxValue, long.MaxValue).Entries);
     }
+
+    [Theory]
+    [InlineData(GroupType.Consumer, false)]
+    [InlineData(GroupType.Consumer, true)]
+    [InlineData(GroupType.Streams, false)]
+    [InlineData(GroupType.Streams, true)]
+    public void Offset_retention_starts_when_the_group_becomes_empty_or_is_loaded(GroupType type, bool reloads)
+    {
+        CommitLongAgo(type);
+        Heartbeat(type, -1);
+        _coordinator.Advance(23 * HourMs);
+        Assert.True(HasOffset());
+        if (reloads)
+        {
+            _coordinator.Reload();
+            _coordinator.Advance(23 * HourMs);
+            Assert.True(HasOffset());
+        }
+
+        _coordinator.Advance(HourMs);
+        Assert.False(HasOffset());
+    }
+
+    [Fact]
+    public void An_offset_survives_while_the_first_classic_member_of_a_former_consumer_group_is_pending()
+    {
+        CommitLongAgo(GroupType.Consumer);
+        Heartbeat(GroupType.Consumer, -1);
+        var join = new JoinGroupRequest
+        {
+            GroupId = "g",
+            SessionTimeoutMs = 45_000,
+            ProtocolType = "consumer",
+            Protocols = [new() { Name = "range" }],
+        };
+        _coordinator.Write(shard => shard.Join(GroupClient.AtVersion(9), join, new()).Answering(true));
+        _coordinator.Advance(HourMs);
+        Assert.True(HasOffset());
+    }
+
+    [Fact]
+    public void A_commit_to_an_empty_group_is_retained_for_a_full_period()
+    {
+        CommitLongAgo(GroupType.Consumer);
+        Heartbeat(GroupType.Consumer, -1);
+        _coordinator.Advance(23 * HourMs);
+        Commit("", -1, timestampMs: -1);
+        _coordinator.Advance(23 * HourMs);
+        Assert.True(HasOffset());
+    }
+
+    private void CommitLongAgo(GroupType type) => Commit("a", Heartbeat(type, 0), timestampMs: 1);
+
+    private void Commit(string memberId, int epoch, long timestampMs)
+    {
+        var commit = new OffsetCommitRequest
+        {
+            GroupId = "g",
+            MemberId = memberId,
+            GenerationIdOrMemberEpoch = epoch,
+        };
+        commit.Topics.Add(new() { Name = "t", Partitions = [new() { CommittedOffset = 7, CommitTimestamp = timestampMs }] });
+        _coordinator.Write(shard => shard.Offsets.Commit(9, commit));
+    }
+
+    private bool HasOffset() => _coordinator.Shard.Offsets.Find("g", "t", 0) is not null;
 
     private Uuid RecreateTopicUnnoticed()
     {

@@ -88,13 +88,11 @@ public sealed class AllocationFailureTests
             Write("g", "a");
             host.Advance(100);
             logs.AppendError = null;
-            others.Add(
-                host.Runtime.ReadAsync(Tp, shard =>
+            others.Add(host.Runtime.ReadAsync(Tp, shard =>
                 {
                     shard.Context.Timer.Schedule("timer", 50, () => shard.Add("h"));
                     return true;
-                })
-            );
+                }));
             Commit();
             Write("i");
             host.Runtime.Load(Tp, 2);
@@ -110,7 +108,10 @@ public sealed class AllocationFailureTests
         var requests = others.Concat(writes).ToList();
         Assert.True(requests.TrueForAll(request => request.IsCompleted), context);
         var errors = requests.Where(request => request.IsFaulted).Select(request => CoordinatorErrors.ToClientError(request.Exception!.InnerException!));
-        Assert.True(errors.All(error => error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress), context);
+        Assert.True(
+            errors.All(error => error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress),
+            context
+        );
         var live = host.State();
         using var replayed = new Host(logs);
         Assert.True(replayed.State().SequenceEqual(live), context);

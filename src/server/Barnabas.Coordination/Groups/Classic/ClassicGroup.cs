@@ -49,6 +49,9 @@ internal sealed partial class ClassicGroup : Group
     /// <summary>Whether a member joined during the initial rebalance delay, which extends the delay.</summary>
     public bool NewMemberAdded { get; set; }
 
+    /// <summary>Whether the group was created by a JoinGroup request or loaded from a metadata record, rather than by an offset commit.</summary>
+    public bool HasRecord { get; set; }
+
     public bool UsesConsumerProtocol => ProtocolType == ConsumerProtocolType;
 
     /// <summary>Whether the group may begin a rebalance now.</summary>
@@ -57,6 +60,7 @@ internal sealed partial class ClassicGroup : Group
     /// <summary>Restores the group's state from a record. The caller adds the members afterwards.</summary>
     public void Restore(int generationId, string? protocolType, string? protocolName, string? leaderId, long? stateTimestampMs, bool hasMembers)
     {
+        HasRecord = true;
         GenerationId = generationId;
         ProtocolType = protocolType;
         ProtocolName = protocolName;
@@ -96,7 +100,7 @@ internal sealed partial class ClassicGroup : Group
     {
         get
         {
-            if (ProtocolType is null)
+            if (ProtocolType is null && !HasRecord)
                 return Offsets.OffsetExpiration.SinceCommit;
             if (State == ClassicGroupState.Empty)
                 return CurrentStateTimestampMs is { } since ? Offsets.OffsetExpiration.Since(since) : Offsets.OffsetExpiration.SinceCommit;

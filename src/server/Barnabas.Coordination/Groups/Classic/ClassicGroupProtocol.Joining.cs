@@ -30,6 +30,7 @@ internal sealed partial class ClassicGroupProtocol
             return CoordinatorResult.Empty;
         }
 
+        context.HasUntrackedChanges = true;
         var records = new List<CoordinatorRecord>();
         if (isNewGroup && existing is not null)
             DeleteEmptyGroupForConversion(existing, records);
@@ -64,6 +65,7 @@ internal sealed partial class ClassicGroupProtocol
     /// <summary>Writes an empty metadata record for a new group, so that its creation is either committed or rolled back.</summary>
     private CoordinatorResult StoreNewGroup(ClassicGroup group, List<CoordinatorRecord> records, ParkedReply<JoinGroupResponse> reply)
     {
+        group.HasRecord = true;
         records.Add(GroupRecords.EmptyGroupMetadata(group));
         return new CoordinatorResult(records)
         {

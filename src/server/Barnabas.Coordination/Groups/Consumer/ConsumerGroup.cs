@@ -25,7 +25,10 @@ internal sealed partial class ConsumerGroup(string groupId, RollbackLog rollback
 
     public override bool IsEmpty => _members.Count == 0;
 
-    public override OffsetExpiration? OffsetExpiration => Offsets.OffsetExpiration.SinceCommit;
+    public override OffsetExpiration? OffsetExpiration => IsEmpty ? Offsets.OffsetExpiration.Since(LastLeaveMs) : Offsets.OffsetExpiration.SinceCommit;
+
+    /// <summary>The time at which a member last left or the group was loaded, in Unix epoch milliseconds. No record stores it.</summary>
+    public long LastLeaveMs { get; set; }
 
     /// <summary>The epoch of the membership and subscriptions. As in Kafka, it starts at 1 and the first member bumps it to 2.</summary>
     public int GroupEpoch { get; private set; } = InitialEpoch;

@@ -19,7 +19,12 @@ internal sealed partial class ConsumerGroupProtocol
                 GetOrCreate(key.GroupId).Replay((ConsumerGroupMetadataValue)record.Value);
                 return true;
             case ConsumerGroupMemberMetadataKey key:
-                ReplayOnGroup(key.GroupId, record, group => group.Replay(key, (ConsumerGroupMemberMetadataValue?)record.Value));
+                ReplayOnGroup(key.GroupId, record, group =>
+                {
+                    group.Replay(key, (ConsumerGroupMemberMetadataValue?)record.Value);
+                    if (record.Value is null)
+                        group.LastLeaveMs = context.NowMs;
+                });
                 return true;
             case ConsumerGroupTargetAssignmentMetadataKey key:
                 ReplayOnGroup(key.GroupId, record, group => group.Replay((ConsumerGroupTargetAssignmentMetadataValue?)record.Value));

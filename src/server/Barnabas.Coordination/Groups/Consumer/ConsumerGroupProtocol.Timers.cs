@@ -4,14 +4,17 @@ namespace Barnabas.Coordination.Groups.Consumer;
 
 internal sealed partial class ConsumerGroupProtocol
 {
-    /// <summary>Schedules a full session timeout for every member after the groups are loaded.</summary>
+    /// <summary>Starts a full session timeout for every member, and a full offset retention period for every empty group.</summary>
     public void OnLoaded()
     {
         foreach (var group in groups.All.OfType<ConsumerGroup>())
-        foreach (var member in group.Members.Values)
         {
-            ScheduleSession(group.GroupId, member);
-            ScheduleRevocation(group.GroupId, member);
+            group.LastLeaveMs = context.NowMs;
+            foreach (var member in group.Members.Values)
+            {
+                ScheduleSession(group.GroupId, member);
+                ScheduleRevocation(group.GroupId, member);
+            }
         }
     }
 

@@ -4,16 +4,16 @@ namespace Barnabas.Coordination.Groups.Offsets;
 internal sealed class OffsetExpiration
 {
     /// <summary>Measures retention from each offset's commit time.</summary>
-    public static readonly OffsetExpiration SinceCommit = new(null);
+    public static readonly OffsetExpiration SinceCommit = new(long.MinValue);
 
-    private readonly long? _sinceMs;
+    private readonly long _sinceMs;
 
-    private OffsetExpiration(long? sinceMs) => _sinceMs = sinceMs;
+    private OffsetExpiration(long sinceMs) => _sinceMs = sinceMs;
 
-    /// <summary>Measures retention from <paramref name="sinceMs"/>, the time at which the group became empty.</summary>
+    /// <summary>Measures retention from <paramref name="sinceMs"/>, the time at which the group became empty, or from a later commit.</summary>
     public static OffsetExpiration Since(long sinceMs) => new(sinceMs);
 
     /// <summary>Whether the offset has expired. A client-specified expiration time takes precedence.</summary>
     public bool IsExpired(OffsetAndMetadata offset, long nowMs, long retentionMs) =>
-        offset.ExpireTimestampMs is { } expireMs ? nowMs >= expireMs : nowMs - (_sinceMs ?? offset.CommitTimestampMs) >= retentionMs;
+        offset.ExpireTimestampMs is { } expireMs ? nowMs >= expireMs : nowMs - Math.Max(_sinceMs, offset.CommitTimestampMs) >= retentionMs;
 }

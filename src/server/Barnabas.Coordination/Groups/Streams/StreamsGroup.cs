@@ -22,7 +22,10 @@ internal sealed partial class StreamsGroup(string groupId, RollbackLog rollback)
 
     public override bool IsEmpty => _members.Count == 0;
 
-    public override OffsetExpiration? OffsetExpiration => Offsets.OffsetExpiration.SinceCommit;
+    public override OffsetExpiration? OffsetExpiration => IsEmpty ? Offsets.OffsetExpiration.Since(LastLeaveMs) : Offsets.OffsetExpiration.SinceCommit;
+
+    /// <summary>The time at which a member last left or the group was loaded, in Unix epoch milliseconds. No record stores it.</summary>
+    public long LastLeaveMs { get; set; }
 
     /// <summary>The epoch of the membership and topology. Starts at 1, as in Kafka.</summary>
     public int GroupEpoch { get; private set; } = InitialEpoch;

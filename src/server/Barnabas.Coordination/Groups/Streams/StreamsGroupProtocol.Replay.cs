@@ -19,7 +19,12 @@ internal sealed partial class StreamsGroupProtocol
                 GetOrCreate(key.GroupId).Replay((StreamsGroupMetadataValue)record.Value);
                 return true;
             case StreamsGroupMemberMetadataKey key:
-                ReplayOnGroup(key.GroupId, record, group => group.Replay(key, (StreamsGroupMemberMetadataValue?)record.Value));
+                ReplayOnGroup(key.GroupId, record, group =>
+                {
+                    group.Replay(key, (StreamsGroupMemberMetadataValue?)record.Value);
+                    if (record.Value is null)
+                        group.LastLeaveMs = context.NowMs;
+                });
                 return true;
             case StreamsGroupTargetAssignmentMetadataKey key:
                 ReplayOnGroup(key.GroupId, record, group => group.Replay((StreamsGroupTargetAssignmentMetadataValue?)record.Value));

@@ -5,14 +5,17 @@ namespace Barnabas.Coordination.Groups.Streams;
 
 internal sealed partial class StreamsGroupProtocol
 {
-    /// <summary>Schedules a full session timeout for every member after the groups are loaded.</summary>
+    /// <summary>Starts a full session timeout for every member, and a full offset retention period for every empty group.</summary>
     public void OnLoaded()
     {
         foreach (var group in groups.All.OfType<StreamsGroup>())
-        foreach (var member in group.Members.Values)
         {
-            ScheduleSession(group.GroupId, member.MemberId);
-            ScheduleRevocation(group.GroupId, member);
+            group.LastLeaveMs = context.NowMs;
+            foreach (var member in group.Members.Values)
+            {
+                ScheduleSession(group.GroupId, member.MemberId);
+                ScheduleRevocation(group.GroupId, member);
+            }
         }
     }
 
