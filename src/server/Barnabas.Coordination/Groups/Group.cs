@@ -1,11 +1,12 @@
 using Barnabas.Coordination.Groups.Offsets;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 
 namespace Barnabas.Coordination.Groups;
 
 /// <summary>The base class of all group types. Accessed only on the shard's thread.</summary>
-internal abstract class Group(string groupId)
+internal abstract class Group(string groupId, GroupType type)
 {
     /// <summary>
     /// The default group epoch and assignment epoch, used until a record sets them. Replaying the tombstone of an epoch record resets that epoch to this value.
@@ -15,7 +16,13 @@ internal abstract class Group(string groupId)
 
     public string GroupId { get; } = groupId;
 
-    public abstract GroupType Type { get; }
+    public GroupType Type { get; } = type;
+
+    /// <summary>The size of the group and its members, without its offsets.</summary>
+    public MemoryAccount Memory { get; } = new(GroupSizes.OfEmptyGroup(type, groupId));
+
+    /// <summary>The largest size for which the group has had room. It has priority when it returns to that size, for example after a restart of its members.</summary>
+    public long PeakBytes { get; set; }
 
     /// <summary>The state's name as ListGroups and DescribeGroups show it.</summary>
     public abstract string StateName { get; }

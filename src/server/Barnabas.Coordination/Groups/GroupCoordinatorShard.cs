@@ -127,6 +127,7 @@ public sealed class GroupCoordinatorShard : ICoordinatorShard
     public void OnLoaded()
     {
         _isLoaded = true;
+        Groups.OnLoaded();
         Classic.OnLoaded();
         Consumer.OnLoaded();
         Share.OnLoaded();

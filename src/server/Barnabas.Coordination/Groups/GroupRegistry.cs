@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Barnabas.Coordination.Groups.Classic;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 
@@ -8,7 +9,13 @@ namespace Barnabas.Coordination.Groups;
 /// <summary>The groups of one shard. Accessed only on the shard's thread.</summary>
 internal sealed class GroupRegistry(CoordinatorShardContext context, GroupCounters counters)
 {
-    private readonly TimelineDictionary<string, Group> _groups = new(context.Rollback);
+    /// <summary>The size that a loaded group is assumed to have had with its members. It suffices for a few of them.</summary>
+    private const long MinLoadedPeakBytes = 16 * 1024;
+
+    private readonly TimelineDictionary<string, Group> _groups = new(context.Rollback, context.Memory, static (_, _) => HeapSizes.Entry)
+    {
+        AccountOf = static group => group.Memory,
+    };
 
     public IEnumerable<Group> All => _groups.Values;
 
@@ -50,4 +57,39 @@ internal sealed class GroupRegistry(CoordinatorShardContext context, GroupCounte
     public void Put(Group group) => _groups.Put(group.GroupId, group);
 
     public void Remove(string groupId) => _groups.Remove(groupId);
+
+    public void OnLoaded()
+    {
+        foreach (var group in All)
+            group.PeakBytes = Math.Max(group.Memory.Bytes, MinLoadedPeakBytes);
+    }
+
+    /// <summary>Checks that a group, or a new group if it is null, may grow by <paramref name="bytes"/>.</summary>
+    /// <exception cref="KafkaException">POLICY_VIOLATION.</exception>
+    public void RequireRoom(Group? group, long bytes)
+    {
+        if (group is null)
+        {
+            context.Memory.Require(bytes, GrowthKind.New);
+            return;
+        }
+
+        var size = group.Memory.Bytes + bytes;
+        if (context.Memory.HasRoom(bytes, GrowthKind.Existing))
+            group.PeakBytes = Math.Max(group.PeakBytes, size);
+        else
+            context.Memory.Require(bytes, size <= group.PeakBytes + (group.PeakBytes / 16) ? GrowthKind.Returning : GrowthKind.Existing);
+    }
+
+    /// <summary>Returns the <see cref="CoordinatorResult.CheckGrowth"/> for a group's records. Call it before they are replayed.</summary>
+    public Action? CreateGrowthCheck(string groupId, IReadOnlyList<CoordinatorRecord> records) =>
+        records.Count == 0 ? null : CreateGrowthCheck(groupId, isNew: !_groups.ContainsKey(groupId));
+
+    private Action CreateGrowthCheck(string groupId, bool isNew) =>
+        () =>
+        {
+            if (isNew)
+                RequireRoom(null, 0);
+            RequireRoom(Get(groupId), 0);
+        };
 }

@@ -30,15 +30,23 @@ internal sealed class CoordinatorBatch : IDisposable
     public int SizeInBytes => _builder.UncompressedSizeInBytes;
 
     /// <summary>Serializes a range of records before any of them is replayed.</summary>
-    /// <exception cref="KafkaException">UNKNOWN_SERVER_ERROR: a record cannot be written at its version.</exception>
-    public static Entry[] Serialize(IReadOnlyList<CoordinatorRecord> records, int start, int count)
+    /// <exception cref="KafkaException">
+    /// UNKNOWN_SERVER_ERROR: a record cannot be written at its version. RECORD_LIST_TOO_LARGE: the records exceed <paramref name="maxBytes"/>.
+    /// </exception>
+    public static Entry[] Serialize(IReadOnlyList<CoordinatorRecord> records, int start, int count, long maxBytes = long.MaxValue)
     {
         var entries = new Entry[count];
         using var writer = new MessageWriter();
         try
         {
+            var bytes = 0L;
             for (var i = 0; i < count; i++)
+            {
+                if (bytes > maxBytes)
+                    throw new KafkaException(ErrorCode.RecordListTooLarge, $"The records of one write exceed {maxBytes} bytes before compression.");
                 entries[i] = Serialize(records[start + i], writer);
+                bytes += entries[i].Key.Length + (entries[i].Value?.Length ?? 0);
+            }
         }
         catch (Exception e) when (e is UnsupportedVersionException or MessageEncodingException)
         {

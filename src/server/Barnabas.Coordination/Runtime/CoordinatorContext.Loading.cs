@@ -1,3 +1,4 @@
+using Barnabas.Coordination.Memory;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
@@ -43,6 +44,7 @@ internal sealed partial class CoordinatorContext<TShard>
             {
                 NowMs = NowMs,
                 LeaderEpoch = _epoch,
+                Memory = new ShardMemory(_environment.Budget, _topicPartition, _environment.RequestLogger),
             };
             var parts = new LoadedShard(partition, context, timers, rollback, _createShard(context));
             var load = new CoordinatorLoad(partition.LogStartOffset, TickMs);
@@ -84,6 +86,8 @@ internal sealed partial class CoordinatorContext<TShard>
         parts.Context.NowMs = NowMs;
         parts.Shard.OnLoaded();
         FailurePoint.Reach("coordinator.load.finish");
+        parts.Context.Memory.Publish();
+        _environment.Budget.Node.NoteLoad();
         _state = CoordinatorContextState.Active;
         _loadBackoffMs = 0;
         if (load.UnknownRecordCount > 0)

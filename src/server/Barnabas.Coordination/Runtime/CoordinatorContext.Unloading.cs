@@ -52,6 +52,7 @@ internal sealed partial class CoordinatorContext<TShard>
     {
         var parts = _parts!;
         _parts = null;
+        parts.Context.Memory.Release();
         using var partition = parts.Partition;
         using var batch = parts.Batch;
         try

@@ -53,6 +53,8 @@ internal sealed partial class CoordinatorContext<TShard>
     private void WriteChunk(LoadedShard parts, CoordinatorResult result, int start, int count, DeferredReply? reply)
     {
         var entries = Prepare(parts, result.Records, start, count, needsOwnBatch: false);
+        if (result.ReplayRecords)
+            Replay(parts, result, start, count);
         var batch = parts.Batch ??= NewBatch(parts);
         if (reply is not null)
         {
@@ -60,16 +62,30 @@ internal sealed partial class CoordinatorContext<TShard>
             batch.AddReply(reply);
         }
 
+        foreach (var entry in entries)
+            batch.Add(entry, parts.Context.NowMs);
+        parts.Rollback.Checkpoint();
+    }
+
+    /// <exception cref="RecordsRejectedException">The resulting state exceeds the memory limit.</exception>
+    private static void Replay(LoadedShard parts, CoordinatorResult result, int start, int count)
+    {
+        var (offset, bytesBefore) = (parts.WrittenOffset + (parts.Batch?.RecordCount ?? 0), parts.Context.Memory.Bytes);
         for (var i = 0; i < count; i++)
         {
-            var offset = parts.WrittenOffset + batch.RecordCount;
-            batch.Add(entries[i], parts.Context.NowMs);
+            parts.Shard.Replay(offset + i, -1, result.Records[start + i]);
             FailurePoint.Reach("coordinator.write.replay");
-            if (result.ReplayRecords)
-                parts.Shard.Replay(offset, -1, result.Records[start + i]);
         }
 
-        parts.Rollback.Checkpoint();
+        try
+        {
+            if (parts.Context.Memory.Bytes > bytesBefore)
+                result.CheckGrowth?.Invoke();
+        }
+        catch (KafkaException e)
+        {
+            throw new RecordsRejectedException(e);
+        }
     }
 
     /// <summary>Serializes records. If they cannot be added to the open batch, appends that batch to the log first.</summary>
@@ -84,13 +100,15 @@ internal sealed partial class CoordinatorContext<TShard>
         try
         {
             FailurePoint.Reach("coordinator.write.serialize");
-            entries = CoordinatorBatch.Serialize(records, start, count);
+            entries = CoordinatorBatch.Serialize(records, start, count, MaxUncompressedBytes(limit));
             maxSize = CoordinatorBatch.SizeOf(entries);
             if (CoordinatorBatch.HeaderBytes + maxSize > safeSize)
                 EnsureBatchFits(entries, limit, parts.Context.NowMs);
         }
         catch (KafkaException e)
         {
+            if (e.ErrorCode == ErrorCode.RecordListTooLarge)
+                _environment.RequestLogger.BatchTooLarge(_topicPartition, limit, e.Message);
             throw new RecordsRejectedException(e);
         }
 
@@ -100,13 +118,16 @@ internal sealed partial class CoordinatorContext<TShard>
         return entries;
     }
 
+    /// <summary>Limits the memory for serializing a write. Each record repeats the group ID, so the records can be far larger than their request.</summary>
+    private long MaxUncompressedBytes(int batchLimit) =>
+        Math.Max(4L * batchLimit, _environment.Options.Compression == CompressionType.None ? 0 : _environment.Budget.Node.LimitBytes / 2);
+
     /// <exception cref="KafkaException">RECORD_LIST_TOO_LARGE: a batch of only these records exceeds max.message.bytes after compression.</exception>
     private void EnsureBatchFits(CoordinatorBatch.Entry[] entries, int limit, long nowMs)
     {
         var size = CoordinatorBatch.Measure(entries, _environment.Options.Compression, nowMs);
         if (size <= limit)
             return;
-        _environment.RequestLogger.BatchTooLarge(_topicPartition, size, limit);
         throw new KafkaException(
             ErrorCode.RecordListTooLarge,
             $"Message batch size is {size} bytes in append to partition {_topicPartition}, which exceeds the maximum configured size of {limit}."
@@ -215,7 +236,7 @@ internal sealed partial class CoordinatorContext<TShard>
         parts.Deferred.CompleteUpTo(highWatermark);
     }
 
-    /// <summary>Distinguishes records that were rejected before replay from a failure during replay, which requires a reload.</summary>
+    /// <summary>Distinguishes records that were rejected, which are rolled back, from a failure during replay, which requires a reload.</summary>
     private sealed class RecordsRejectedException(KafkaException cause) : Exception(cause.Message, cause)
     {
         public KafkaException Cause { get; } = cause;

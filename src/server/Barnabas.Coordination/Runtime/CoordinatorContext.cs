@@ -60,6 +60,13 @@ internal sealed partial class CoordinatorContext<TShard>
     /// </summary>
     public CancellationToken Unloaded { get; private set; }
 
+    public ShardStatus Status =>
+        new(
+            State == CoordinatorContextState.Active,
+            IsAbandoned || (_state != CoordinatorContextState.Closed && Volatile.Read(ref _loadBackoffMs) > 0),
+            _mailbox.PendingEvent
+        );
+
     public long LoadFailures => Interlocked.Read(ref _loadFailures);
 
     /// <summary>Wall-clock time, for timestamps in records.</summary>
@@ -153,6 +160,8 @@ internal sealed partial class CoordinatorContext<TShard>
         try
         {
             shardEvent(this);
+            if (_state == CoordinatorContextState.Active)
+                _parts?.Context.Memory.Publish();
         }
         catch (Exception e)
         {

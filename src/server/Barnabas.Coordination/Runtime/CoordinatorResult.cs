@@ -25,6 +25,9 @@ public class CoordinatorResult
     /// <summary>Called once on the shard's thread, with null if the records were committed and with the error otherwise.</summary>
     public Action<KafkaException?>? OnCommitted { get; init; }
 
+    /// <summary>Called if replaying the records has increased the size of the state. It throws <see cref="KafkaException"/> to roll them back.</summary>
+    internal Action? CheckGrowth { get; init; }
+
     /// <summary>Returns a copy with a response to send when the records are committed.</summary>
     public CoordinatorResult<T> Answering<T>(T response) =>
         new(Records, response)
@@ -32,6 +35,7 @@ public class CoordinatorResult
             ReplayRecords = ReplayRecords,
             IsAtomic = IsAtomic,
             OnCommitted = OnCommitted,
+            CheckGrowth = CheckGrowth,
         };
 }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Barnabas.Coordination.Memory;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -30,6 +31,13 @@ public sealed partial class CoordinatorRuntime<TShard> : IDisposable
     {
         _environment = new CoordinatorEnvironment(options, logs, serde, time, random, scheduler, logger);
         _createShard = createShard;
+    }
+
+    /// <inheritdoc cref="CoordinatorEnvironment.Budget"/>
+    internal CoordinatorBudget Budget
+    {
+        get => _environment.Budget;
+        set => _environment.Budget = value;
     }
 
     /// <summary>Loads the shard when this node becomes the leader of <paramref name="topicPartition"/>. Ignored unless the epoch is newer.</summary>
@@ -107,6 +115,8 @@ public sealed partial class CoordinatorRuntime<TShard> : IDisposable
             _contexts.Values.Sum(context => context.LoadFailures)
         );
 
+    internal ShardStatus StatusOf(TopicPartition topicPartition) => _contexts.GetValueOrDefault(topicPartition)?.Status ?? default;
+
     /// <summary>Unloads every shard. Pending requests fail with NOT_COORDINATOR.</summary>
     public void Dispose()
     {
@@ -133,6 +143,9 @@ internal sealed record CoordinatorEnvironment(
 {
     /// <summary>The origin of the shards' monotonic clock.</summary>
     public long StartTimestamp { get; } = Time.GetTimestamp();
+
+    /// <summary>The memory limit. Set before the first shard is loaded.</summary>
+    public CoordinatorBudget Budget { get; set; } = CoordinatorBudget.Unlimited();
 
     /// <summary>The logger for failures that repeat with every request.</summary>
     public ILogger RequestLogger { get; } = new ThrottledLogger(Logger, Time);

@@ -68,8 +68,8 @@ internal static partial class CoordinatorRuntimeLogMessages
     [LoggerMessage(
         3651,
         LogLevel.Error,
-        "Failed to write a batch of {ByteCount} bytes to {TopicPartition}: max.message.bytes is {Limit}. "
+        "Failed to write a batch to {TopicPartition}: max.message.bytes is {Limit}. {Reason} "
             + "Raise that topic setting, or enable the coordinator's compression codec."
     )]
-    public static partial void BatchTooLarge(this ILogger logger, TopicPartition topicPartition, int byteCount, int limit);
+    public static partial void BatchTooLarge(this ILogger logger, TopicPartition topicPartition, int limit, string reason);
 }

@@ -1,4 +1,5 @@
 using Barnabas.Coordination.Groups;
+using Barnabas.Coordination.Memory;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
@@ -43,6 +44,13 @@ public abstract class CoordinatorService<TShard> : IDisposable
     /// <summary>The number of shards in each state, and the number of failed loads.</summary>
     internal CoordinatorStatistics Statistics => Runtime.Statistics;
 
+    /// <summary>The memory limit of the coordinator's state. Unlimited if unset.</summary>
+    internal CoordinatorBudget Budget
+    {
+        get => Runtime.Budget;
+        init => Runtime.Budget = value;
+    }
+
     /// <summary>The coordinator's logger.</summary>
     protected ILogger Logger { get; }
 
@@ -60,6 +68,8 @@ public abstract class CoordinatorService<TShard> : IDisposable
         _partitionCount is > 0 and var configured
             ? GroupPartitioner.PartitionFor(key, _actualPartitionCount is > 0 and var actual ? actual : configured)
             : throw new KafkaException(ErrorCode.CoordinatorNotAvailable);
+
+    internal ShardStatus StatusOf(int partition) => Runtime.StatusOf(new TopicPartition(_topic, partition));
 
     /// <summary>Called when this node becomes the leader of the partition.</summary>
     public void OnElection(int partition, int leaderEpoch) => Runtime.Load(new TopicPartition(_topic, partition), leaderEpoch);

@@ -1,3 +1,4 @@
+using Barnabas.Coordination.Memory;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -14,6 +15,7 @@ public sealed class CoordinatorShardContext
         Rollback = rollback;
         Random = random;
         Logger = logger;
+        Memory = new ShardMemory(CoordinatorBudget.Unlimited(), topicPartition, logger);
     }
 
     /// <summary>The partition of the coordinator's topic that holds the shard's records.</summary>
@@ -30,6 +32,9 @@ public sealed class CoordinatorShardContext
 
     /// <summary>The shard's logger.</summary>
     public ILogger Logger { get; }
+
+    /// <summary>The size of the shard's state, and its limit.</summary>
+    internal ShardMemory Memory { get; init; }
 
     /// <summary>The leader epoch in which the shard was loaded.</summary>
     public int LeaderEpoch { get; init; }

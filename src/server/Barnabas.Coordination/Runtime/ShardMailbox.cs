@@ -16,6 +16,10 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause, Acti
 
     private readonly ConcurrentQueue<Action> _events = new();
     private int _isRunning;
+    private long _progress;
+
+    /// <summary>A number that changes whenever an event completes, or null if there are no events. Thread-safe.</summary>
+    public long? PendingEvent => Volatile.Read(ref _isRunning) != 0 || !_events.IsEmpty ? Volatile.Read(ref _progress) : null;
 
     /// <param name="shardEvent">The event.</param>
     /// <param name="isRequest">
@@ -67,8 +71,12 @@ internal sealed class ShardMailbox(TaskScheduler scheduler, Action onPause, Acti
         {
             first?.Invoke();
             for (var i = 0; i < MaxEventsPerRun && _events.TryDequeue(out var shardEvent); i++)
+            {
                 shardEvent();
+                _progress++;
+            }
             onPause();
+            _progress++;
         }
         catch (Exception e)
         {

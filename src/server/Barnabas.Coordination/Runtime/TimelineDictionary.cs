@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using Barnabas.Coordination.Memory;
 
 namespace Barnabas.Coordination.Runtime;
 
@@ -11,9 +12,21 @@ public sealed class TimelineDictionary<TKey, TValue> : IReadOnlyDictionary<TKey,
 {
     private readonly Dictionary<TKey, TValue> _items = [];
     private readonly RollbackLog _rollback;
+    private readonly MemoryAccount? _account;
+    private readonly Func<TKey, TValue, long>? _sizeOf;
 
     /// <summary>Creates an empty dictionary that tracks changes in <paramref name="rollback"/>.</summary>
     public TimelineDictionary(RollbackLog rollback) => _rollback = rollback;
+
+    /// <summary>Creates a dictionary that also counts the size of its entries in an account.</summary>
+    /// <param name="rollback">Tracks the changes.</param>
+    /// <param name="account">The account.</param>
+    /// <param name="sizeOf">Returns the size of an entry. The result must not change while the entry exists.</param>
+    internal TimelineDictionary(RollbackLog rollback, MemoryAccount account, Func<TKey, TValue, long> sizeOf) =>
+        (_rollback, _account, _sizeOf) = (rollback, account, sizeOf);
+
+    /// <summary>Returns the account of a value whose size changes. It is included in this dictionary's account while the entry exists.</summary>
+    internal Func<TValue, MemoryAccount>? AccountOf { get; init; }
 
     /// <inheritdoc/>
     public int Count => _items.Count;
@@ -37,10 +50,15 @@ public sealed class TimelineDictionary<TKey, TValue> : IReadOnlyDictionary<TKey,
     public void Put(TKey key, TValue value)
     {
         if (_items.TryGetValue(key, out var previous))
-            _rollback.Add(() => _items[key] = previous);
+        {
+            _rollback.Add(() => Set(key, previous));
+            Replace(key, previous, value);
+        }
         else
-            _rollback.Add(() => _items.Remove(key));
-        _items[key] = value;
+        {
+            _rollback.Add(() => Delete(key));
+            Insert(key, value);
+        }
     }
 
     /// <summary>Removes <paramref name="key"/>, if present.</summary>
@@ -50,12 +68,53 @@ public sealed class TimelineDictionary<TKey, TValue> : IReadOnlyDictionary<TKey,
         if (!_items.TryGetValue(key, out var previous))
             return false;
 
-        _rollback.Add(() => _items[key] = previous);
-        return _items.Remove(key);
+        _rollback.Add(() => Set(key, previous));
+        Delete(key);
+        return true;
     }
 
     /// <inheritdoc/>
     public IEnumerator<KeyValuePair<TKey, TValue>> GetEnumerator() => _items.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    // The undo actions check the current entry, because the change that they undo may have failed.
+    private void Set(TKey key, TValue value)
+    {
+        if (_items.TryGetValue(key, out var current))
+            Replace(key, current, value);
+        else
+            Insert(key, value);
+    }
+
+    private void Insert(TKey key, TValue value)
+    {
+        var bytes = SizeOf(key, value);
+        _items.Add(key, value);
+        _account?.Add(bytes);
+        AccountOf?.Invoke(value).SetParent(_account);
+    }
+
+    private void Replace(TKey key, TValue previous, TValue value)
+    {
+        var bytes = SizeOf(key, value) - SizeOf(key, previous);
+        _items[key] = value;
+        if (bytes != 0)
+            _account?.Add(bytes);
+        AccountOf?.Invoke(previous).SetParent(null);
+        AccountOf?.Invoke(value).SetParent(_account);
+    }
+
+    private void Delete(TKey key)
+    {
+        if (!_items.TryGetValue(key, out var value))
+            return;
+
+        _account?.Add(-SizeOf(key, value));
+        AccountOf?.Invoke(value).SetParent(null);
+        _items.Remove(key);
+        _items.TrimIfSparse();
+    }
+
+    private long SizeOf(TKey key, TValue value) => _sizeOf?.Invoke(key, value) ?? 0;
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Barnabas.Coordination.Memory;
 
 namespace Barnabas.Coordination.Runtime;
 
@@ -44,8 +45,10 @@ public sealed class TimerQueue : ICoordinatorTimer
     /// <inheritdoc/>
     public void Cancel(string key)
     {
-        if (_entries.Remove(key, out var entry))
-            _queue.Remove(entry);
+        if (!_entries.Remove(key, out var entry))
+            return;
+        _queue.Remove(entry);
+        _entries.TrimIfSparse();
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,5 @@
 using Barnabas.Coordination.Groups;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -16,6 +17,7 @@ public sealed partial class ShareCoordinatorShard : ICoordinatorShard
     private readonly Func<IGroupTopics> _topics;
     private readonly Action<TopicPartition, long> _prune;
     private readonly TimelineDictionary<SharePartitionKey, Entry> _entries;
+    private readonly Action _checkGrowth;
     private long _lastDeletionOffset;
     private long _prunedOffset;
 
@@ -30,13 +32,20 @@ public sealed partial class ShareCoordinatorShard : ICoordinatorShard
         _config = config;
         _topics = topics;
         _prune = prune;
-        _entries = new TimelineDictionary<SharePartitionKey, Entry>(context.Rollback);
+        _entries = new TimelineDictionary<SharePartitionKey, Entry>(context.Rollback, context.Memory, static (key, entry) =>
+            SizeOf(key.GroupId, entry.State.StateBatches.Count)
+        );
+        _checkGrowth = () => context.Memory.Require(0, GrowthKind.Returning);
     }
 
     /// <summary>The offset below which no record is needed.</summary>
     internal long RedundantBelow => _entries.Count == 0 ? _lastDeletionOffset : _entries.Values.Min(entry => entry.SnapshotOffset);
 
+    /// <summary>The estimated heap size of a share partition's state.</summary>
+    internal static long SizeOf(string groupId, int batchCount) => 220 + HeapSizes.Of(groupId) + (32L * batchCount);
+
     /// <summary>Initializes the state of one share partition.</summary>
+    /// <exception cref="KafkaException">POLICY_VIOLATION: there is no memory for another share partition.</exception>
     public CoordinatorResult<InitializeShareGroupStateResponse.PartitionResult> Initialize(
         SharePartitionKey key,
         InitializeShareGroupStateRequest.PartitionData request
@@ -54,6 +63,8 @@ public sealed partial class ShareCoordinatorShard : ICoordinatorShard
                 }
             );
 
+        if (!known)
+            _context.Memory.Require(SizeOf(key.GroupId, 0), GrowthKind.New);
         var stateEpoch = known ? Math.Max(entry!.StateEpoch, request.StateEpoch) : request.StateEpoch;
         // The group coordinator retries if it missed the response, so preserve any progress made since then.
         if (known && request.StartOffset == -1)
@@ -134,7 +145,7 @@ public sealed partial class ShareCoordinatorShard : ICoordinatorShard
         var state = entry!.State;
         var isLate = request.StateEpoch <= state.StateEpoch && request.StartOffset != -1 && request.StartOffset < state.StartOffset;
         var (start, completed) = isLate ? (state.StartOffset, state.DeliveryCompleteCount) : (request.StartOffset, request.DeliveryCompleteCount);
-        return new([RecordOf(key, entry, state.LeaderEpoch, start, completed, batches)], new() { Partition = key.Partition });
+        return new([RecordOf(key, entry, state.LeaderEpoch, start, completed, batches)], new() { Partition = key.Partition }) { CheckGrowth = _checkGrowth };
     }
 
     /// <summary>Deletes the state of one share partition. Succeeds if it has no state.</summary>

@@ -1,3 +1,4 @@
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 
@@ -24,6 +25,8 @@ internal sealed partial class TransactionCoordinatorShard
                 var lastEpoch = request.Expected is null ? TransactionMetadata.NoProducerEpoch : metadata.ProducerEpoch;
                 return Initialized(metadata.WithEpoch(Next(metadata.ProducerEpoch), lastEpoch, timeoutMs, _context.NowMs));
             case TransactionDecision.Accept:
+                if (metadata is null)
+                    _context.Memory.Require(SizeOf(request.TransactionalId), GrowthKind.New);
                 if (freshProducerId is not { } producerId)
                     return NeedsProducerId();
                 metadata ??= TransactionMetadata.New(request.TransactionalId, producerId, timeoutMs, _context.NowMs);

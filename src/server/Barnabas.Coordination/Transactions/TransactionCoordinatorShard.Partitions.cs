@@ -1,3 +1,4 @@
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 
@@ -5,10 +6,13 @@ namespace Barnabas.Coordination.Transactions;
 
 internal sealed partial class TransactionCoordinatorShard
 {
+    /// <summary>The number of partitions up to which a transaction may use the last memory reserve.</summary>
+    private const int SmallTransactionPartitions = 16;
+
     /// <summary>
     /// Adds partitions to a transaction, for AddPartitionsToTxn and AddOffsetsToTxn, and implicitly for Produce and TxnOffsetCommit (KIP-890).
     /// </summary>
-    /// <returns>NONE, INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED or CONCURRENT_TRANSACTIONS.</returns>
+    /// <returns>NONE, INVALID_PRODUCER_ID_MAPPING, PRODUCER_FENCED, CONCURRENT_TRANSACTIONS or, at the memory limit, POLICY_VIOLATION.</returns>
     public CoordinatorResult<ErrorCode> AddPartitions(
         string transactionalId,
         ProducerIdAndEpoch producer,
@@ -21,7 +25,15 @@ internal sealed partial class TransactionCoordinatorShard
             return Reject(transactionalId, decision, static error => error);
         if (metadata!.State == TransactionState.Ongoing && metadata.Partitions.IsSupersetOf(partitions))
             return new([], ErrorCode.None);
-        return new([CreateTransitionRecord(metadata.WithPartitions(partitions, clientTransactionVersion, _context.NowMs))], ErrorCode.None);
+        var next = metadata.WithPartitions(partitions, clientTransactionVersion, _context.NowMs);
+        var kind = next.Partitions.Count <= SmallTransactionPartitions ? GrowthKind.Returning : GrowthKind.Existing;
+        if (!_context.Memory.HasRoom(SizeOf(next.Partitions) - SizeOf(metadata.Partitions), kind))
+        {
+            _context.Memory.ReportRejection();
+            return new([], ErrorCode.PolicyViolation);
+        }
+
+        return new([CreateTransitionRecord(next)], ErrorCode.None);
     }
 
     /// <summary>Handles a verify-only AddPartitionsToTxn request, which checks that each partition belongs to the transaction.</summary>

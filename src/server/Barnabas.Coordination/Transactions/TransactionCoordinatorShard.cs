@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -44,7 +46,9 @@ internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
         _config = config;
         _transactionVersion = transactionVersion;
         _effects = effects;
-        _transactions = new TimelineDictionary<string, TransactionMetadata>(context.Rollback);
+        _transactions = new TimelineDictionary<string, TransactionMetadata>(context.Rollback, context.Memory, static (id, metadata) =>
+            SizeOf(id) + SizeOf(metadata.Partitions)
+        );
     }
 
     internal IReadOnlyDictionary<string, TransactionMetadata> Transactions => _transactions;
@@ -106,6 +110,17 @@ internal sealed partial class TransactionCoordinatorShard : ICoordinatorShard
     /// <exception cref="KafkaException">INVALID_REQUEST: the transactional id is empty.</exception>
     private TransactionMetadata? Find(string transactionalId) =>
         transactionalId.Length == 0 ? throw new KafkaException(ErrorCode.InvalidRequest) : _transactions.GetValueOrDefault(transactionalId);
+
+    /// <summary>The estimated heap size of a transactional ID without its partitions. The key and the metadata can hold separate copies of the ID.</summary>
+    private static long SizeOf(string transactionalId) => HeapSizes.Entry + 104 + (2 * HeapSizes.Of(transactionalId));
+
+    private static long SizeOf(ImmutableHashSet<TopicPartition> partitions)
+    {
+        var bytes = 0L;
+        foreach (var partition in partitions)
+            bytes += 64 + HeapSizes.Of(partition.Topic);
+        return bytes;
+    }
 
     private static TransactionDecision Decide(TransactionMetadata? metadata, TransactionRequest request, ProducerIdAndEpoch producer) =>
         TransactionTable.Decide(metadata?.State ?? TransactionState.Dead, request, metadata?.Identify(producer) ?? ProducerIdentity.Unknown);

@@ -3,6 +3,7 @@ using Barnabas.Coordination.Groups.Classic;
 using Barnabas.Coordination.Groups.Consumer;
 using Barnabas.Coordination.Groups.Share;
 using Barnabas.Coordination.Groups.Streams;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Tests.Support;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -30,6 +31,7 @@ public sealed class GroupReplayTests
             using var reference = Load(live.Log.Copy(), live.ElapsedMs);
             // A classic group is written only when a rebalance completes, so its state in memory is ahead of the log.
             AssertSameLines("live", State(live.Shard, topics, withClassic: false), State(reference.Shard, topics, withClassic: false));
+            AssertSameSize(reference, live);
             var (state, responses) = (State(reference.Shard, topics), Continue(reference));
             foreach (var (name, log) in live.Log.CompactedForms(random))
             {
@@ -78,6 +80,7 @@ public sealed class GroupReplayTests
                 live.Advance(2_000);
                 live.Advance(0);
                 using var replayed = Load(live.Log.Copy(), live.ElapsedMs);
+                AssertSameSize(replayed, live);
                 AssertSameLines($"after {failed} failed", State(replayed.Shard, topics, withClassic: false), State(live.Shard, topics, withClassic: false));
 
                 void Inject(string name)
@@ -94,6 +97,21 @@ public sealed class GroupReplayTests
         });
         if (TestSeeds.Count(20) >= 20)
             Assert.Superset(new HashSet<string> { "coordinator.operation", "coordinator.rollback", "coordinator.transactional.written" }, failedSteps);
+    }
+
+    /// <summary>Compares the incrementally maintained sizes, except those of classic groups, whose state is ahead of the log.</summary>
+    private static void AssertSameSize(LoadedShard<GroupCoordinatorShard> expected, LoadedShard<GroupCoordinatorShard> actual)
+    {
+        Assert.Equal(SizeOf(expected), SizeOf(actual));
+        foreach (var group in actual.Shard.Groups.All.OfType<ClassicGroup>())
+        {
+            var members = group.Members.Sum(member => GroupSizes.OfMember(group.GroupId, member));
+            var topics = group.SubscribedTopics is { } subscribed ? HeapSizes.Of(subscribed) : 0;
+            Assert.Equal(GroupSizes.OfEmptyGroup(GroupType.Classic, group.GroupId) + HeapSizes.Of(group.ProtocolType) + members + topics, group.Memory.Bytes);
+        }
+
+        static long SizeOf(LoadedShard<GroupCoordinatorShard> loaded) =>
+            loaded.UsedBytes - loaded.Shard.Groups.All.OfType<ClassicGroup>().Sum(group => HeapSizes.Entry + group.Memory.Bytes);
     }
 
     private static GroupCoordinatorConfig Config(Random random) =>

@@ -1,3 +1,4 @@
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Coordination.Tests.Support;
 using Barnabas.Protocol;
@@ -17,17 +18,29 @@ internal sealed class LoadedShard<TShard> : IDisposable
     private readonly CoordinatorRuntime<TShard> _runtime;
     private int _epoch;
 
-    public LoadedShard(CompactableLog log, ICoordinatorRecordSerde serde, Func<CoordinatorShardContext, TShard> create, long elapsedMs = 0)
+    public LoadedShard(
+        CompactableLog log,
+        ICoordinatorRecordSerde serde,
+        Func<CoordinatorShardContext, TShard> create,
+        long elapsedMs = 0,
+        CoordinatorBudget? budget = null
+    )
     {
         Log = log;
         // A shard that loads a longer log must not generate the member IDs of its predecessor again.
         var random = new Random((int)log.LogEndOffset);
-        _runtime = new(new(-1, 5_000, 8_192, CompressionType.None), log, serde, create, _time, random, _scheduler, NullLogger.Instance);
+        _runtime = new(new(-1, 5_000, 8_192, CompressionType.None), log, serde, create, _time, random, _scheduler, NullLogger.Instance)
+        {
+            Budget = budget ?? CoordinatorBudget.Unlimited(),
+        };
         Advance(elapsedMs);
         Reload();
     }
 
     public CompactableLog Log { get; }
+
+    /// <summary>The size of the state, as the budget counts it.</summary>
+    public long UsedBytes => _runtime.Budget.UsedBytes;
 
     public long ElapsedMs { get; private set; }
 

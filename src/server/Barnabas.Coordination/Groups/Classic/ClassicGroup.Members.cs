@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -21,6 +22,8 @@ internal sealed partial class ClassicGroup
     public int AwaitingJoinCount { get; private set; }
 
     public int PendingJoinCount => _pendingJoinMembers.Count;
+
+    public IReadOnlyCollection<string> PendingJoinMembers => _pendingJoinMembers;
 
     public IReadOnlyCollection<string> PendingSyncMembers => _pendingSyncMembers;
 
@@ -51,7 +54,11 @@ internal sealed partial class ClassicGroup
 
     public bool IsPendingMember(string memberId) => _pendingJoinMembers.Contains(memberId);
 
-    public void AddPendingMember(string memberId) => _pendingJoinMembers.Add(memberId);
+    public void AddPendingMember(string memberId)
+    {
+        if (_pendingJoinMembers.Add(memberId))
+            Memory.Add(GroupSizes.OfMembership(GroupId, memberId));
+    }
 
     public void AddPendingSyncMember(string memberId) => _pendingSyncMembers.Add(memberId);
 
@@ -77,9 +84,10 @@ internal sealed partial class ClassicGroup
 
         LeaderId ??= member.MemberId;
         _members.Add(member.MemberId, member);
+        Memory.Add(GroupSizes.OfMember(GroupId, member));
         CountProtocols(member.Protocols, 1);
         SetAwaitingJoin(member, reply);
-        _pendingJoinMembers.Remove(member.MemberId);
+        RemovePendingMember(member.MemberId);
     }
 
     /// <summary>Removes a member or pending member, and elects a new leader if it was the leader.</summary>
@@ -87,6 +95,7 @@ internal sealed partial class ClassicGroup
     {
         if (_members.Remove(memberId, out var member))
         {
+            Memory.Add(-GroupSizes.OfMember(GroupId, member));
             CountProtocols(member.Protocols, -1);
             SetAwaitingJoin(member, null);
             if (member.GroupInstanceId is { } instanceId)
@@ -95,8 +104,12 @@ internal sealed partial class ClassicGroup
 
         if (IsLeader(memberId))
             LeaderId = FirstMemberId();
-        _pendingJoinMembers.Remove(memberId);
+        RemovePendingMember(memberId);
         _pendingSyncMembers.Remove(memberId);
+        _members.TrimIfSparse();
+        _staticMembers.TrimIfSparse();
+        _pendingSyncMembers.TrimIfSparse();
+        _supportedProtocols.TrimIfSparse();
     }
 
     /// <summary>Elects a new leader from the rejoined members if the current leader has not rejoined.</summary>
@@ -150,6 +163,7 @@ internal sealed partial class ClassicGroup
             old.Assignment
         );
         _members.Add(newMemberId, replacement);
+        Memory.Add(GroupSizes.OfMember(GroupId, replacement) - GroupSizes.OfMember(GroupId, old));
         if (IsLeader(oldMemberId))
             LeaderId = newMemberId;
         _staticMembers[groupInstanceId] = newMemberId;
@@ -167,11 +181,19 @@ internal sealed partial class ClassicGroup
     )
     {
         CountProtocols(member.Protocols, -1);
+        Memory.Add(protocols.SizeBytes - member.Protocols.SizeBytes);
         member.Protocols = protocols;
         CountProtocols(protocols, 1);
+        _supportedProtocols.TrimIfSparse();
         member.RebalanceTimeoutMs = rebalanceTimeoutMs;
         member.SessionTimeoutMs = sessionTimeoutMs;
         SetAwaitingJoin(member, reply);
+    }
+
+    public void SetAssignment(ClassicGroupMember member, byte[] assignment)
+    {
+        Memory.Add(HeapSizes.OfBytes(assignment.Length) - HeapSizes.OfBytes(member.Assignment.Length));
+        member.Assignment = assignment;
     }
 
     /// <summary>Completes the member's pending JoinGroup request, if any.</summary>
@@ -194,6 +216,13 @@ internal sealed partial class ClassicGroup
         member.AwaitingSync = null;
         reply.TryComplete(response);
         return true;
+    }
+
+    private void RemovePendingMember(string memberId)
+    {
+        if (_pendingJoinMembers.Remove(memberId))
+            Memory.Add(-GroupSizes.OfMembership(GroupId, memberId));
+        _pendingJoinMembers.TrimIfSparse();
     }
 
     private void SetAwaitingJoin(ClassicGroupMember member, ParkedReply<JoinGroupResponse>? reply)

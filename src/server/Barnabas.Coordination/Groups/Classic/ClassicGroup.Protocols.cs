@@ -1,3 +1,4 @@
+using Barnabas.Coordination.Memory;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 
@@ -7,8 +8,16 @@ internal sealed partial class ClassicGroup
 {
     private readonly Dictionary<string, int> _supportedProtocols = [];
 
-    /// <summary>The subscribed topics, or null if the members are not consumers or their metadata cannot be parsed.</summary>
-    public HashSet<string>? SubscribedTopics { get; private set; }
+    /// <summary>The subscribed topics, or null if the members are not consumers, their metadata cannot be parsed, or there is no memory for them.</summary>
+    public HashSet<string>? SubscribedTopics
+    {
+        get;
+        private set
+        {
+            Memory.Add((value is null ? 0 : HeapSizes.Of(value)) - (field is null ? 0 : HeapSizes.Of(field)));
+            field = value;
+        }
+    }
 
     public override bool IsSubscribedToTopic(string topic) => SubscribedTopics?.Contains(topic) ?? UsesConsumerProtocol;
 
@@ -83,7 +92,9 @@ internal sealed partial class ClassicGroup
             return;
         }
 
-        SubscribedTopics = topics;
+        // The set can be many times larger than the metadata. Without it, the offsets of all topics are retained while the group has members.
+        if (_context.Memory.HasRoom(HeapSizes.Of(topics), GrowthKind.Existing))
+            SubscribedTopics = topics;
     }
 
     /// <summary>Reads the version-0 prefix, which every version of the consumer protocol begins with.</summary>

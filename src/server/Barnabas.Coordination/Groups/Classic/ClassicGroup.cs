@@ -1,4 +1,5 @@
 using Barnabas.Coordination.Groups.Offsets;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 
@@ -16,13 +17,11 @@ internal sealed partial class ClassicGroup : Group
     private readonly CoordinatorShardContext _context;
 
     public ClassicGroup(CoordinatorShardContext context, string groupId)
-        : base(groupId)
+        : base(groupId, GroupType.Classic)
     {
         _context = context;
         CurrentStateTimestampMs = context.NowMs;
     }
-
-    public override GroupType Type => GroupType.Classic;
 
     public override string StateName => State.ToString();
 
@@ -37,7 +36,15 @@ internal sealed partial class ClassicGroup : Group
     /// <summary>The time of the last state change in milliseconds, or null if the group was loaded from an old record without it.</summary>
     public long? CurrentStateTimestampMs { get; private set; }
 
-    public string? ProtocolType { get; private set; }
+    public string? ProtocolType
+    {
+        get;
+        private set
+        {
+            Memory.Add(HeapSizes.Of(value) - HeapSizes.Of(field));
+            field = value;
+        }
+    }
 
     /// <summary>The protocol chosen for the generation.</summary>
     public string? ProtocolName { get; private set; }

@@ -30,13 +30,16 @@ internal sealed partial class ClassicGroupProtocol
             return CoordinatorResult.Empty;
         }
 
+        var join = new JoinAttempt(requestContext, request, MemberProtocols.From(request.Protocols), reply);
+        if (GrowthOf(existing as ClassicGroup, join) is > 0 and var growth)
+            groups.RequireRoom(existing, growth);
+
         context.HasUntrackedChanges = true;
         var records = new List<CoordinatorRecord>();
         if (isNewGroup && existing is not null)
             DeleteEmptyGroupForConversion(existing, records);
 
         var group = groups.GetOrCreateClassic(request.GroupId);
-        var join = new JoinAttempt(requestContext, request, MemberProtocols.From(request.Protocols), reply);
         CoordinatorResult result;
         if (!Accepts(group, request.MemberId))
         {
@@ -51,6 +54,40 @@ internal sealed partial class ClassicGroupProtocol
 
         return isNewGroup && result.Records.Count == 0 ? StoreNewGroup(group, records, reply) : result;
     }
+
+    /// <summary>Estimates the memory that a JoinGroup request adds. A member that must first get its ID is checked at its full size in both requests.</summary>
+    private static long GrowthOf(ClassicGroup? group, JoinAttempt join)
+    {
+        var (request, memberId) = (join.Request, join.Request.MemberId);
+        if (memberId.Length == 0 && request.GroupInstanceId is { } instanceId && group is not null && group.TryGetStaticMemberId(instanceId, out var replaced))
+            memberId = replaced;
+        if (group is not null && group.TryGetMember(memberId, out var known))
+            return join.Protocols.SizeBytes - known.Protocols.SizeBytes;
+        // An unknown ID is rejected with the error that makes the client join again.
+        if (memberId.Length > 0 && group?.IsPendingMember(memberId) != true)
+            return 0;
+
+        var member = NewMember(join, memberId.Length > 0 ? memberId : $"{request.GroupInstanceId ?? join.Context.ClientId}-{Guid.Empty}");
+        return GroupSizes.OfMember(request.GroupId, member)
+            + (group is null ? GroupSizes.OfEmptyGroup(GroupType.Classic, request.GroupId) : 0)
+            - (memberId.Length > 0 ? GroupSizes.OfMembership(request.GroupId, memberId) : 0);
+    }
+
+    private static ClassicGroupMember NewMember(JoinAttempt join, string memberId) =>
+        new(
+            memberId,
+            join.Request.GroupInstanceId,
+            join.Context.ClientId,
+            join.Context.ClientHost,
+            join.RebalanceTimeoutMs,
+            join.Request.SessionTimeoutMs,
+            join.Request.ProtocolType,
+            join.Protocols,
+            []
+        )
+        {
+            IsNew = true,
+        };
 
     private static bool CanConvertToClassic(Group group) => group.IsEmpty && group.Type is (GroupType.Consumer or GroupType.Streams);
 
@@ -173,20 +210,7 @@ internal sealed partial class ClassicGroupProtocol
     private CoordinatorResult AddMember(ClassicGroup group, JoinAttempt join, string memberId)
     {
         context.Logger.MemberJoins(group.GroupId, memberId, group.StateName);
-        var member = new ClassicGroupMember(
-            memberId,
-            join.Request.GroupInstanceId,
-            join.Context.ClientId,
-            join.Context.ClientHost,
-            join.RebalanceTimeoutMs,
-            join.Request.SessionTimeoutMs,
-            join.Request.ProtocolType,
-            join.Protocols,
-            []
-        )
-        {
-            IsNew = true,
-        };
+        var member = NewMember(join, memberId);
         if (group.State == ClassicGroupState.PreparingRebalance && group.PreviousState == ClassicGroupState.Empty)
             group.NewMemberAdded = true;
         group.Add(member, join.Reply);

@@ -164,7 +164,7 @@ internal sealed partial class ClassicGroupProtocol
     private void ResetAssignments(ClassicGroup group, ErrorCode error)
     {
         foreach (var member in group.Members)
-            member.Assignment = [];
+            group.SetAssignment(member, []);
         SendSyncResponses(group, error);
     }
 

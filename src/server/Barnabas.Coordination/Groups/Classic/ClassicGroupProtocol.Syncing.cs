@@ -1,3 +1,4 @@
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -48,6 +49,20 @@ internal sealed partial class ClassicGroupProtocol
         foreach (var assignment in request.Assignments)
             assignments[assignment.MemberId] = assignment.Assignment.ToArray();
 
+        var growth = group.Members.Sum(member =>
+            HeapSizes.OfBytes(assignments.GetValueOrDefault(member.MemberId, []).Length) - HeapSizes.OfBytes(member.Assignment.Length)
+        );
+        try
+        {
+            if (growth > 0)
+                groups.RequireRoom(group, growth);
+        }
+        catch (KafkaException e)
+        {
+            AbandonAssignment(group, e);
+            return CoordinatorResult.Empty;
+        }
+
         var generationId = group.GenerationId;
         return new CoordinatorResult([GroupRecords.GroupMetadata(group, assignments)])
         {
@@ -69,7 +84,7 @@ internal sealed partial class ClassicGroupProtocol
     private void PropagateAssignment(ClassicGroup group, Dictionary<string, byte[]> assignments)
     {
         foreach (var member in group.Members)
-            member.Assignment = assignments.GetValueOrDefault(member.MemberId, []);
+            group.SetAssignment(member, assignments.GetValueOrDefault(member.MemberId, []));
         SendSyncResponses(group, ErrorCode.None);
         group.TransitionTo(ClassicGroupState.Stable);
         groups.Counters.CountRebalance(GroupType.Classic);

@@ -94,6 +94,12 @@ internal sealed partial class ClassicGroupProtocol(CoordinatorShardContext conte
         Timer.Cancel(SyncKey(group.GroupId));
         foreach (var member in group.Members)
             Timer.Cancel(HeartbeatKey(group.GroupId, member.MemberId));
+        // Removed as well, because they could no longer expire if the deletion fails.
+        foreach (var memberId in group.PendingJoinMembers.ToList())
+        {
+            group.Remove(memberId);
+            Timer.Cancel(HeartbeatKey(group.GroupId, memberId));
+        }
     }
 
     private static string HeartbeatKey(string groupId, string memberId) => $"heartbeat-{groupId}-{memberId}";

@@ -1,3 +1,4 @@
+using Barnabas.Coordination.Memory;
 using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Coordination.Groups.Classic;
@@ -8,6 +9,9 @@ internal sealed class MemberProtocols
     private readonly KeyValuePair<string, byte[]>[] _protocols;
 
     private MemberProtocols(KeyValuePair<string, byte[]>[] protocols) => _protocols = protocols;
+
+    /// <summary>The estimated heap size.</summary>
+    public long SizeBytes => HeapSizes.Collection + _protocols.Sum(protocol => GroupSizes.OfProtocol(protocol.Key, protocol.Value.Length));
 
     public int Count => _protocols.Length;
 

@@ -9,14 +9,14 @@ internal sealed partial class ConsumerGroup
     public void Replay(ConsumerGroupMetadataValue value)
     {
         var (epoch, hash) = (GroupEpoch, TopicsHash);
-        rollback.Add(() => (GroupEpoch, TopicsHash) = (epoch, hash));
+        _rollback.Add(() => (GroupEpoch, TopicsHash) = (epoch, hash));
         (GroupEpoch, TopicsHash) = (value.Epoch, value.MetadataHash);
     }
 
     public void Replay(ConsumerGroupTargetAssignmentMetadataValue? value)
     {
         var (epoch, assignedAtMs) = (TargetEpoch, AssignedAtMs);
-        rollback.Add(() => (TargetEpoch, AssignedAtMs) = (epoch, assignedAtMs));
+        _rollback.Add(() => (TargetEpoch, AssignedAtMs) = (epoch, assignedAtMs));
         (TargetEpoch, AssignedAtMs) = (value?.AssignmentEpoch ?? InitialEpoch, value?.AssignmentTimestamp ?? 0);
     }
 

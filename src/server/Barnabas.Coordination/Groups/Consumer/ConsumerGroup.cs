@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Barnabas.Coordination.Groups.Offsets;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 
@@ -9,15 +10,25 @@ namespace Barnabas.Coordination.Groups.Consumer;
 /// The state of a KIP-848 consumer group. It changes only by replaying the records that <see cref="ConsumerGroupProtocol"/> generates, and changes are tracked
 /// in the shard's rollback log. Accessed only on the shard's thread.
 /// </summary>
-internal sealed partial class ConsumerGroup(string groupId, RollbackLog rollback) : Group(groupId)
+internal sealed partial class ConsumerGroup : Group
 {
-    private readonly TimelineDictionary<string, ConsumerGroupMember> _members = new(rollback);
-    private readonly TimelineDictionary<string, string> _staticMembers = new(rollback);
-    private readonly TimelineDictionary<string, Assignment> _targets = new(rollback);
-    private readonly TimelineDictionary<(Uuid TopicId, int Partition), string> _owners = new(rollback);
-    private readonly TimelineDictionary<string, ResolvedPattern> _patterns = new(rollback);
+    private readonly RollbackLog _rollback;
+    private readonly TimelineDictionary<string, ConsumerGroupMember> _members;
+    private readonly TimelineDictionary<string, string> _staticMembers;
+    private readonly TimelineDictionary<string, Assignment> _targets;
+    private readonly TimelineDictionary<(Uuid TopicId, int Partition), string> _owners;
+    private readonly TimelineDictionary<string, ResolvedPattern> _patterns;
 
-    public override GroupType Type => GroupType.Consumer;
+    public ConsumerGroup(string groupId, RollbackLog rollback)
+        : base(groupId, GroupType.Consumer)
+    {
+        _rollback = rollback;
+        _members = new(rollback, Memory, (_, member) => GroupSizes.OfMember(GroupId, member));
+        _staticMembers = new(rollback, Memory, static (_, _) => HeapSizes.Entry);
+        _targets = new(rollback, Memory, GroupSizes.OfTarget);
+        _owners = new(rollback, Memory, static (_, _) => HeapSizes.Entry + 24);
+        _patterns = new(rollback, Memory, GroupSizes.OfPattern);
+    }
 
     public override string StateName => State.ToString();
 
@@ -67,7 +78,7 @@ internal sealed partial class ConsumerGroup(string groupId, RollbackLog rollback
     public void MarkChecked(long version)
     {
         CheckedVersion = version;
-        rollback.Add(RequestMetadataRefresh);
+        _rollback.Add(RequestMetadataRefresh);
     }
 
     /// <summary>Makes the next heartbeat compare the topics with <see cref="TopicsHash"/>.</summary>

@@ -103,7 +103,8 @@ internal sealed partial class ConsumerGroupProtocol
             change.PutCurrent(next);
 
         ScheduleRevocation(group.GroupId, next);
-        return RespondOnCommit(new CoordinatorResult(change.Records), group.GroupId, next, reply, staysConsumer: true);
+        var result = new CoordinatorResult(change.Records) { CheckGrowth = groups.CreateGrowthCheck(group.GroupId, change.Records) };
+        return RespondOnCommit(result, group.GroupId, next, reply, staysConsumer: true);
     }
 
     private CoordinatorResult SyncClassicMember(ConsumerGroup group, SyncGroupRequest request, ParkedReply<SyncGroupResponse> reply)
@@ -216,6 +217,7 @@ internal sealed partial class ConsumerGroupProtocol
         new(result.Records)
         {
             ReplayRecords = result.ReplayRecords,
+            CheckGrowth = result.CheckGrowth,
             OnCommitted = failure =>
             {
                 if (failure is not null)

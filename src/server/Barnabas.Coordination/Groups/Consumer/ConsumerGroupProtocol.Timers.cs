@@ -25,12 +25,16 @@ internal sealed partial class ConsumerGroupProtocol
             CancelTimers(group.GroupId, memberId);
     }
 
-    private void ScheduleSession(string groupId, ConsumerGroupMember member) =>
-        context.Timer.Schedule(
-            SessionKey(groupId, member.MemberId),
-            member.ClassicMemberMetadata?.SessionTimeoutMs ?? Setting(groupId, "consumer.session.timeout.ms", config.SessionTimeoutMs),
-            () => Fence(groupId, member.MemberId, "its session expired")
-        );
+    private void ScheduleSession(string groupId, ConsumerGroupMember member)
+    {
+        // The timer must not keep this version of the member in memory.
+        var memberId = member.MemberId;
+        var timeoutMs = member.ClassicMemberMetadata?.SessionTimeoutMs ?? Setting(groupId, "consumer.session.timeout.ms", config.SessionTimeoutMs);
+        context.Timer.Schedule(SessionKey(groupId, memberId), timeoutMs, () => Fence(groupId, memberId, "its session expired"));
+    }
+
+    /// <summary>Ensures that a rejected member leaves no timer behind.</summary>
+    private void CancelSessionOnRollback(string groupId, string memberId) => context.Rollback.Add(() => context.Timer.Cancel(SessionKey(groupId, memberId)));
 
     /// <summary>Schedules the rebalance timeout of a member that must revoke partitions.</summary>
     private void ScheduleRevocation(string groupId, ConsumerGroupMember member)

@@ -50,6 +50,8 @@ internal sealed partial class ConsumerGroupProtocol(
         if (!ReferenceEquals(next, member))
             change.PutCurrent(next);
 
+        if (!group.Members.ContainsKey(member.MemberId))
+            CancelSessionOnRollback(group.GroupId, member.MemberId);
         ScheduleSession(group.GroupId, member);
         ScheduleRevocation(group.GroupId, next);
         // Send the assignment on join, in response to a full request (sent after an error), and when it changes.
@@ -63,7 +65,10 @@ internal sealed partial class ConsumerGroupProtocol(
             HeartbeatIntervalMs = Setting(group.GroupId, "consumer.heartbeat.interval.ms", config.HeartbeatIntervalMs),
             Assignment = joins || isFullRequest || !next.AssignedPartitions.Equals(member.AssignedPartitions) ? ToResponse(next.AssignedPartitions) : null,
         };
-        return new CoordinatorResult<ConsumerGroupHeartbeatResponse>([.. replaced, .. change.Records], response);
+        return new CoordinatorResult<ConsumerGroupHeartbeatResponse>([.. replaced, .. change.Records], response)
+        {
+            CheckGrowth = groups.CreateGrowthCheck(group.GroupId, change.Records),
+        };
     }
 
     /// <summary>Records which topics a pattern subscriber may describe. A change causes the patterns to be resolved again.</summary>

@@ -14,6 +14,15 @@ internal sealed partial class OffsetManager
     /// <exception cref="KafkaException">The commit failed for all partitions.</exception>
     public CoordinatorResult<OffsetCommitResponse> Commit(short apiVersion, OffsetCommitRequest request)
     {
+        var maxBytes = 0L;
+        foreach (var topic in request.Topics)
+        {
+            maxBytes += OffsetStore.SizeOfLevel(topic.Name);
+            foreach (var partition in topic.Partitions)
+                maxBytes += OffsetStore.SizeOfOffset(partition.CommittedMetadata);
+        }
+
+        var admission = CheckRoom(request.GroupId, request.GenerationIdOrMemberEpoch, maxBytes, isTransactional: false);
         var group = GroupForCommit(request.GroupId, request.GenerationIdOrMemberEpoch, apiVersion >= GroupIdNotFoundVersion);
         var validator = group.ValidateOffsetCommit(
             request.MemberId,
@@ -33,15 +42,11 @@ internal sealed partial class OffsetManager
             response.Topics.Add(topicResponse);
             foreach (var partition in topic.Partitions)
             {
-                var isTooLarge = partition.CommittedMetadata is { } metadata && metadata.Length > config.OffsetMetadataMaxSize;
+                var error = CheckOffset(admission, topic.Name, partition.PartitionIndex, partition.CommittedMetadata);
                 topicResponse.Partitions.Add(
-                    new OffsetCommitResponse.OffsetCommitResponsePartition
-                    {
-                        PartitionIndex = partition.PartitionIndex,
-                        ErrorCode = isTooLarge ? ErrorCode.OffsetMetadataTooLarge : ErrorCode.None,
-                    }
+                    new OffsetCommitResponse.OffsetCommitResponsePartition { PartitionIndex = partition.PartitionIndex, ErrorCode = error }
                 );
-                if (isTooLarge)
+                if (error != ErrorCode.None)
                     continue;
 
                 validator?.Invoke(topic.Name, topic.TopicId, partition.PartitionIndex);

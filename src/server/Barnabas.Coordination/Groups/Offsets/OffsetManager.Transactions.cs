@@ -10,6 +10,15 @@ internal sealed partial class OffsetManager
     /// <exception cref="KafkaException">The commit failed for all partitions.</exception>
     public CoordinatorResult<TxnOffsetCommitResponse> CommitTransactional(short apiVersion, TxnOffsetCommitRequest request)
     {
+        var maxBytes = 0L;
+        foreach (var topic in request.Topics)
+        {
+            maxBytes += OffsetStore.SizeOfLevel(topic.Name);
+            foreach (var partition in topic.Partitions)
+                maxBytes += OffsetStore.SizeOfOffset(partition.CommittedMetadata);
+        }
+
+        var admission = CheckRoom(request.GroupId, request.GenerationId, maxBytes, isTransactional: true);
         var group = GroupForCommit(request.GroupId, request.GenerationId, supportsGroupIdNotFound: false);
         try
         {
@@ -28,11 +37,9 @@ internal sealed partial class OffsetManager
             response.Topics.Add(topicResponse);
             foreach (var partition in topic.Partitions)
             {
-                var isTooLarge = partition.CommittedMetadata is { } metadata && metadata.Length > config.OffsetMetadataMaxSize;
-                topicResponse.Partitions.Add(
-                    new() { PartitionIndex = partition.PartitionIndex, ErrorCode = isTooLarge ? ErrorCode.OffsetMetadataTooLarge : ErrorCode.None }
-                );
-                if (isTooLarge)
+                var error = CheckOffset(admission, topic.Name, partition.PartitionIndex, partition.CommittedMetadata);
+                topicResponse.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = error });
+                if (error != ErrorCode.None)
                     continue;
 
                 var offset = new OffsetAndMetadata(

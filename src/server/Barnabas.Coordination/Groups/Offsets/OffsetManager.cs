@@ -1,4 +1,5 @@
 using Barnabas.Coordination.Groups.Classic;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -17,8 +18,11 @@ internal sealed partial class OffsetManager(
     Func<IGroupTopics> topics
 )
 {
-    private readonly OffsetStore _offsets = new(context.Rollback);
-    private readonly TimelineDictionary<long, OffsetStore> _pendingByProducer = new(context.Rollback);
+    private readonly OffsetStore _offsets = new(context.Rollback, context.Memory);
+    private readonly TimelineDictionary<long, OffsetStore> _pendingByProducer = new(context.Rollback, context.Memory, static (_, _) => PendingStoreBytes)
+    {
+        AccountOf = static store => store.Memory,
+    };
 
     /// <summary>The committed offset, or null.</summary>
     public OffsetAndMetadata? Find(string groupId, string topic, int partition) => _offsets.TryGet(groupId, topic, partition, out var offset) ? offset : null;
@@ -52,7 +56,7 @@ internal sealed partial class OffsetManager(
         }
 
         if (!_pendingByProducer.TryGetValue(producerId, out var store))
-            _pendingByProducer.Put(producerId, store = new OffsetStore(context.Rollback));
+            _pendingByProducer.Put(producerId, store = new OffsetStore(context.Rollback, new MemoryAccount()));
         store.Put(key.Group, key.Topic, key.Partition, offset);
     }
 

@@ -1,14 +1,26 @@
 using System.Diagnostics.CodeAnalysis;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 
 namespace Barnabas.Coordination.Groups.Offsets;
 
 /// <summary>Committed offsets by group, topic and partition. Changes go through the rollback log.</summary>
-internal sealed class OffsetStore(RollbackLog rollback)
+internal sealed class OffsetStore(RollbackLog rollback, MemoryAccount memory)
 {
-    private readonly TimelineDictionary<string, TimelineDictionary<string, TimelineDictionary<int, OffsetAndMetadata>>> _groups = new(rollback);
+    private readonly TimelineDictionary<string, TimelineDictionary<string, TimelineDictionary<int, OffsetAndMetadata>>> _groups = new(
+        rollback,
+        memory,
+        static (groupId, _) => SizeOfLevel(groupId)
+    );
+
+    public MemoryAccount Memory => memory;
 
     public IEnumerable<string> GroupIds => _groups.Keys;
+
+    /// <summary>The size of a group's or a topic's entry, without its offsets.</summary>
+    public static long SizeOfLevel(string name) => HeapSizes.Entry + HeapSizes.Dictionary + HeapSizes.Of(name);
+
+    public static long SizeOfOffset(string? metadata) => HeapSizes.Entry + 88 + HeapSizes.Of(metadata);
 
     public bool HasOffsets(string groupId) => _groups.ContainsKey(groupId);
 
@@ -25,9 +37,9 @@ internal sealed class OffsetStore(RollbackLog rollback)
     public void Put(string groupId, string topic, int partition, OffsetAndMetadata offset)
     {
         if (!_groups.TryGetValue(groupId, out var topics))
-            _groups.Put(groupId, topics = new(rollback));
+            _groups.Put(groupId, topics = new(rollback, memory, static (name, _) => SizeOfLevel(name)));
         if (!topics.TryGetValue(topic, out var partitions))
-            topics.Put(topic, partitions = new(rollback));
+            topics.Put(topic, partitions = new(rollback, memory, static (_, stored) => SizeOfOffset(stored.Metadata)));
         partitions.Put(partition, offset);
     }
 

@@ -11,12 +11,19 @@ namespace Barnabas.Coordination.Groups.Share;
 /// The state of a share group (KIP-932). It changes only by replaying the records that <see cref="ShareGroupProtocol"/> generates, and changes are tracked in
 /// the shard's rollback log. Accessed only on the shard's thread.
 /// </summary>
-internal sealed class ShareGroup(string groupId, RollbackLog rollback) : Group(groupId)
+internal sealed class ShareGroup : Group
 {
-    private readonly TimelineDictionary<string, ShareGroupMember> _members = new(rollback);
-    private readonly TimelineDictionary<string, Assignment> _targets = new(rollback);
+    private readonly RollbackLog _rollback;
+    private readonly TimelineDictionary<string, ShareGroupMember> _members;
+    private readonly TimelineDictionary<string, Assignment> _targets;
 
-    public override GroupType Type => GroupType.Share;
+    public ShareGroup(string groupId, RollbackLog rollback)
+        : base(groupId, GroupType.Share)
+    {
+        _rollback = rollback;
+        _members = new(rollback, Memory, (_, member) => GroupSizes.OfMember(GroupId, member));
+        _targets = new(rollback, Memory, GroupSizes.OfTarget);
+    }
 
     public override string StateName => IsEmpty ? "Empty" : "Stable";
 
@@ -42,7 +49,15 @@ internal sealed class ShareGroup(string groupId, RollbackLog rollback) : Group(g
     public long AssignedAtMs { get; private set; }
 
     /// <summary>The partitions that have state in the share coordinator, or null if none was ever initialized.</summary>
-    public ShareStatePartitions? StatePartitions { get; private set; }
+    public ShareStatePartitions? StatePartitions
+    {
+        get;
+        private set
+        {
+            Memory.Add(GroupSizes.OfStatePartitions(value) - GroupSizes.OfStatePartitions(field));
+            field = value;
+        }
+    }
 
     /// <summary>The metadata version last compared with <see cref="TopicsHash"/>. Not persisted, so the comparison is repeated after loading.</summary>
     public long CheckedVersion { get; private set; } = -1;
@@ -58,7 +73,7 @@ internal sealed class ShareGroup(string groupId, RollbackLog rollback) : Group(g
     public void MarkChecked(long version)
     {
         CheckedVersion = version;
-        rollback.Add(RequestMetadataRefresh);
+        _rollback.Add(RequestMetadataRefresh);
     }
 
     /// <summary>Makes the next heartbeat compare the topics with <see cref="TopicsHash"/>.</summary>
@@ -98,21 +113,21 @@ internal sealed class ShareGroup(string groupId, RollbackLog rollback) : Group(g
     public void Replay(ShareGroupMetadataValue value)
     {
         var (epoch, hash) = (GroupEpoch, TopicsHash);
-        rollback.Add(() => (GroupEpoch, TopicsHash) = (epoch, hash));
+        _rollback.Add(() => (GroupEpoch, TopicsHash) = (epoch, hash));
         (GroupEpoch, TopicsHash) = (value.Epoch, value.MetadataHash);
     }
 
     public void Replay(ShareGroupTargetAssignmentMetadataValue? value)
     {
         var (epoch, assignedAtMs) = (TargetEpoch, AssignedAtMs);
-        rollback.Add(() => (TargetEpoch, AssignedAtMs) = (epoch, assignedAtMs));
+        _rollback.Add(() => (TargetEpoch, AssignedAtMs) = (epoch, assignedAtMs));
         (TargetEpoch, AssignedAtMs) = (value?.AssignmentEpoch ?? InitialEpoch, value?.AssignmentTimestamp ?? 0);
     }
 
     public void Replay(ShareGroupStatePartitionMetadataValue? value, long nowMs)
     {
         var previous = StatePartitions;
-        rollback.Add(() => StatePartitions = previous);
+        _rollback.Add(() => StatePartitions = previous);
         StatePartitions = value is null ? null : ShareStatePartitions.Of(value, nowMs);
     }
 

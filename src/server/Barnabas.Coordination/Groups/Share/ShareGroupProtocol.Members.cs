@@ -111,6 +111,9 @@ internal sealed partial class ShareGroupProtocol
             Expire(groupId, memberId)
         );
 
+    /// <summary>Ensures that a rejected member leaves no timer behind.</summary>
+    private void CancelOnRollback(string timerKey) => context.Rollback.Add(() => context.Timer.Cancel(timerKey));
+
     private CoordinatorResult Expire(string groupId, string memberId)
     {
         if (!groups.TryGet(groupId, out var found) || found is not ShareGroup group || !group.Members.ContainsKey(memberId))

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
+using Barnabas.Coordination.Sharing;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 
@@ -38,6 +40,9 @@ internal sealed partial class ShareGroupProtocol
         if (toInitialize.Count == 0)
             return null;
 
+        // The client would not see a rejection by the share coordinator, and would wait for an assignment indefinitely.
+        if (state.Initialized.IsEmpty)
+            context.Memory.Require(toInitialize.Values.Sum(topic => topic.Partitions.Count * ShareCoordinatorShard.SizeOf(group.GroupId, 0)), GrowthKind.New);
         records.Add(ShareGroupRecords.StatePartitions(group.GroupId, state.MarkInitializing(toInitialize.ToImmutable())));
         // share.auto.offset.reset applies to a new subscription. All records of a partition that is added later are new to the group (KAFKA-20742).
         return InitializeRequest(
@@ -195,16 +200,15 @@ internal sealed partial class ShareGroupProtocol
 
         // The new epoch fences the writes of share partitions that were loaded before this reset (KAFKA-20910).
         var epoch = group.GroupEpoch + 1;
-        return new(
-            [
-                ShareGroupRecords.Group(group.GroupId, epoch, group.TopicsHash),
-                ShareGroupRecords.StatePartitions(
-                    group.GroupId,
-                    (group.StatePartitions ?? ShareStatePartitions.Empty).MarkInitializing(toInitialize.ToImmutable())
-                ),
-            ],
-            (response, InitializeRequest(group.GroupId, epoch, offsets))
-        );
+        List<CoordinatorRecord> records =
+        [
+            ShareGroupRecords.Group(group.GroupId, epoch, group.TopicsHash),
+            ShareGroupRecords.StatePartitions(
+                group.GroupId,
+                (group.StatePartitions ?? ShareStatePartitions.Empty).MarkInitializing(toInitialize.ToImmutable())
+            ),
+        ];
+        return new(records, (response, InitializeRequest(group.GroupId, epoch, offsets))) { CheckGrowth = groups.CreateGrowthCheck(group.GroupId, records) };
     }
 
     /// <summary>Removes deleted topics from all share groups. The share coordinator is notified separately.</summary>

@@ -64,6 +64,8 @@ internal sealed partial class ShareGroupProtocol(CoordinatorShardContext context
         if (next.MemberEpoch != member.MemberEpoch || !next.AssignedPartitions.Equals(member.AssignedPartitions))
             records.Add(ShareGroupRecords.Current(group.GroupId, next));
 
+        if (!group.Members.ContainsKey(member.MemberId))
+            CancelOnRollback(SessionKey(group.GroupId, member.MemberId));
         ScheduleSession(group.GroupId, member.MemberId);
         // Send the assignment on join, in response to a full request (sent after an error), and when it changes.
         var response = new ShareGroupHeartbeatResponse
@@ -76,7 +78,8 @@ internal sealed partial class ShareGroupProtocol(CoordinatorShardContext context
                     ? ToResponse(next.AssignedPartitions)
                     : null,
         };
-        return new(records, new ShareHeartbeatResult(response, MaybeInitializeState(group, epoch, members, seen, records)));
+        var initialize = MaybeInitializeState(group, epoch, members, seen, records);
+        return new(records, new ShareHeartbeatResult(response, initialize)) { CheckGrowth = groups.CreateGrowthCheck(group.GroupId, records) };
     }
 
     /// <summary>Bumps the group epoch if the subscriptions or subscribed topics have changed, or if initialized partitions are unassigned.</summary>

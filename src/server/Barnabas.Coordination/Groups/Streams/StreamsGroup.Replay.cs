@@ -9,7 +9,7 @@ internal sealed partial class StreamsGroup
     public void Replay(StreamsGroupMetadataValue value)
     {
         var previous = (GroupEpoch, TopicsHash, ValidatedTopologyEpoch, AssignedStandbyReplicas);
-        rollback.Add(() => (GroupEpoch, TopicsHash, ValidatedTopologyEpoch, AssignedStandbyReplicas) = previous);
+        _rollback.Add(() => (GroupEpoch, TopicsHash, ValidatedTopologyEpoch, AssignedStandbyReplicas) = previous);
         (GroupEpoch, TopicsHash, ValidatedTopologyEpoch) = (value.Epoch, value.MetadataHash, value.ValidatedTopologyEpoch);
         AssignedStandbyReplicas = value.LastAssignmentConfigs?.Find(config => config.Key == StreamsGroupRecords.StandbyReplicasConfig)?.Value;
     }
@@ -17,14 +17,14 @@ internal sealed partial class StreamsGroup
     public void Replay(StreamsGroupTargetAssignmentMetadataValue? value)
     {
         var (epoch, assignedAtMs) = (TargetEpoch, AssignedAtMs);
-        rollback.Add(() => (TargetEpoch, AssignedAtMs) = (epoch, assignedAtMs));
+        _rollback.Add(() => (TargetEpoch, AssignedAtMs) = (epoch, assignedAtMs));
         (TargetEpoch, AssignedAtMs) = (value?.AssignmentEpoch ?? InitialEpoch, value?.AssignmentTimestamp ?? 0);
     }
 
     public void Replay(StreamsGroupTopologyValue? value)
     {
         var previous = (Topology, Configured);
-        rollback.Add(() => (Topology, Configured) = previous);
+        _rollback.Add(() => (Topology, Configured) = previous);
         // Keep the configured topology that was computed by the same request.
         (Topology, Configured) = (value, Configured is { } configured && configured.Epoch == value?.Epoch ? configured : null);
     }

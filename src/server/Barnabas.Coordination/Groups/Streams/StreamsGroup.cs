@@ -9,12 +9,19 @@ namespace Barnabas.Coordination.Groups.Streams;
 /// The state of a streams group (KIP-1071). It changes only by replaying the records that <see cref="StreamsGroupProtocol"/> generates, and changes are tracked
 /// in the shard's rollback log. Accessed only on the shard's thread.
 /// </summary>
-internal sealed partial class StreamsGroup(string groupId, RollbackLog rollback) : Group(groupId)
+internal sealed partial class StreamsGroup : Group
 {
-    private readonly TimelineDictionary<string, StreamsGroupMember> _members = new(rollback);
-    private readonly TimelineDictionary<string, MemberTasks> _targets = new(rollback);
+    private readonly RollbackLog _rollback;
+    private readonly TimelineDictionary<string, StreamsGroupMember> _members;
+    private readonly TimelineDictionary<string, MemberTasks> _targets;
 
-    public override GroupType Type => GroupType.Streams;
+    public StreamsGroup(string groupId, RollbackLog rollback)
+        : base(groupId, GroupType.Streams)
+    {
+        _rollback = rollback;
+        _members = new(rollback, Memory, (_, member) => GroupSizes.OfMember(GroupId, member));
+        _targets = new(rollback, Memory, GroupSizes.OfTarget);
+    }
 
     public override string StateName => State.ToString();
 
@@ -45,7 +52,15 @@ internal sealed partial class StreamsGroup(string groupId, RollbackLog rollback)
     /// <summary>The time at which the target assignment was computed, in Unix epoch milliseconds, or 0 if there is none yet.</summary>
     public long AssignedAtMs { get; private set; }
 
-    public StreamsGroupTopologyValue? Topology { get; private set; }
+    public StreamsGroupTopologyValue? Topology
+    {
+        get;
+        private set
+        {
+            Memory.Add(GroupSizes.OfTopology(value) - GroupSizes.OfTopology(field));
+            field = value;
+        }
+    }
 
     /// <summary>The topology resolved against the metadata at <see cref="CheckedVersion"/>. Not persisted; recomputed after loading.</summary>
     public ConfiguredTopology? Configured { get; set; }

@@ -31,9 +31,14 @@ internal sealed partial class StreamsGroupProtocol
     private void DelayFirstAssignment(StreamsGroup group)
     {
         var delayMs = Setting(group.GroupId, "streams.initial.rebalance.delay.ms", config.InitialRebalanceDelayMs);
-        if (group.IsEmpty && delayMs > 0 && !context.Timer.IsScheduled(DelayKey(group.GroupId)))
-            context.Timer.Schedule(DelayKey(group.GroupId), delayMs, () => AssignDelayed(group.GroupId));
+        if (!group.IsEmpty || delayMs <= 0 || context.Timer.IsScheduled(DelayKey(group.GroupId)))
+            return;
+        CancelOnRollback(DelayKey(group.GroupId));
+        context.Timer.Schedule(DelayKey(group.GroupId), delayMs, () => AssignDelayed(group.GroupId));
     }
+
+    /// <summary>Ensures that a rejected member leaves no timer behind.</summary>
+    private void CancelOnRollback(string timerKey) => context.Rollback.Add(() => context.Timer.Cancel(timerKey));
 
     private CoordinatorResult AssignDelayed(string groupId)
     {
@@ -47,7 +52,7 @@ internal sealed partial class StreamsGroupProtocol
         var (configured, _) = Configure(group, topology, topics());
         var records = new List<CoordinatorRecord>();
         MaybeAssign(group, null, [.. group.Members.Values], topology, configured, group.GroupEpoch, [], records);
-        return new CoordinatorResult(records);
+        return new CoordinatorResult(records) { CheckGrowth = groups.CreateGrowthCheck(groupId, records) };
     }
 
     private void ScheduleSession(string groupId, string memberId) =>

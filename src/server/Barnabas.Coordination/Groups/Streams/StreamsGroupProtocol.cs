@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Barnabas.Coordination.Groups.Consumer;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -58,6 +59,8 @@ internal sealed partial class StreamsGroupProtocol(CoordinatorShardContext conte
         if (!ReferenceEquals(next, member))
             records.Add(StreamsGroupRecords.Current(group.GroupId, next));
 
+        if (!group.Members.ContainsKey(member.MemberId))
+            CancelOnRollback(SessionKey(group.GroupId, member.MemberId));
         ScheduleSession(group.GroupId, member.MemberId);
         ScheduleRevocation(group.GroupId, next);
         if (heartbeat.ShutdownApplication)
@@ -74,7 +77,7 @@ internal sealed partial class StreamsGroupProtocol(CoordinatorShardContext conte
                 $"Streams group member {requester} encountered a fatal error and requested a shutdown for the entire application."
             );
         response.Status = status;
-        return new(records, new StreamsHeartbeatResult(response, configured.MissingTopics));
+        return new(records, new StreamsHeartbeatResult(response, configured.MissingTopics)) { CheckGrowth = groups.CreateGrowthCheck(group.GroupId, records) };
     }
 
     /// <summary>Returns the group's topology, which the first member initializes. As in Kafka, topology updates are not supported yet.</summary>
@@ -137,6 +140,8 @@ internal sealed partial class StreamsGroupProtocol(CoordinatorShardContext conte
         List<CoordinatorRecord> records
     )
     {
+        if (group.TargetEpoch < epoch && configured.IsReady)
+            RequireRoomForTasks(group, configured.TaskCounts!);
         if (context.Timer.IsScheduled(DelayKey(group.GroupId)))
         {
             AddStatus(status, StreamsStatus.AssignmentDelayed, "Assignment delayed due to the configured initial rebalance delay.");
@@ -178,6 +183,14 @@ internal sealed partial class StreamsGroupProtocol(CoordinatorShardContext conte
 
         records.Add(StreamsGroupRecords.TargetEpoch(group.GroupId, epoch, context.NowMs));
         return (epoch, member is null ? MemberTasks.Empty : assigned[member.MemberId]);
+    }
+
+    /// <summary>Rejects a topology whose tasks cannot fit before they are enumerated. A small request can define millions of tasks.</summary>
+    private void RequireRoomForTasks(StreamsGroup group, IReadOnlyDictionary<string, int> taskCounts)
+    {
+        var missingBytes = taskCounts.Values.Sum(count => (long)count * HeapSizes.SetNode) - group.Memory.Bytes;
+        if (missingBytes > 0)
+            groups.RequireRoom(groups.TryGet(group.GroupId, out var stored) ? stored : null, missingBytes);
     }
 
     private static MemberTasks? OwnedOf(StreamsGroupHeartbeatRequest heartbeat) =>
