@@ -10,14 +10,16 @@ using Barnabas.Transport.Server;
 namespace Barnabas.Broker.Cluster;
 
 /// <summary>
-/// Detects that a broker's process has ended: its heartbeat connection is closed, and its listeners refuse connections. The controller then fences it without
-/// waiting for the session timeout. A refused connection counts only if the address is known to be reachable from this node. Some advertised addresses, such as
-/// a published container port, can refuse this node even while the broker is running. A hung or unreachable broker is not detected. Thread-safe.
+/// Detects that a broker's process has ended: its heartbeat connection is closed, and its listeners refuse a connection and still accept none a moment later.
+/// The controller then fences it without waiting for the session timeout. A refused connection counts only if the address is known to be reachable from this
+/// node. Some advertised addresses, such as a published container port, can refuse this node even while the broker is running. A hung or unreachable broker is
+/// not detected. Thread-safe.
 /// </summary>
 internal sealed class BrokerFailureDetector : IMetadataPublisher
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(600);
     private static readonly TimeSpan MaxVerificationPause = TimeSpan.FromSeconds(5);
 
     private readonly QuorumController _controller;
@@ -141,12 +143,23 @@ internal sealed class BrokerFailureDetector : IMetadataPublisher
                 return;
             if (!results.Contains(ProbeResult.Accepted))
             {
-                if (!_connections.ContainsKey(broker.Id))
-                    _controller.BrokerGone(broker.Id, broker.Epoch);
+                await ConfirmAsync(broker, endpoints);
                 return;
             }
             await Task.Delay(pause, _time);
         }
+    }
+
+    /// <summary>
+    /// Repeats a refused probe, because a firewall that is being reloaded also refuses connections. The second attempt may also time out: the address of a
+    /// container disappears shortly after its process.
+    /// </summary>
+    private async Task ConfirmAsync(BrokerRegistration broker, NodeEndpoint[] endpoints)
+    {
+        await Task.Delay(ConfirmationDelay, _time);
+        var results = await Task.WhenAll(endpoints.Select(ConnectAsync));
+        if (!results.Contains(ProbeResult.Accepted) && !_connections.ContainsKey(broker.Id))
+            _controller.BrokerGone(broker.Id, broker.Epoch);
     }
 
     private async Task<ProbeResult> ConnectAsync(NodeEndpoint endpoint)

@@ -16,6 +16,9 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
 
     // Leaders whose reported endpoint has failed, so that the one in the voter set is used instead.
     private readonly ConcurrentDictionary<int, VoterEndpoint> _failedEndpoints = new();
+
+    // Voters that were found at another address. An entry applies until the voter's entry in the voter set changes.
+    private readonly ConcurrentDictionary<int, (Voter Stored, VoterEndpoint Found)> _located = new();
     private int _nextBootstrapServer;
     private bool _isAddressConflictLogged;
     private int _leaderWithoutAddress = -1;
@@ -59,8 +62,12 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
         var plaintext = options.PlaintextListeners;
         var found = endpoints.FirstOrDefault(endpoint => endpoint.Listener == listener)
             ?? endpoints.FirstOrDefault(endpoint => plaintext.Contains(listener) && plaintext.Contains(endpoint.Listener));
-        if (found is not null)
-            yield return (leader, found.Host, (ushort)found.Port);
+        if (found is null)
+            yield break;
+        // The leader's stored address is outdated until the leader has updated it.
+        if (leader != options.NodeId && found == RecordedEndpointOf(leader) && LocatedEndpointOf(leader) is { } located)
+            found = located;
+        yield return (leader, found.Host, (ushort)found.Port);
     }
 
     /// <summary>Records an endpoint that a peer has reported.</summary>
@@ -89,6 +96,22 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
             RaftDriverLogMessages.AdvertisedHere(logger, nodeId, host, port);
     }
 
+    /// <summary>Records the address at which a voter has proved its identity.</summary>
+    internal void OnLocated(ReplicaKey voter, VoterEndpoint found)
+    {
+        if (!history.Latest.Voters.TryGetValue(voter.Id, out var stored) || stored.Key != voter || IsSameAddress(found, StoredEndpointOf(voter.Id)))
+            return;
+        _located[voter.Id] = (stored, found);
+        RaftDriverLogMessages.VoterLocated(logger, voter.Id, found.Host, found.Port);
+    }
+
+    /// <summary>Returns the addresses at which a voter may be running, other than the one in use.</summary>
+    internal List<VoterEndpoint> OtherAddressesFor(int voterId)
+    {
+        var (used, recorded) = (EndpointOf(voterId), history.Latest.Voters.Keys.Select(RecordedEndpointOf));
+        return [.. KnownServers(recorded.Append(_endpoints.GetValueOrDefault(voterId))).Where(server => !IsSameAddress(server, used))];
+    }
+
     internal void WarnIfAddressIsUnknown(int leaderId)
     {
         if (leaderId < 0 || leaderId == options.NodeId || leaderId == _leaderWithoutAddress || EndpointOf(leaderId) is not null)
@@ -100,19 +123,7 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
     /// <summary>The next node to ask for the leader: the bootstrap servers and the voters of the log, in turn.</summary>
     internal VoterEndpoint? NextBootstrapServer()
     {
-        var voters = history.Latest.Voters.Keys.Where(id => id != options.NodeId).Select(EndpointOf).OfType<VoterEndpoint>();
-        // As in Apache Kafka, a dynamic quorum without bootstrap servers uses the addresses in controller.quorum.voters instead.
-        var configured =
-            options.BootstrapServers.Count > 0 || history.KRaftVersion == 0
-                ? options.BootstrapServers
-                : options.StaticVoters.Voters.Values.Where(voter => voter.Key.Id != options.NodeId).SelectMany(voter => voter.Endpoints);
-        VoterEndpoint[] servers =
-        [
-            .. configured
-                .Concat(voters)
-                .DistinctBy(server => (server.Host, server.Port))
-                .Where(server => !options.Endpoints.Any(own => own.Host == server.Host && own.Port == server.Port)),
-        ];
+        VoterEndpoint[] servers = [.. KnownServers(history.Latest.Voters.Keys.Where(id => id != options.NodeId).Select(EndpointOf))];
         if (servers.Length == 0)
             return null;
         var index = _nextBootstrapServer % servers.Length;
@@ -120,7 +131,33 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
         return servers[index];
     }
 
-    private VoterEndpoint? StoredEndpointOf(int nodeId) =>
+    /// <summary>Returns the configured servers and then the given ones, without repetitions and without this node.</summary>
+    private IEnumerable<VoterEndpoint> KnownServers(IEnumerable<VoterEndpoint?> voters)
+    {
+        // As in Apache Kafka, a dynamic quorum without bootstrap servers uses the addresses in controller.quorum.voters instead.
+        var configured =
+            options.BootstrapServers.Count > 0 || history.KRaftVersion == 0
+                ? options.BootstrapServers
+                : options.StaticVoters.Voters.Values.Where(voter => voter.Key.Id != options.NodeId).SelectMany(voter => voter.Endpoints);
+        return configured
+            .Concat(voters.OfType<VoterEndpoint>())
+            .DistinctBy(server => (server.Host, server.Port))
+            .Where(server => !options.Endpoints.Any(own => IsSameAddress(own, server)));
+    }
+
+    private static bool IsSameAddress(VoterEndpoint one, VoterEndpoint? other) => one.Host == other?.Host && one.Port == other.Port;
+
+    private VoterEndpoint? StoredEndpointOf(int nodeId) => LocatedEndpointOf(nodeId) ?? RecordedEndpointOf(nodeId);
+
+    private VoterEndpoint? LocatedEndpointOf(int nodeId) =>
+        _located.TryGetValue(nodeId, out var located)
+        && history.Latest.Voters.TryGetValue(nodeId, out var voter)
+        && voter.Key == located.Stored.Key
+        && voter.Endpoints.SequenceEqual(located.Stored.Endpoints)
+            ? located.Found
+            : null;
+
+    private VoterEndpoint? RecordedEndpointOf(int nodeId) =>
         history.Latest.Voters.TryGetValue(nodeId, out var voter) && voter.Endpoints is [var first, ..]
             ? voter.Endpoints.FirstOrDefault(endpoint => options.Endpoints.Any(own => own.Listener == endpoint.Listener)) ?? first
             : null;

@@ -58,13 +58,13 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
         _cleaner = new SnapshotCleaner(options, _storage, _status, _loop, time, logger);
         _peers = new PeerEndpoints(options, _node.Self, _storage.VoterHistory, _status, logger);
         _directories = new VoterDirectories(options, _node, _storage.VoterHistory, _status);
-        _sender = new RequestSender(options.Network, _loop, logger);
+        _sender = new RequestSender(options.Network, _loop, _clock, logger);
         _listeners = new ListenerNotifier(_node, _storage, _status);
         _appends = new AppendQueue(options.NodeId, log, _status, _loop, DrainAppends);
 
         ActionExecutor execute = actions => ExecuteActions(actions);
         _electionTimer = new ElectionTimer(options, _node, _stateStore, _loop, execute);
-        _voteRequester = new VoteRequester(options, _node, _storage, _stateStore, _peers, _sender, _loop, execute, logger);
+        _voteRequester = new VoteRequester(options, _node, _storage, _stateStore, _peers, _sender, _loop, _clock, execute, logger);
         _leadership = new LeaderLifecycle(options, _node, _peers, _sender, _loop, _clock, execute, logger);
         _fetcher = new FollowerFetcher(options, _node, _storage, _status, _stateStore, _peers, _sender, _loop, execute, Metrics, logger);
         _electionHandler = new ElectionRequestHandler(options, _node, _storage, _stateStore, _peers, _invoker, execute, logger);

@@ -91,10 +91,14 @@ internal static partial class RaftDriverLogMessages
     [LoggerMessage(
         3631,
         LogLevel.Warning,
-        "The quorum lists node {Id} at {Host}:{Port}, which this node does not advertise. The address is updated when the quorum has a leader, so a "
-            + "majority of the voters must run at their previous addresses. If this node's directory is a copy of a running node's, stop this node."
+        "The quorum lists node {Id} at {Host}:{Port}, which this node does not advertise. The address is updated when the quorum has a leader. If "
+            + "most voters have moved, list all new addresses in controller.quorum.bootstrap.servers. If this node's directory is a copy of a running "
+            + "node's, stop this node."
     )]
     internal static partial void FormerAddressStored(ILogger logger, int id, string host, int port);
+
+    [LoggerMessage(3645, LogLevel.Information, "Found voter {Id} at {Host}:{Port} by its directory ID. Using that address until the quorum stores a new one.")]
+    internal static partial void VoterLocated(ILogger logger, int id, string host, int port);
 
     [LoggerMessage(
         3632,

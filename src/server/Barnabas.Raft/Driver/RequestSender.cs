@@ -7,12 +7,18 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Raft.Driver;
 
 /// <summary>Sends requests to other replicas and posts their results to the Raft thread.</summary>
-internal sealed class RequestSender(IRaftNetwork network, EventLoop loop, ILogger logger) : IDisposable
+internal sealed class RequestSender(IRaftNetwork network, EventLoop loop, MonotonicClock clock, ILogger logger) : IDisposable
 {
+    // A single refusal can come from a firewall that is being reloaded.
+    private const long MinRefusalMs = 100;
+
     private readonly CancellationTokenSource _stopping = new();
 
     // An unexpected exception is logged once until the peer responds again. Used only on the Raft thread.
     private readonly HashSet<VoterEndpoint> _failingPeers = [];
+
+    // The start of each peer's current series of refused connections. Used only on the Raft thread.
+    private readonly Dictionary<VoterEndpoint, long> _refusedSinceMs = [];
 
     /// <summary>Sends a request and handles its response or error on the Raft thread.</summary>
     internal void Send<TResponse>(VoterEndpoint to, IRequest<TResponse> request, TimeSpan timeout, Action<TResponse?, KafkaException?> onResponse)
@@ -46,7 +52,7 @@ internal sealed class RequestSender(IRaftNetwork network, EventLoop loop, ILogge
             {
                 if (response is not null)
                     _failingPeers.Remove(to);
-                onResponse(response, error);
+                onResponse(response, ConfirmRefusal(to, error));
             });
         }
     }
@@ -55,6 +61,18 @@ internal sealed class RequestSender(IRaftNetwork network, EventLoop loop, ILogge
     internal Task CancelAsync() => _stopping.CancelLaterAsync();
 
     public void Dispose() => _stopping.Dispose();
+
+    /// <summary>Reports a refused connection as an ordinary network error, until the peer has kept refusing for some time.</summary>
+    private KafkaException? ConfirmRefusal(VoterEndpoint peer, KafkaException? error)
+    {
+        if (error is not PeerGoneException)
+        {
+            _refusedSinceMs.Remove(peer);
+            return error;
+        }
+        _refusedSinceMs.TryAdd(peer, clock.NowMs);
+        return clock.NowMs - _refusedSinceMs[peer] >= MinRefusalMs ? error : new KafkaException(ErrorCode.NetworkException, error.Message, error);
+    }
 
     private void ReportFailure(VoterEndpoint peer, ApiKey api, Exception error)
     {

@@ -15,11 +15,13 @@ internal sealed class VoteRequester(
     PeerEndpoints peers,
     RequestSender sender,
     EventLoop loop,
+    MonotonicClock clock,
     ActionExecutor executeActions,
     ILogger logger
 )
 {
     private readonly HashSet<ReplicaKey> _votersReportedLost = [];
+    private readonly VoterLocator _locator = new(options.ElectionTimeout, clock);
 
     internal void RequestVotes(RaftAction.RequestVotes election)
     {
@@ -33,39 +35,71 @@ internal sealed class VoteRequester(
                 loop.Post(() => executeActions(node.VoteAnswered(voter, election.Epoch, election.IsPreVote, granted: false)));
                 continue;
             }
-            var request = new VoteRequest { ClusterId = options.ClusterId, VoterId = voter.Id };
-            request.Topics.Add(
-                new()
-                {
-                    TopicName = MetadataPartition.Topic,
-                    Partitions =
-                    [
-                        new()
-                        {
-                            ReplicaEpoch = election.Epoch,
-                            ReplicaId = options.NodeId,
-                            ReplicaDirectoryId = options.DirectoryId,
-                            VoterDirectoryId = voter.DirectoryId,
-                            LastOffsetEpoch = storage.LastEpoch,
-                            LastOffset = storage.Log.EndOffset,
-                            PreVote = election.IsPreVote,
-                        },
-                    ],
-                }
-            );
-            sender.Send(endpoint, request, options.ElectionTimeout, (response, error) => HandleVoteResponse(voter, election, response, error));
+            sender.Send(endpoint, BuildRequest(voter, election), options.ElectionTimeout, (response, error) => HandleVoteResponse(voter, election, response, error));
         }
+        if (election.IsPreVote)
+            SearchForMovedVoters(election);
+    }
+
+    /// <summary>Sends the pre-votes of unreachable voters to all known addresses. Their votes count from the next election.</summary>
+    private void SearchForMovedVoters(RaftAction.RequestVotes election)
+    {
+        foreach (var voter in _locator.TakeDue(election.Voters))
+        {
+            foreach (var server in peers.OtherAddressesFor(voter.Id))
+            {
+                sender.Send(server, BuildRequest(voter, election), options.ElectionTimeout, (response, _) =>
+                {
+                    if (VoterLocator.IsFromAddressee(response))
+                        peers.OnLocated(voter, server);
+                    ObserveLeader(response);
+                });
+            }
+        }
+    }
+
+    private VoteRequest BuildRequest(ReplicaKey voter, RaftAction.RequestVotes election)
+    {
+        var request = new VoteRequest { ClusterId = options.ClusterId, VoterId = voter.Id };
+        request.Topics.Add(
+            new()
+            {
+                TopicName = MetadataPartition.Topic,
+                Partitions =
+                [
+                    new()
+                    {
+                        ReplicaEpoch = election.Epoch,
+                        ReplicaId = options.NodeId,
+                        ReplicaDirectoryId = options.DirectoryId,
+                        VoterDirectoryId = voter.DirectoryId,
+                        LastOffsetEpoch = storage.LastEpoch,
+                        LastOffset = storage.Log.EndOffset,
+                        PreVote = election.IsPreVote,
+                    },
+                ],
+            }
+        );
+        return request;
+    }
+
+    private void ObserveLeader(VoteResponse? response)
+    {
+        if (response is not { Topics: [{ Partitions: [var partition] }] })
+            return;
+        foreach (var peer in response.NodeEndpoints)
+            peers.Update(peer.NodeId, peer.Host, peer.Port);
+        executeActions(node.ObserveEpoch(partition.LeaderEpoch, partition.LeaderId < 0 ? null : partition.LeaderId));
     }
 
     private void HandleVoteResponse(ReplicaKey voter, RaftAction.RequestVotes election, VoteResponse? response, KafkaException? error)
     {
         // A voter that does not support pre-vote (before Kafka 4) is treated as granting it.
         var granted = error is UnsupportedVersionException && election.IsPreVote;
+        _locator.OnResponse(voter, response);
+        ObserveLeader(response);
         if (response is { Topics: [{ Partitions: [var partition] }] })
         {
-            foreach (var peer in response.NodeEndpoints)
-                peers.Update(peer.NodeId, peer.Host, peer.Port);
-            executeActions(node.ObserveEpoch(partition.LeaderEpoch, partition.LeaderId < 0 ? null : partition.LeaderId));
             if (partition.ErrorCode == ErrorCode.InvalidVoterKey && _votersReportedLost.Add(voter))
                 RaftRecoveryLogMessages.VoterDirectoryLost(logger, voter.Id, voter.DirectoryId);
             granted = partition.ErrorCode == ErrorCode.None && partition.VoteGranted;

@@ -54,6 +54,37 @@ public sealed class BrokerLifecycleTests
         cluster.RunUntil(() => cluster[1].Broker!.Failed.IsCompleted, TimeSpan.FromSeconds(6));
     }
 
+    [Theory]
+    [InlineData(500, 0)]
+    [InlineData(1000, 1)]
+    public void A_running_broker_is_fenced_only_if_its_port_keeps_refusing_the_controller(int refusalMs, int leaderEpoch)
+    {
+        var cluster = new DedicatedCluster(2).Begin();
+
+        cluster.Network.RefuseConnections(cluster[1].Machine, cluster[101].Machine);
+        cluster.Network.RefuseConnections(cluster[101].Machine, cluster[1].Machine);
+        cluster.RunFor(TimeSpan.FromMilliseconds(refusalMs));
+        cluster.Network.Heal();
+        cluster.RunFor(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(leaderEpoch, cluster.Partition.LeaderEpoch);
+    }
+
+    [Fact]
+    public void The_active_controller_stays_if_its_port_refuses_the_other_voters_for_a_moment()
+    {
+        var cluster = new DedicatedCluster(1, controllers: 3).Begin();
+        var before = cluster[1].Broker!.Core.Quorum.Raft.LeaderAndEpoch;
+
+        foreach (var id in Enumerable.Range(101, 3).Where(id => id != before.LeaderId))
+            cluster.Network.RefuseConnections(cluster[id].Machine, cluster[before.LeaderId!.Value].Machine);
+        cluster.RunFor(TimeSpan.FromMilliseconds(90));
+        cluster.Network.Heal();
+        cluster.RunFor(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(before, cluster[1].Broker!.Core.Quorum.Raft.LeaderAndEpoch);
+    }
+
     [Fact]
     public void A_broker_without_a_controller_fails_to_start_after_the_registration_timeout()
     {
