@@ -126,6 +126,7 @@ internal sealed class DirectoryJobs(
             state.MarkFull($"{usable / 1024} KiB are left", hasWriteFailed: false);
         }
 
+        state.SetSpareBytes(usable + reserve.Bytes - (margin / 2));
         // Checkpoints may be stale after failed writes. Rewrite them before any append, or crash recovery could start at too high an offset.
         if (usable >= _requiredFreeBytes && CanWrite(ProbeBytes) && directory.TryCheckpoint())
             state.ClearFull();

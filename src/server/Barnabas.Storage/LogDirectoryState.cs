@@ -10,6 +10,8 @@ namespace Barnabas.Storage;
 /// </summary>
 public sealed class LogDirectoryState
 {
+    // Enough for some transaction markers.
+    private const long MinSpareBytes = 64 * 1024;
     private static readonly TimeSpan LockCheckInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _offline = new();
@@ -20,6 +22,7 @@ public sealed class LogDirectoryState
     private volatile KafkaStorageException? _failure;
     private volatile bool _isFull;
     private volatile bool _isExhausted;
+    private long _spareBytes;
 
     /// <summary>Creates the state of an online directory.</summary>
     public LogDirectoryState(string path, ILogger logger)
@@ -183,6 +186,19 @@ public sealed class LogDirectoryState
             RecoveryLogMessages.OutOfFileDescriptors(_logger, Path, reason);
         else
             StorageLogMessages.DirectoryFull(_logger, Path, reason);
+    }
+
+    /// <summary>Sets the space of a full directory that followers may use to reach a transaction marker.</summary>
+    internal void SetSpareBytes(long bytes) => Interlocked.Exchange(ref _spareBytes, bytes);
+
+    internal bool CanSpare(double bytes) => bytes <= Math.Max(MinSpareBytes, Interlocked.Read(ref _spareBytes));
+
+    /// <summary>Deducts an append from the spare space.</summary>
+    /// <returns>False if no further append of this size fits.</returns>
+    internal bool TrySpend(int bytes)
+    {
+        Interlocked.Add(ref _spareBytes, -bytes);
+        return CanSpare(bytes);
     }
 
     internal void CountAppended(int bytes) => _bytesAppended.Add(0, bytes);

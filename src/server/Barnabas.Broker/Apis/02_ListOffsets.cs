@@ -1,6 +1,6 @@
 // ListOffsets, versions 0-11: latest (-1), earliest (-2), max timestamp (-3, from 7), earliest local (-4, from 8), latest tiered (-5, from 9),
 // earliest pending upload (-6, from 11); without tiered storage the last two are -1. Version 0 returns a list of one offset.
-// Lookups in remote storage run concurrently, and time out separately.
+// Brokers also use ReserveLease.PollTimestamp. Lookups in remote storage run concurrently, and time out separately.
 using Barnabas.Broker.Fetching;
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Requests;
@@ -37,7 +37,7 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
             : request.IsolationLevel == 1 ? FetchIsolation.TransactionCommitted
             : FetchIsolation.HighWatermark;
         // A follower sends this on its fetch connection, which must not be muted.
-        context.IsExemptFromRequestQuota = request.ReplicaId >= 0 && context.Probe(AclOperation.ClusterAction, ResourceType.Cluster, AclBinding.ClusterName);
+        context.IsExemptFromRequestQuota = IsFollower(context, request);
         List<Task> remoteLookups = [];
         foreach (var topic in request.Topics)
         {
@@ -87,6 +87,13 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
     {
         var (version, mustLead) = (context.ApiVersion, request.ReplicaId != DebuggingReplicaId);
         var error = replicas.Find(topicPartition.Topic, topicPartition.Partition, requested.CurrentLeaderEpoch, mustLead, out var partition);
+        if (requested.Timestamp == ReserveLease.PollTimestamp && error == ErrorCode.None && IsFollower(context, request))
+        {
+            result.ErrorCode = ErrorCode.None;
+            if (partition!.OnFullFollowerPoll(request.ReplicaId))
+                (result.Timestamp, result.Offset) = (ReserveLease.PollTimestamp, partition.Log.LogEndOffset);
+            return;
+        }
         result.ErrorCode = requested.Timestamp < 0 && version < FirstVersionWith(requested.Timestamp) ? ErrorCode.UnsupportedVersion : error;
         if (result.ErrorCode != ErrorCode.None)
             return;
@@ -146,6 +153,9 @@ internal sealed class ListOffsetsApi(ReplicaManager replicas) : ApiHandler<ListO
             return timestamp == LatestTiered ? end - 1 : end;
         return timestamp == EarliestPendingUpload && log.LocalLogStartOffset == log.LogStartOffset ? log.LogStartOffset : -1;
     }
+
+    private static bool IsFollower(RequestContext context, ListOffsetsRequest request) =>
+        request.ReplicaId >= 0 && context.Probe(AclOperation.ClusterAction, ResourceType.Cluster, AclBinding.ClusterName);
 
     private static short FirstVersionWith(long timestamp) =>
         timestamp switch

@@ -16,6 +16,8 @@ internal sealed partial class Partition
         if (records.Length > 0)
         {
             var info = log.AppendAsFollower(records, leaderEpoch);
+            if (ReserveLease.IsActive && !log.LogDirectory.TrySpend(info.SizeInBytes))
+                ReserveLease.End();
             if (info.RequiresFlush)
                 _followerFlush = log.FlushAsync(info.LogEndOffset);
             Interlocked.Add(ref _uncommittedBytes, info.SizeInBytes);

@@ -30,6 +30,17 @@ internal sealed partial class Partition
         return true;
     }
 
+    /// <summary>Handles the poll of a follower whose disk is full.</summary>
+    /// <returns>Whether the follower should use its reserve, because a transaction marker needs it in the ISR.</returns>
+    public bool OnFullFollowerPoll(int brokerId)
+    {
+        var registration = _registration;
+        var isNeeded = IsUnderMinIsr && ReserveLease.IsMarkerWaiting && registration.Replicas.Contains(brokerId);
+        if (isNeeded || (ReserveLease.IsActive && registration.Isr.Contains(brokerId)))
+            ReserveLease.Renew();
+        return isNeeded;
+    }
+
     /// <summary>The most caught-up follower in a consumer's rack that has the offset, or null if the consumer should stay with this broker.</summary>
     public int? NearestReplica(MetadataImage image, string rack, long offset)
     {

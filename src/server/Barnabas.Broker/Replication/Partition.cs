@@ -53,6 +53,7 @@ internal sealed partial class Partition
         _log = log;
         _registration = registration;
         _context = context;
+        ReserveLease = new(context);
         TopicTraffic = context.Traffic.ForTopic(topicId);
         log.OnBoundsChanged = ResumeIdleFetches;
         ApplyRegistration(registration, isNew: true);
@@ -96,8 +97,13 @@ internal sealed partial class Partition
     /// <summary>Whether this follower has reached the high watermark that its current leader last reported.</summary>
     public bool IsCaughtUp => Volatile.Read(ref _leaderHighWatermark) is >= 0 and var highWatermark && _log.LogEndOffset >= highWatermark;
 
-    /// <summary>Whether the replica cannot accept records for lack of disk space. The internal topics may use the reserve.</summary>
-    public bool LacksDiskSpace => TopicNames.IsInternal(TopicPartition.Topic) || IsRemoteLogMetadata ? _log.LogDirectory.IsExhausted : _log.LogDirectory.IsFull;
+    /// <summary>Whether the replica cannot accept records for lack of disk space. Internal topics and leases may use the reserve.</summary>
+    public bool LacksDiskSpace =>
+        TopicNames.IsInternal(TopicPartition.Topic) || IsRemoteLogMetadata || ReserveLease.IsActive ? _log.LogDirectory.IsExhausted : _log.LogDirectory.IsFull;
+
+    public ReserveLease ReserveLease { get; }
+
+    public bool IsUnderMinIsr => _registration is var registration && registration.Isr.Length < registration.EffectiveMinIsr(MinInSyncReplicas);
 
     private bool IsRemoteLogMetadata => TopicPartition.Topic == Barnabas.Tiering.Metadata.RemoteLogRecords.Topic;
 
@@ -183,6 +189,8 @@ internal sealed partial class Partition
                     + $"partition {TopicPartition}"
             );
         }
+        if (required > 1 && origin != AppendOrigin.Coordinator && ReserveLease.IsActive)
+            throw new KafkaException(ErrorCode.NotEnoughReplicas, $"Too few in-sync replicas of partition {TopicPartition} have disk space");
         // Groups and transactions must be able to proceed on a full disk, so coordinators may use the reserve. So may uploads, which free the disk.
         if ((origin != AppendOrigin.Coordinator && !IsRemoteLogMetadata) || _log.LogDirectory.IsExhausted)
             _log.LogDirectory.EnsureRoom();
@@ -300,7 +308,8 @@ internal sealed partial class Partition
             var leads = registration.Leader == _context.LocalId;
             if (isNewEpoch)
                 BeginEpoch(registration.LeaderEpoch, leads);
-            if (leads && known.Leader >= 0 && known.Leader != _context.LocalId)
+            // The partition may have had no leader in between. An only replica then has no predecessor whose responses could still be in flight.
+            if (leads && known.Leader != _context.LocalId && (known.HasLeader || registration.Replicas.Length > 1))
                 Volatile.Write(ref _failoverEndsMs, _context.NowMs + FailoverMs);
             if (leads && !isNewEpoch)
                 _context.CountIsrChange(registration.Isr.Length - known.Isr.Length);

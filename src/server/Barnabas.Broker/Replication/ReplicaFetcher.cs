@@ -33,6 +33,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     private readonly HashSet<LogDirectoryState> _directories = [];
     private readonly ReplicaFetchSession _session = new();
     private readonly LogStartOffsetPoller _startOffsets;
+    private readonly ReserveLeasePoller _leases;
     private readonly Signal _wake;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
@@ -58,6 +59,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
     {
         (_leaderId, _id, _context, _time) = (leaderId, id, context, context.Time);
         _startOffsets = new(leaderId, id, context);
+        _leases = new(leaderId, id, context);
         _wake = new Signal(_time);
         _running = BackgroundLoop.RunAsync($"replica fetcher {id} for broker {leaderId}", RunAsync, _time, context.Logger, _stopping.Token);
     }
@@ -112,7 +114,10 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
                 if (TruncateLogsWithoutEpochs(targets))
                     continue;
                 if (_lackingSpace.Count > 0)
+                {
                     await _startOffsets.PollAsync(_lackingSpace, RequestTimeout(TimeSpan.Zero), _stopping.Token);
+                    await _leases.PollAsync(_lackingSpace, RequestTimeout(TimeSpan.Zero), _stopping.Token);
+                }
                 if (targets.Count > 0)
                     await FetchAsync(targets, isComplete: true, nextDue);
                 else
@@ -167,8 +172,9 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         {
             foreach (var followed in _partitions)
             {
-                _directories.Add(followed.Partition.Log.LogDirectory);
-                if (followed.Partition.LacksDiskSpace && !followed.Partition.Log.LogDirectory.IsOffline)
+                var directory = followed.Partition.Log.LogDirectory;
+                _directories.Add(directory);
+                if (directory is { IsFull: true, IsOffline: false } && (followed.Partition.LacksDiskSpace || followed.Partition.ReserveLease.IsActive))
                     _lackingSpace.Add(TargetOf(followed));
                 var delay = DelayOf(followed);
                 if (delay <= TimeSpan.Zero)

@@ -39,14 +39,21 @@ internal sealed class TransactionMarkerAppender(ReplicaManager replicas, GroupCo
     {
         var partition = replicas.GetLeader(topicPartition);
         var timedOut = partition.Log.LogDirectory.TimedOutToken;
+        var isCommitted = false;
+        partition.ReserveLease.BeginMarker();
         try
         {
             await WriteAsync(partition, end, cancellationToken).WaitAsync(timedOut);
+            isCommitted = true;
         }
         catch (OperationCanceledException) when (timedOut.IsCancellationRequested)
         {
             // The write may never return, and the marker has to be sent to the next leader.
             throw new KafkaException(ErrorCode.KafkaStorageError);
+        }
+        finally
+        {
+            partition.ReserveLease.EndMarker(isCommitted);
         }
     }
 

@@ -234,7 +234,10 @@ public sealed class SimulatedDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public DiskSpace Space(string path) => new(1L << 40, IsFullAt?.Invoke(path) == true ? 0 : 1L << 39);
+    public DiskSpace Space(string path) => new(1L << 40, IsFullAt?.Invoke(path) == true ? 0 : UsableBytes);
+
+    /// <summary>The free space that the disk reports. It does not limit writes.</summary>
+    internal long UsableBytes { get; set; } = 1L << 39;
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
