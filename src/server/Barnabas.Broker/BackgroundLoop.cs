@@ -11,38 +11,61 @@ internal static partial class BackgroundLoop
 
     /// <summary>
     /// Runs <paramref name="loop"/> until it returns or <paramref name="stop"/> is cancelled. If it throws, the exception is logged and the loop is restarted
-    /// with exponential backoff, so it must leave its state valid for a new run. The returned task never fails.
+    /// with exponential backoff, so it must leave its state valid for a new run. If it cannot be restarted, the process ends.
     /// </summary>
     public static async Task RunAsync(string name, Func<Task> loop, TimeProvider time, ILogger logger, CancellationToken stop)
     {
-        var backoff = InitialBackoff;
-        while (true)
+        try
         {
-            var started = time.GetTimestamp();
-            try
+            for (var backoff = InitialBackoff; ; backoff = ExponentialBackoff.Next(backoff, MaxBackoff))
             {
-                await loop();
-                return;
-            }
-            catch (OperationCanceledException) when (stop.IsCancellationRequested)
-            {
-                return;
-            }
-            catch (Exception exception) when (stop.IsCancellationRequested)
-            {
-                FailedDuringShutdown(logger, name, exception);
-                return;
-            }
-            catch (Exception exception)
-            {
+                var started = time.GetTimestamp();
+                Task? running = null;
+                Exception failure;
+                try
+                {
+                    await (running = loop());
+                    return;
+                }
+                // If the await itself has failed, the loop is still running and must not be started again.
+                catch (Exception exception) when (running is not { IsCompleted: false })
+                {
+                    failure = exception;
+                }
+                if (stop.IsCancellationRequested)
+                {
+                    if (failure is not OperationCanceledException)
+                        FailedDuringShutdown(logger, name, failure);
+                    return;
+                }
                 if (time.GetElapsedTime(started) > MaxBackoff)
                     backoff = InitialBackoff;
-                Failed(logger, name, (long)backoff.TotalMilliseconds, exception);
+                var isLogged = TryLog(logger, name, backoff, failure);
+                await Task.Delay(backoff, time, stop).Ended();
+                if (!isLogged)
+                    Failed(logger, name, 0, failure);
+                if (stop.IsCancellationRequested)
+                    return;
             }
-            await Task.Delay(backoff, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            if (stop.IsCancellationRequested)
-                return;
-            backoff = ExponentialBackoff.Next(backoff, MaxBackoff);
+        }
+        catch (Exception exception)
+        {
+            FatalError.Exit("Failed to restart a background task.", exception);
+        }
+    }
+
+    /// <returns>False if logging has failed, as it can while memory is exhausted.</returns>
+    private static bool TryLog(ILogger logger, string name, TimeSpan backoff, Exception failure)
+    {
+        try
+        {
+            FailurePoint.Reach("replica.loop.log");
+            Failed(logger, name, (long)backoff.TotalMilliseconds, failure);
+            return true;
+        }
+        catch (Exception exception) when (exception is OutOfMemoryException or AggregateException)
+        {
+            return false;
         }
     }
 

@@ -35,12 +35,20 @@ public sealed class Signal(TimeProvider time)
             _waiter = waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
-        await using var timer =
-            timeout == Timeout.InfiniteTimeSpan
-                ? null
-                : time.CreateTimer(static state => ((TaskCompletionSource)state!).TrySetResult(), waiter, timeout, Timeout.InfiniteTimeSpan);
-        await using var registration = cancellationToken.UnsafeRegister(static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token), waiter);
-        await waiter.Task;
+        try
+        {
+            await using var timer =
+                timeout == Timeout.InfiniteTimeSpan
+                    ? null
+                    : time.CreateTimer(static state => ((TaskCompletionSource)state!).TrySetResult(), waiter, timeout, Timeout.InfiniteTimeSpan);
+            await using var registration = cancellationToken.UnsafeRegister(static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token), waiter);
+            await waiter.Task;
+        }
+        finally
+        {
+            // A wait that has failed must not consume the next signal.
+            waiter.TrySetResult();
+        }
     }
 
     /// <summary>Like <see cref="WaitAsync"/>, but returns instead of throwing on cancellation.</summary>

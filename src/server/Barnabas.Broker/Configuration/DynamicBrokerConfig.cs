@@ -85,7 +85,7 @@ internal sealed class DynamicBrokerConfig
         {
             handler();
         }
-        catch (Exception error)
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
             NodeLogMessages.ReconfigurationFailed(_logger, error);
         }

@@ -170,6 +170,7 @@ internal sealed partial class BrokerLifecycle(
                 var wasShuttingDown = isShuttingDown;
                 isShuttingDown = _wantsShutDown;
                 var response = await SendAsync(isShuttingDown);
+                FailurePoint.Reach("replica.heartbeat.response");
                 (lastResponseAt, hasWarned) = (time.GetTimestamp(), false);
                 if (response.ShouldShutDown && isShuttingDown)
                     _shutdownApproved.TrySetResult();

@@ -46,8 +46,8 @@ internal sealed class BrokerMetadataPublisher(
         {
             // First: a failure below must not leave a revoked ACL in force, and consumer groups resolve their patterns against the new ACLs.
             authorizer?.Apply(image.Acls);
-            if (delta.Configs is not null)
-                config.Apply(image.Configs, delta.Configs);
+            if (delta.Configs is { } configs)
+                Apply("the dynamic configuration", image, () => config.Apply(image.Configs, configs));
             if (!_logsLoaded)
                 LoadLogs(image);
             Apply("the replicas", image, () => replicas.Apply(delta, image));
@@ -73,8 +73,8 @@ internal sealed class BrokerMetadataPublisher(
         }
         catch (Exception e)
         {
-            BrokerLogMessages.PublishFailed(logger, image.Provenance.LastContainedOffset, e);
             _first.TrySetException(e);
+            BrokerLogMessages.PublishFailed(logger, image.Provenance.LastContainedOffset, e);
             throw;
         }
         finally
@@ -83,14 +83,15 @@ internal sealed class BrokerMetadataPublisher(
         }
     }
 
-    // A delta is published only once, so the failure of one component must not keep it from the others. During startup it fails the start.
+    // A delta is published only once, so the failure of one component must not keep it from the others. During startup it fails the start. A
+    // failed allocation can have interrupted any step, so it stops the node.
     private void Apply(string component, MetadataImage image, Action step)
     {
         try
         {
             step();
         }
-        catch (Exception e) when (_first.Task.IsCompletedSuccessfully)
+        catch (Exception e) when (e is not OutOfMemoryException && _first.Task.IsCompletedSuccessfully)
         {
             NodeLogMessages.PublishStepFailed(logger, image.Provenance.LastContainedOffset, component, e);
         }

@@ -1,4 +1,5 @@
 using Barnabas.Broker.Cluster;
+using Barnabas.Coordination.Runtime;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
@@ -26,13 +27,17 @@ internal sealed class AlterPartitionManager(
 
     private readonly IsrChangeQueue _queue = context.ProposedIsrChanges;
     private readonly CancellationTokenSource _stopping = new();
+    private readonly ILogger _resyncLogger = new ThrottledLogger(logger, time);
     private Task _running = Task.CompletedTask;
     private Task _reviewing = Task.CompletedTask;
+    private long _lastCheckAt;
+    private bool _hasRun;
     private bool _hasWarned;
 
     /// <summary>Starts the loops. Call after the broker is registered.</summary>
     public void Start()
     {
+        _lastCheckAt = time.GetTimestamp();
         _running = BackgroundLoop.RunAsync("ISR updates", RunAsync, time, logger, _stopping.Token);
         _reviewing = BackgroundLoop.RunAsync("leadership handovers", () => reachability.ReviewAsync(_stopping.Token), time, logger, _stopping.Token);
     }
@@ -46,23 +51,39 @@ internal sealed class AlterPartitionManager(
 
     private async Task RunAsync()
     {
-        var lastCheckAt = time.GetTimestamp();
+        // An exception of the previous run may have dropped a partition from the queue, or ended a resync.
+        if (_hasRun)
+            Resync();
+        _hasRun = true;
         while (!_stopping.IsCancellationRequested)
         {
+            if (_queue.TakeInterruption() is { } interruption)
+            {
+                Resync();
+                ReplicationLogMessages.StepsRepeated(_resyncLogger, interruption);
+                // A lasting failure must not make this loop spin.
+                await Task.Delay(RetryBackoff, time, _stopping.Token);
+            }
             var interval = TimeSpan.FromMilliseconds(Math.Clamp(context.MaxLagMs / 2, 1, int.MaxValue));
-            if (time.GetElapsedTime(lastCheckAt) is var elapsed && elapsed >= interval)
+            if (time.GetElapsedTime(_lastCheckAt) is var elapsed && elapsed >= interval)
             {
                 var partitions = replicas.Partitions;
                 reachability.Run(partitions);
                 foreach (var partition in partitions)
                     partition.MaybeShrinkIsr();
-                (lastCheckAt, elapsed) = (time.GetTimestamp(), TimeSpan.Zero);
+                (_lastCheckAt, elapsed) = (time.GetTimestamp(), TimeSpan.Zero);
             }
             if (_queue.IsEmpty)
                 await _queue.WaitAsync(interval - elapsed, _stopping.Token);
             else
                 await SendAsync();
         }
+    }
+
+    private void Resync()
+    {
+        foreach (var partition in replicas.Partitions)
+            partition.Resync();
     }
 
     private async Task SendAsync()
@@ -74,6 +95,7 @@ internal sealed class AlterPartitionManager(
             if (unresolved.Count == 0)
                 return;
             var response = await controller.SendAsync(request, _stopping.Token);
+            FailurePoint.Reach("replica.isr.response");
             if (response.ErrorCode != ErrorCode.None)
                 throw new KafkaException(response.ErrorCode);
             foreach (var topic in response.Topics)
@@ -109,6 +131,7 @@ internal sealed class AlterPartitionManager(
         var topics = new Dictionary<Uuid, AlterPartitionRequest.TopicData>();
         while (_queue.TryDequeue(out var partition))
         {
+            FailurePoint.Reach("replica.isr.request");
             var key = (partition.TopicId, partition.TopicPartition.Partition);
             if (partition.PendingIsrChange() is not var (leaderEpoch, change) || !sent.TryAdd(key, (partition, change)))
                 continue;

@@ -28,7 +28,7 @@ internal sealed class DiskFullHandler(int localId, ReplicaManager replicas, Repl
         var isFull = directory.State.IsFull;
         if (isFull)
             _affectedDirectories.Add(directory);
-        else if (!_affectedDirectories.Remove(directory))
+        else if (!_affectedDirectories.Contains(directory))
             return;
         foreach (var (partition, registration, lacksSpace) in ReplicasIn(directory))
         {
@@ -38,6 +38,9 @@ internal sealed class DiskFullHandler(int localId, ReplicaManager replicas, Repl
             else if (!lacksSpace || !registration.HasLeader)
                 SetDiskFull(partition, directory, false);
         }
+        // Last, so that the next check repeats one that an exception has interrupted.
+        if (!isFull)
+            _affectedDirectories.Remove(directory);
         if (_affectedDirectories.Count == 0)
             _unchanged.Clear();
     }

@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 using Barnabas.Storage.Epochs;
 
@@ -16,6 +17,7 @@ internal sealed partial class Partition
         if (records.Length > 0)
         {
             var info = log.AppendAsFollower(records, leaderEpoch);
+            FailurePoint.Reach("replica.follower.appended");
             if (ReserveLease.IsActive && !log.LogDirectory.TrySpend(info.SizeInBytes))
                 ReserveLease.End();
             if (info.RequiresFlush)
@@ -29,6 +31,20 @@ internal sealed partial class Partition
             AdvanceHighWatermark(committed, TakeUncommittedBytes());
         if (logStartOffset > log.LogStartOffset && logStartOffset <= log.HighWatermark)
             log.MaybeIncrementLogStartOffset(logStartOffset, "leader offset increment");
+    }
+
+    /// <summary>Whether a fetch must wait for the flush that flush.messages requires. Starts that flush again if an exception has prevented it.</summary>
+    public bool AwaitsFollowerFlush()
+    {
+        if (!_followerFlush.IsCompleted)
+            return true;
+        var log = _log;
+        if (log.LogEndOffset - log.FlushedOffset < log.Config.FlushMessages)
+            return false;
+        _followerFlush = FlushFollowerAsync(log);
+        return true;
+
+        static async Task FlushFollowerAsync(UnifiedLog log) => await log.FlushAsync(log.LogEndOffset);
     }
 
     /// <summary>Truncates a follower's log. Throws if the replica is no longer a follower in the given leader epoch.</summary>

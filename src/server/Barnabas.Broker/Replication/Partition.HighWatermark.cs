@@ -1,5 +1,6 @@
 using Barnabas.Broker.Purgatory;
 using Barnabas.Protocol.Threading;
+using Barnabas.Storage;
 
 namespace Barnabas.Broker.Replication;
 
@@ -12,12 +13,33 @@ internal sealed partial class Partition
 
     private void AdvanceHighWatermark()
     {
-        if (NextHighWatermark() is { } offset)
-            AdvanceHighWatermark(offset, TakeUncommittedBytes());
+        try
+        {
+            if (NextHighWatermark() is { } offset)
+                AdvanceHighWatermark(offset, TakeUncommittedBytes());
+        }
+        catch (Exception e) when (IsUnexpected(e))
+        {
+            _context.ProposedIsrChanges.RequestResync(e);
+        }
+    }
+
+    /// <summary>Commits an append to a partition without followers.</summary>
+    private void CommitAlone(in LogAppendInfo info)
+    {
+        try
+        {
+            AdvanceHighWatermark(info.LogEndOffset, info.SizeInBytes);
+        }
+        catch (Exception e) when (IsUnexpected(e))
+        {
+            _context.ProposedIsrChanges.RequestResync(e);
+        }
     }
 
     private void AdvanceHighWatermark(long offset, int bytes)
     {
+        FailurePoint.Reach("replica.commit.advance");
         var log = _log;
         var hasAdvanced = log.MaybeIncrementHighWatermark(offset);
         // The replica may have moved to another directory while this waited for the append lock.
@@ -32,14 +54,23 @@ internal sealed partial class Partition
     /// </summary>
     private void AdvanceHighWatermarkWithoutBlocking()
     {
-        if (Volatile.Read(ref _isAdvanceQueued) || NextHighWatermark() is not { } offset)
-            return;
-        // A simulation must not depend on real time.
-        var timeout = OneThread.Here is null ? MaxAppendLockWait : Timeout.InfiniteTimeSpan;
-        if (_log.TryIncrementHighWatermark(offset, timeout) is { } hasAdvanced)
-            OnCommitted(offset, TakeUncommittedBytes(), hasAdvanced);
-        else if (!_log.LogDirectory.IsOffline && !Interlocked.Exchange(ref _isAdvanceQueued, true))
-            ThreadPool.UnsafeQueueUserWorkItem(static partition => partition.AdvanceAfterAppend(), this, preferLocal: false);
+        try
+        {
+            if (Volatile.Read(ref _isAdvanceQueued) || NextHighWatermark() is not { } offset)
+                return;
+            FailurePoint.Reach("replica.commit.advance");
+            // A simulation must not depend on real time.
+            var timeout = OneThread.Here is null ? MaxAppendLockWait : Timeout.InfiniteTimeSpan;
+            if (_log.TryIncrementHighWatermark(offset, timeout) is { } hasAdvanced)
+                OnCommitted(offset, TakeUncommittedBytes(), hasAdvanced);
+            else if (!_log.LogDirectory.IsOffline && !Interlocked.Exchange(ref _isAdvanceQueued, true))
+                ThreadPool.UnsafeQueueUserWorkItem(static partition => partition.AdvanceAfterAppend(), this, preferLocal: false);
+        }
+        catch (Exception e) when (IsUnexpected(e))
+        {
+            Volatile.Write(ref _isAdvanceQueued, false);
+            _context.ProposedIsrChanges.RequestResync(e);
+        }
     }
 
     private void AdvanceAfterAppend()
@@ -71,6 +102,7 @@ internal sealed partial class Partition
     {
         if (hasAdvanced)
         {
+            FailurePoint.Reach("replica.commit.notify");
             foreach (var listener in Volatile.Read(ref _highWatermarkListeners))
                 listener(offset);
             _commits.CompleteUpTo(offset);

@@ -2,13 +2,16 @@ using Barnabas.Broker.Cache;
 using Barnabas.Broker.Purgatory;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
+using Barnabas.Storage.Simulation;
 
 namespace Barnabas.Broker.Replication;
 
 /// <summary>
 /// A local replica: its log, its replication state and the requests that wait for it. The log's lock orders concurrent appends. A separate lock guards the role
-/// and follower state, and is never held during callbacks.
+/// and follower state, and is never held during callbacks. If a role change throws, the caller takes the replica offline. If the notifications after an append,
+/// a commit or an ISR proposal throw, the change stands, and <see cref="Resync"/> repeats them.
 /// </summary>
 internal sealed partial class Partition
 {
@@ -195,14 +198,23 @@ internal sealed partial class Partition
         if ((origin != AppendOrigin.Coordinator && !IsRemoteLogMetadata) || _log.LogDirectory.IsExhausted)
             _log.LogDirectory.EnsureRoom();
         var info = AppendToLog(records, registration.LeaderEpoch, origin, transaction);
-        if (!info.IsDuplicate)
-            TopicTraffic.CountIn(records.Length, info.LastOffset - info.FirstOffset + 1);
-        if (_registration.Replicas.Length > 1)
+        // The records are in the log, so nothing below may fail the append.
+        try
         {
-            if (origin == AppendOrigin.Client && minInSyncReplicas == 0)
-                Volatile.Write(ref _leaderOnlyEndOffset, info.LogEndOffset);
-            Interlocked.Add(ref _uncommittedBytes, info.SizeInBytes);
-            _replicas.Wake(info.SizeInBytes);
+            if (_registration.Replicas.Length > 1)
+            {
+                if (origin == AppendOrigin.Client && minInSyncReplicas == 0)
+                    Volatile.Write(ref _leaderOnlyEndOffset, info.LogEndOffset);
+                Interlocked.Add(ref _uncommittedBytes, info.SizeInBytes);
+                FailurePoint.Reach("replica.append.notify");
+                _replicas.Wake(info.SizeInBytes);
+            }
+            if (!info.IsDuplicate)
+                TopicTraffic.CountIn(records.Length, info.LastOffset - info.FirstOffset + 1);
+        }
+        catch (Exception e) when (IsUnexpected(e))
+        {
+            _context.ProposedIsrChanges.RequestResync(e);
         }
         if (!info.RequiresFlush)
             OnLocalAppendComplete(info);
@@ -282,6 +294,21 @@ internal sealed partial class Partition
         CompleteWaiting();
     }
 
+    /// <summary>Repeats the steps that follow a state change and that an exception may have interrupted. Each is idempotent.</summary>
+    public void Resync()
+    {
+        if (PendingIsrChange() is not null)
+            _context.ProposedIsrChanges.Requeue(this);
+        AdvanceHighWatermarkWithoutBlocking();
+        // A follower's high watermark may cover other records than those that the waiters have appended.
+        var highWatermark = _log.HighWatermark;
+        if (IsLeader)
+            OnCommitted(highWatermark, bytes: 0, hasAdvanced: true);
+        CompleteWaiting();
+    }
+
+    private static bool IsUnexpected(Exception error) => error is not (KafkaException or SimulatedCrashException);
+
     /// <summary>Wakes all waiting fetches after a leader change or the removal of the partition.</summary>
     private void CompleteWaiting()
     {
@@ -308,6 +335,7 @@ internal sealed partial class Partition
             var leads = registration.Leader == _context.LocalId;
             if (isNewEpoch)
                 BeginEpoch(registration.LeaderEpoch, leads);
+            FailurePoint.Reach("replica.role.change");
             // The partition may have had no leader in between. An only replica then has no predecessor whose responses could still be in flight.
             if (leads && known.Leader != _context.LocalId && (known.HasLeader || registration.Replicas.Length > 1))
                 Volatile.Write(ref _failoverEndsMs, _context.NowMs + FailoverMs);
@@ -372,7 +400,7 @@ internal sealed partial class Partition
     {
         if (_followers is null && _registration.Replicas.Length == 1)
         {
-            AdvanceHighWatermark(info.LogEndOffset, info.SizeInBytes);
+            CommitAlone(info);
             return;
         }
         var known = Volatile.Read(ref _ownEndOffset);

@@ -62,8 +62,17 @@ internal sealed class ReplicaAlterLogDirsManager(
     public void Begin(Partition partition)
     {
         var move = new Move(partition);
-        if (_moves.TryAdd(partition, move))
+        if (!_moves.TryAdd(partition, move))
+            return;
+        try
+        {
             workers.Run(() => Step(move));
+        }
+        catch
+        {
+            _moves.TryRemove(partition, out _);
+            throw;
+        }
     }
 
     /// <summary>Ends the move of a removed replica. After this returns, the move cannot touch the log of a new topic with the same name.</summary>
@@ -130,6 +139,19 @@ internal sealed class ReplicaAlterLogDirsManager(
     }
 
     private void Step(Move move)
+    {
+        try
+        {
+            StepAndSchedule(move);
+        }
+        catch (OutOfMemoryException e)
+        {
+            // The controller may already expect the replica in its new directory. A restart resumes the move.
+            FatalError.Exit("Failed to continue the move of a replica to another log directory.", e);
+        }
+    }
+
+    private void StepAndSchedule(Move move)
     {
         TimeSpan? pause;
         lock (move.Gate)

@@ -1,6 +1,7 @@
 using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Broker.Replication;
 
@@ -47,7 +48,10 @@ internal sealed class ReplicaFetchSession
             if (target.Followed.InSession == target)
                 continue;
             var key = KeyOf(target);
-            _known[key] = target.Followed.InSession = target;
+            FailurePoint.Reach("replica.fetch.session");
+            // In this order, so that a reset after an exception finds every position.
+            _known[key] = target;
+            target.Followed.InSession = target;
             if (topic is null || topic.TopicId != key.TopicId)
             {
                 topic = new FetchRequest.FetchTopic { Topic = target.Partition.TopicPartition.Topic, TopicId = key.TopicId };

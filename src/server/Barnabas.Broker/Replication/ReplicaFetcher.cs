@@ -7,7 +7,8 @@ namespace Barnabas.Broker.Replication;
 
 /// <summary>
 /// Replicates some partitions from one leader, with one fetch at a time on its own connection. Any thread may add and remove partitions.
-/// A failure of one partition delays only that partition, which is retried with exponential backoff.
+/// A failure of one partition delays only that partition, which is retried with exponential backoff. After any other exception, the loop
+/// restarts with a full fetch, whose positions come from the logs.
 /// </summary>
 internal sealed class ReplicaFetcher : IAsyncDisposable
 {
@@ -217,8 +218,8 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
             return UnwritablePause;
         if (!followed.Restore.IsCompleted)
             return ThrottledPause;
-        // The flush of a previous fetcher.
-        if (!partition.FollowerFlush.IsCompleted)
+        // The flush of a previous fetcher, or of a response whose handling failed.
+        if (partition.AwaitsFollowerFlush())
             return FirstBackoff;
         // A follower that has caught up needs another fetch to join the ISR.
         return _context.Quota.ShouldThrottle(partition, _context.LocalId) && !partition.IsCaughtUp ? ThrottledPause : TimeSpan.Zero;
@@ -256,6 +257,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
             {
                 if (_session.LastRequested(topic.TopicId, data.PartitionIndex) is not { } target)
                     continue;
+                FailurePoint.Reach("replica.fetch.response");
                 _responded.Add(target.Followed);
                 await ProcessPartitionDataAsync(target, data);
                 if (data.Records is { Length: > 0 } && !target.Partition.FollowerFlush.IsCompletedSuccessfully)
@@ -328,6 +330,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)
         {
+            _needsFullFetch |= data.ErrorCode == ErrorCode.None;
             OnFailed(target.Followed, e);
         }
     }

@@ -2,6 +2,7 @@ using Barnabas.Broker.Cluster;
 using Barnabas.Broker.Configuration;
 using Barnabas.Broker.Quotas;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -70,6 +71,7 @@ internal sealed class ReplicaFetchers(ReplicaFetcherContext context) : IAsyncDis
             }
             if (fetcher is null)
                 return;
+            FailurePoint.Reach("replica.fetcher.assign");
             var followed = new FollowedPartition(partition);
             _assignments[partition] = (fetcher, followed);
             fetcher.Add(followed);
@@ -79,10 +81,18 @@ internal sealed class ReplicaFetchers(ReplicaFetcherContext context) : IAsyncDis
     /// <summary>Assigns a follower to a fetcher of its new log directory.</summary>
     public void OnMoved(Partition partition)
     {
-        lock (_lock)
+        try
         {
-            if (_assignments.ContainsKey(partition))
-                Update(partition);
+            lock (_lock)
+            {
+                if (_assignments.ContainsKey(partition))
+                    Update(partition);
+            }
+        }
+        catch (OutOfMemoryException e)
+        {
+            // The caller holds the lock of a move, so it cannot take the replica offline.
+            FatalError.Exit("Failed to resume the replication of a moved replica.", e);
         }
     }
 

@@ -93,6 +93,9 @@ internal static partial class ReplicationLogMessages
     [LoggerMessage(3530, LogLevel.Information, "Another replica of {Partition} has connected to this broker. The local replica is eligible to lead again.")]
     public static partial void LeaderReachable(ILogger logger, TopicPartition partition);
 
+    [LoggerMessage(3531, LogLevel.Error, "Failed to complete a commit or an ISR change of a partition. Repeated those steps for all partitions.")]
+    public static partial void StepsRepeated(ILogger logger, Exception exception);
+
     [LoggerMessage(3509, LogLevel.Error, "Failed to delete the log of {Partition}. It is removed or renamed at the next start.")]
     public static partial void DeletionFailed(ILogger logger, TopicPartition partition, Exception exception);
 }

@@ -4,6 +4,7 @@ using Barnabas.Coordination.Groups;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 
 namespace Barnabas.Broker.Transactions;
@@ -51,6 +52,11 @@ internal sealed class TransactionMarkerAppender(ReplicaManager replicas, GroupCo
             // The write may never return, and the marker has to be sent to the next leader.
             throw new KafkaException(ErrorCode.KafkaStorageError);
         }
+        catch (Exception e) when (e is not (KafkaException or OperationCanceledException))
+        {
+            // The coordinator retries, but only after the markers for its other partitions have completed.
+            throw new KafkaException(replicas.ReportRequestFailure(partition, ApiKey.WriteTxnMarkers, e));
+        }
         finally
         {
             partition.ReserveLease.EndMarker(isCommitted);
@@ -72,6 +78,7 @@ internal sealed class TransactionMarkerAppender(ReplicaManager replicas, GroupCo
             cancellationToken.ThrowIfCancellationRequested();
             info = partition.Append(batch, -1, AppendOrigin.Coordinator, minInSyncReplicas(topicPartition.Topic), transaction);
         }
+        FailurePoint.Reach("replica.marker.appended");
         if (info.RequiresFlush)
             await partition.FlushAsync(info);
         await partition.WaitForCommitAsync(info.LogEndOffset, minInSyncReplicas(topicPartition.Topic));

@@ -62,6 +62,7 @@ internal sealed class TransactionMarkerWriter(
                 }
             }
 
+            FailurePoint.Reach("replica.marker.results");
             if (failed.Count == 0)
                 return true;
             left = failed;
