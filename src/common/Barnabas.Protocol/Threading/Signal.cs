@@ -41,7 +41,10 @@ public sealed class Signal(TimeProvider time)
                 timeout == Timeout.InfiniteTimeSpan
                     ? null
                     : time.CreateTimer(static state => ((TaskCompletionSource)state!).TrySetResult(), waiter, timeout, Timeout.InfiniteTimeSpan);
-            await using var registration = cancellationToken.UnsafeRegister(static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token), waiter);
+            await using var registration = cancellationToken.UnsafeRegister(
+                static (state, token) => ((TaskCompletionSource)state!).TrySetCanceled(token),
+                waiter
+            );
             await waiter.Task;
         }
         finally

@@ -68,8 +68,8 @@ internal sealed class AssignmentsManager(
         {
             if (!_replicas.TryGetValue(partition, out var replica))
                 return;
-            replica.State = change(replica.State);
             _changed.Add(partition);
+            replica.State = change(replica.State);
         }
         _wake.Set();
     }
@@ -90,6 +90,9 @@ internal sealed class AssignmentsManager(
 
     private async Task RunAsync()
     {
+        // An exception of the previous run may have dropped changes.
+        lock (_lock)
+            _changed.UnionWith(_replicas.Keys);
         var backoff = InitialBackoff;
         while (!_stopping.IsCancellationRequested)
         {
@@ -135,6 +138,7 @@ internal sealed class AssignmentsManager(
                     || !_replicas.TryGetValue(id, out var replica)
                 )
                     continue;
+                FailurePoint.Reach("replica.assignment.batch");
                 batch.Replicas.Add((id, registration, replica.State));
                 var assigned = registration.Directory(brokerId);
                 var directory = replica.State.Assignment(assigned, IsOnline(assigned));

@@ -35,7 +35,9 @@ internal sealed class VoteRequester(
                 loop.Post(() => executeActions(node.VoteAnswered(voter, election.Epoch, election.IsPreVote, granted: false)));
                 continue;
             }
-            sender.Send(endpoint, BuildRequest(voter, election), options.ElectionTimeout, (response, error) => HandleVoteResponse(voter, election, response, error));
+            sender.Send(endpoint, BuildRequest(voter, election), options.ElectionTimeout, (response, error) =>
+                HandleVoteResponse(voter, election, response, error)
+            );
         }
         if (election.IsPreVote)
             SearchForMovedVoters(election);

@@ -50,7 +50,8 @@ public sealed class FullDiskTransactionTests
         Assert.Equal(1, _scenario.Replica(3, "words")!.Log.LogEndOffset);
     }
 
-    private long LastStableOffset => _scenario.Registration("words") is { HasLeader: true } partition ? _scenario.Replica(partition.Leader, "words")!.Log.LastStableOffset : -1;
+    private long LastStableOffset =>
+        _scenario.Registration("words") is { HasLeader: true } partition ? _scenario.Replica(partition.Leader, "words")!.Log.LastStableOffset : -1;
 
     private void Fill(int[] ids)
     {

@@ -21,6 +21,7 @@ public sealed class ReplicaAllocationFailureTests
     [InlineData("replica.isr.response")]
     [InlineData("replica.marker.appended")]
     [InlineData("replica.marker.results")]
+    [InlineData("replica.assignment.batch")]
     [InlineData("replica.heartbeat.response")]
     public void Replication_continues_without_a_timeout_after_a_failed_allocation(params string[] steps)
     {

@@ -40,18 +40,20 @@ public sealed class SequenceGapTests
         builder.SetProducerState(7, 0, sequence, isTransactional: false);
         var batch = builder.Build().ToArray();
         return scenario.Await(
-            scenario.Cluster.Nodes[broker - 1].Process.RunAsync(() =>
-            {
-                try
+            scenario
+                .Cluster.Nodes[broker - 1]
+                .Process.RunAsync(() =>
                 {
-                    scenario.Replica(broker, "words")!.Append(batch, -1, AppendOrigin.Client, 1);
-                    return Task.FromResult(ErrorCode.None);
-                }
-                catch (KafkaException e)
-                {
-                    return Task.FromResult(e.ErrorCode);
-                }
-            })
+                    try
+                    {
+                        scenario.Replica(broker, "words")!.Append(batch, -1, AppendOrigin.Client, 1);
+                        return Task.FromResult(ErrorCode.None);
+                    }
+                    catch (KafkaException e)
+                    {
+                        return Task.FromResult(e.ErrorCode);
+                    }
+                })
         );
     }
 }
