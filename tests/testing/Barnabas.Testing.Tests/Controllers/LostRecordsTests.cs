@@ -368,10 +368,18 @@ public sealed class LostRecordsTests
         cluster.RunUntil(() => cluster.Partition.Leader == 1, TimeSpan.FromSeconds(1));
     }
 
-    [Fact]
-    public void AlterPartition_rejects_a_leader_nomination_for_a_partition_that_has_a_leader()
+    /// <summary>Version 0.2.0 sends nominations without a report.</summary>
+    [Theory]
+    [InlineData(true, ErrorCode.None)]
+    [InlineData(false, ErrorCode.InvalidRequest)]
+    public void AlterPartition_accepts_a_leader_nomination_only_for_an_offline_partition(bool isOffline, ErrorCode expected)
     {
         var cluster = new DedicatedCluster(2).Begin();
+        if (isOffline)
+        {
+            KillInTurn(cluster, 2, 1);
+            cluster.Start(2);
+        }
         var (partition, epoch) = (cluster.Partition, cluster.Image.Cluster.Broker(2)!.Epoch);
         var topic = new AlterPartitionRequest.TopicData { TopicId = cluster.Image.Topics.Find("orders")!.Id };
         topic.Partitions.Add(
@@ -390,7 +398,8 @@ public sealed class LostRecordsTests
                 Topics = [topic],
             }
         );
-        Assert.Equal(ErrorCode.InvalidRequest, response.Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(expected, response.Topics[0].Partitions[0].ErrorCode);
+        cluster.RunUntil(() => cluster.Partition.Leader == (isOffline ? 2 : 1), ShortWait);
     }
 
     [Theory]
