@@ -1,11 +1,13 @@
 using System.Globalization;
 using Barnabas.Broker.Configuration;
+using Barnabas.Broker.Node;
 using Barnabas.Configuration.Brokers;
 using Barnabas.Configuration.Groups;
 using Barnabas.Coordination.Groups;
 using Barnabas.Coordination.Groups.Consumer;
 using Barnabas.Coordination.Groups.Share;
 using Barnabas.Coordination.Groups.Streams;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Coordination.Sharing;
 using Barnabas.Coordination.Transactions;
@@ -88,6 +90,10 @@ internal static class CoordinatorConfigs
             ColdPartitionSnapshotIntervalMs = config.GetInt("share.coordinator.cold.partition.snapshot.interval.ms"),
             PruneIntervalMs = config.GetInt("share.coordinator.state.topic.prune.interval.ms"),
         };
+
+    /// <summary>The limit of the <see cref="StateBudget"/>. With its reserves, the default is a quarter of the heap.</summary>
+    public static long StateBytes(BrokerConfig config, MemoryBudgets memory) =>
+        config.IsSet(StateBudget.Key) ? config.GetLong(StateBudget.Key) : memory.AvailableBytes / 6;
 
     public static CoordinatorRuntimeOptions GroupRuntime(BrokerConfig config) =>
         new(

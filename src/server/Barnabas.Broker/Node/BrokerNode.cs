@@ -35,6 +35,8 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>The advertised endpoint of each broker listener.</summary>
     public IReadOnlyList<NodeEndpoint> Endpoints => _broker.Listeners.BrokerEndpoints;
 
+    internal NodeHealth Health => _health;
+
     /// <summary>The endpoint for <c>/metrics</c> and <c>/health</c>, or null if <c>barnabas.metrics.listener</c> is not set.</summary>
     public System.Net.IPEndPoint? MetricsEndPoint => _health.EndPoint;
 
@@ -111,7 +113,7 @@ public sealed class BrokerNode : IAsyncDisposable
             health.MarkQuorumOpened(core);
             var broker = await new BrokerStartup(core, remoteStorage, shutdown, health, cancellation).RunAsync();
             broker.Listeners.StartBroker();
-            health.MarkServing(core, broker.Metrics, broker.Replicas);
+            health.MarkServing(core, broker.Metrics, broker.Replicas, broker.Coordinators);
             BrokerLogMessages.Started(logger, config.NodeId, (long)time.GetElapsedTime(startedAt).TotalMilliseconds);
             return new BrokerNode(core, broker, health, shutdown);
         }

@@ -1,3 +1,4 @@
+using Barnabas.Broker.Coordination;
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Sharing;
 using Barnabas.Broker.Telemetry;
@@ -12,6 +13,8 @@ internal sealed class BrokerServer
 
     /// <summary>The bound listeners. The owner starts accepting client connections.</summary>
     public required ListenerSet Listeners { get; init; }
+
+    public required CoordinatorMonitor Coordinators { get; init; }
 
     public required NodeMetrics Metrics { get; init; }
 

@@ -45,7 +45,7 @@ internal sealed class BrokerStartup(
         var replication = new ReplicationServices(core, epoch, brokers, remoteStorage, shutdown);
         if (replication.Replicas.Tiering is { } tiering)
             await tiering.CheckStoreAsync(cancellation);
-        var coordinators = new CoordinatorServices(core, epoch, brokers, replication.Replicas, shutdown);
+        var coordinators = new CoordinatorServices(core, epoch, brokers, replication, shutdown);
         var services = CreateApiServices(brokers, replication, coordinators);
         var listeners = await BindListenersAsync(services);
         SubscribeToConfigChanges(listeners);
@@ -71,6 +71,7 @@ internal sealed class BrokerStartup(
         {
             Replicas = services.Replicas,
             Listeners = listeners,
+            Coordinators = coordinators.Monitor,
             Metrics = CreateMetrics(services, listeners),
             SharePartitions = services.SharePartitions,
             Transactions = services.Transactions,

@@ -6,6 +6,8 @@ using Barnabas.Broker.Replication;
 using Barnabas.Broker.Topics;
 using Barnabas.Broker.Transactions;
 using Barnabas.Coordination.Groups;
+using Barnabas.Coordination.Memory;
+using Barnabas.Coordination.Sharing;
 using Barnabas.Coordination.Transactions;
 
 namespace Barnabas.Broker.Node;
@@ -14,14 +16,27 @@ namespace Barnabas.Broker.Node;
 internal sealed class CoordinatorServices
 {
     private readonly NodeCore _core;
+    private readonly StateBudget _budget;
 
-    public CoordinatorServices(NodeCore core, BrokerEpoch epoch, BrokerNetwork brokers, ReplicaManager replicas, ShutdownStack shutdown)
+    public CoordinatorServices(NodeCore core, BrokerEpoch epoch, BrokerNetwork brokers, ReplicationServices replication, ShutdownStack shutdown)
     {
-        _core = core;
+        (_core, _budget) = (core, new StateBudget(CoordinatorConfigs.StateBytes(core.Config, MemoryBudgets.OfProcess)));
+        var replicas = replication.Replicas;
         var (config, metadata, dynamicConfig) = (core.Config, core.Metadata, core.DynamicConfig);
         var (environment, time, loggers) = (core.Environment, core.Environment.Time, core.Environment.Loggers);
         AutoTopicCreation = new AutoTopicCreation(core.Controller, metadata, dynamicConfig, time, core.Logger);
-        Sharing = new ShareGroupServices(config, replicas, metadata, dynamicConfig, AutoTopicCreation, brokers, time, environment.NewRandom(), loggers);
+        Sharing = new ShareGroupServices(
+            config,
+            replicas,
+            metadata,
+            dynamicConfig,
+            AutoTopicCreation,
+            brokers,
+            _budget,
+            time,
+            environment.NewRandom(),
+            loggers
+        );
         shutdown.Add(Sharing);
         Groups = CreateGroupCoordinator(replicas);
         shutdown.Add(Groups);
@@ -29,6 +44,19 @@ internal sealed class CoordinatorServices
         TransactionMarkers = new TransactionMarkerAppender(replicas, Groups, MinInSyncReplicasOf, time);
         Transactions = CreateTransactionCoordinator(replicas, brokers, ProducerIds, TransactionMarkers);
         shutdown.Add(Transactions);
+        Monitor = new CoordinatorMonitor(
+            config.NodeId,
+            [
+                (GroupCoordinatorService.TopicName, Groups.StatusOf),
+                (TransactionCoordinatorService.TopicName, Transactions.StatusOf),
+                (ShareCoordinatorService.TopicName, Sharing.Coordinator.StatusOf),
+            ],
+            metadata,
+            replication.Assignments,
+            time,
+            core.Logger
+        );
+        shutdown.Add(Monitor.DisposeAsync);
     }
 
     public AutoTopicCreation AutoTopicCreation { get; }
@@ -43,6 +71,8 @@ internal sealed class CoordinatorServices
 
     public TransactionCoordinatorService Transactions { get; }
 
+    public CoordinatorMonitor Monitor { get; }
+
     /// <summary>Starts the coordinators. Call after the metadata cache lists this broker as unfenced.</summary>
     public void Start()
     {
@@ -50,6 +80,7 @@ internal sealed class CoordinatorServices
         Sharing.Coordinator.Start(metadata.Image, config.GetInt("share.coordinator.state.topic.num.partitions"));
         Groups.Start(metadata.Image, config.GetInt("offsets.topic.num.partitions"));
         Transactions.Start(metadata.Image, config.GetInt("transaction.state.log.num.partitions"));
+        Monitor.Start();
     }
 
     private GroupCoordinatorService CreateGroupCoordinator(ReplicaManager replicas) =>
@@ -64,6 +95,7 @@ internal sealed class CoordinatorServices
         )
         {
             ResolveSetting = CoordinatorConfigs.GroupSettings(_core.DynamicConfig),
+            Budget = new(_budget),
         };
 
     private TransactionCoordinatorService CreateTransactionCoordinator(
@@ -86,7 +118,10 @@ internal sealed class CoordinatorServices
             environment.NewRandom(),
             new CoordinatorScheduler(),
             logger
-        );
+        )
+        {
+            Budget = new(_budget),
+        };
     }
 
     private int MinInSyncReplicasOf(string topic) => MinInSyncReplicas.Of(_core.Metadata.Image, topic, _core.DynamicConfig.Current);

@@ -6,6 +6,7 @@ using Barnabas.Broker.Replication;
 using Barnabas.Broker.Sharing;
 using Barnabas.Broker.Topics;
 using Barnabas.Configuration.Brokers;
+using Barnabas.Coordination.Memory;
 using Barnabas.Coordination.Sharing;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
@@ -22,6 +23,7 @@ internal sealed class ShareGroupServices : IDisposable
         DynamicBrokerConfig dynamicConfig,
         AutoTopicCreation topics,
         BrokerNetwork brokers,
+        StateBudget budget,
         TimeProvider time,
         Random random,
         ILoggerFactory loggers
@@ -36,7 +38,10 @@ internal sealed class ShareGroupServices : IDisposable
             random,
             new CoordinatorScheduler(),
             loggers.CreateLogger("Barnabas.ShareCoordinator")
-        );
+        )
+        {
+            Budget = new(budget),
+        };
         State = config.GetString("group.share.persister.class.name") is "" or NoShareGroupState.ClassName
             ? new NoShareGroupState()
             : new StoredShareGroupState(config.NodeId, Coordinator, brokers, metadata, topics, time);

@@ -27,6 +27,9 @@ internal enum Ineligibility
 
     /// <summary>The replica has handed over leadership, because its followers cannot reach it.</summary>
     Unreachable = 32,
+
+    /// <summary>The replica has handed over leadership, because its coordinator cannot serve.</summary>
+    CoordinatorFailed = 64,
 }
 
 /// <summary>The facts that determine the directory assignment of a local replica (KIP-858).</summary>

@@ -1,4 +1,5 @@
 using System.Net;
+using Barnabas.Broker.Coordination;
 using Barnabas.Broker.Formation;
 using Barnabas.Broker.Node;
 using Barnabas.Broker.Replication;
@@ -23,6 +24,9 @@ internal sealed class NodeHealth
     /// <summary>The bound address; null if <c>barnabas.metrics.listener</c> is not set.</summary>
     public IPEndPoint? EndPoint { get; private set; }
 
+    /// <summary>The reason why the node is not ready, or null.</summary>
+    public string? NotReady => _state.NotReady();
+
     /// <summary>Reads the metrics of other components in this process.</summary>
     public Func<IEnumerable<MetricSample>> AdditionalMetrics { get; set; } = () => [];
 
@@ -37,7 +41,7 @@ internal sealed class NodeHealth
         {
             try
             {
-                var endpoint = await TelemetryEndpoint.StartAsync(address, environment.Transport, ReadMetricsAsync, () => _state.NotReady(), time, logger);
+                var endpoint = await TelemetryEndpoint.StartAsync(address, environment.Transport, ReadMetricsAsync, () => NotReady, time, logger);
                 shutdown.Add(endpoint.DisposeAsync);
                 EndPoint = endpoint.LocalEndPoint;
             }
@@ -57,7 +61,8 @@ internal sealed class NodeHealth
     /// <param name="core">The node.</param>
     /// <param name="metrics">Its metrics.</param>
     /// <param name="replicas">Its replicas; null on a dedicated controller.</param>
-    public void MarkServing(NodeCore core, NodeMetrics metrics, ReplicaManager? replicas)
+    /// <param name="coordinators">Its coordinators; null on a dedicated controller.</param>
+    public void MarkServing(NodeCore core, NodeMetrics metrics, ReplicaManager? replicas, CoordinatorMonitor? coordinators = null)
     {
         var timeout = TimeSpan.FromMilliseconds(
             Math.Max(core.Config.GetInt("broker.session.timeout.ms"), 2L * core.Config.GetInt("controller.quorum.fetch.timeout.ms"))
@@ -66,6 +71,7 @@ internal sealed class NodeHealth
             () =>
                 Readiness.OfQuorum(core.Quorum.Raft.TimeSinceQuorumContact, timeout)
                 ?? (replicas is null ? OfController(core) : OfBroker(core, replicas))
+                ?? coordinators?.Check()
                 ?? core.Membership?.NotReady
                 ?? (IsVoterWithoutControllerRole(core) ? "a voter without the controller role: restore the role, or run remove-controller" : null),
             metrics

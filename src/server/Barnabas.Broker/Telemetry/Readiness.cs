@@ -37,10 +37,14 @@ internal static class Readiness
             where image.Topics.FindPartition(replica.Topic, replica.Partition) is { } partition && IsCatchingUp(partition, brokerId)
             select $"{replica.Topic}-{replica.Partition}",
         ];
-        if (lagging.Count == 0)
-            return null;
-        var listed = string.Join(", ", lagging.Order(StringComparer.Ordinal).Take(MaxListedPartitions));
-        return $"replicas not in the ISR: {listed}{(lagging.Count > MaxListedPartitions ? $" and {lagging.Count - MaxListedPartitions} more" : "")}";
+        return lagging.Count == 0 ? null : $"replicas not in the ISR: {Summarize(lagging)}";
+    }
+
+    /// <summary>Lists the first few partitions, and counts the others.</summary>
+    public static string Summarize(List<string> partitions)
+    {
+        var listed = string.Join(", ", partitions.Order(StringComparer.Ordinal).Take(MaxListedPartitions));
+        return partitions.Count > MaxListedPartitions ? $"{listed} and {partitions.Count - MaxListedPartitions} more" : listed;
     }
 
     private static bool IsCatchingUp(PartitionRegistration partition, int brokerId) =>
