@@ -102,9 +102,9 @@ internal static class ClientPathChecks
             : Finding.ForPartitions(
                 Severity.Critical,
                 "coordinator-not-loaded",
-                "Partitions whose group coordinator is not loaded",
+                "Partitions whose coordinator is not loaded",
                 unloaded,
-                "Their groups cannot work. Wait if a broker has just started. Otherwise, the log of the partition's leader has the cause."
+                "Their groups or transactions cannot work. Wait if a broker has just started. Otherwise, the log of the partition's leader has the cause."
             );
 
     private static List<string> FindClusters(ClientPath path) =>

@@ -7,22 +7,24 @@ namespace Barnabas.Cli.Tests.Maintenance;
 
 public sealed class CoordinatorHealthTests
 {
-    [Fact]
-    public async Task Health_names_the_partition_whose_coordinator_failed_to_load()
+    [Theory]
+    [InlineData("__consumer_offsets", 1)]
+    [InlineData("__transaction_state", 0)]
+    [InlineData("__share_group_state", 0)]
+    public async Task Health_names_the_partition_whose_coordinator_failed_to_load(string topic, byte recordType)
     {
         var token = TestContext.Current.CancellationToken;
-        var properties = new Dictionary<string, string> { ["offsets.topic.num.partitions"] = "3" };
-        await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default with { Properties = properties });
+        await using var broker = await TestBroker.StartAsync(TestBrokerOptions.Default);
         await using (var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [broker.BootstrapServers] }))
-            await admin.DescribeClassicGroupsAsync(["creates-the-topic"], cancellationToken: token);
+            Assert.Null((await admin.CreateTopicsAsync([new NewTopic { Name = topic, PartitionCount = 3 }], cancellationToken: token))[topic].Error);
         Assert.DoesNotContain("not loaded", await HealthAsync(), StringComparison.Ordinal);
 
-        // The key of an offset commit without its fields.
+        // The key of a record without its fields.
         await using (var producer = new Producer<byte[], byte[]>(new() { BootstrapServers = [broker.BootstrapServers], ClientId = "__admin_client" }))
-            await producer.ProduceAsync(new("__consumer_offsets", [0, 1], [0]) { Partition = 1 }, token);
+            await producer.ProduceAsync(new(topic, [0, recordType], [0]) { Partition = 1 }, token);
         await broker.RestartAsync();
 
-        Assert.Contains("coordinator is not loaded: __consumer_offsets-1.", await HealthAsync(), StringComparison.Ordinal);
+        Assert.Contains($"coordinator is not loaded: {topic}-1.", await HealthAsync(), StringComparison.Ordinal);
 
         async Task<string> HealthAsync() => (await VerbRun.RunAsync("cluster", "health", "--bootstrap-server", broker.BootstrapServers)).Out;
     }
