@@ -3,7 +3,6 @@ using Barnabas.Metadata.Controller;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
-using Barnabas.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Replication;
