@@ -15,6 +15,7 @@ internal sealed class UpdateRaftVoterApi(QuorumController controller, VoterEndpo
 
     protected override async ValueTask<UpdateRaftVoterResponse?> HandleAsync(RequestContext context, UpdateRaftVoterRequest request)
     {
+        endpoints.OnAnnounced(request);
         await endpoints.CheckAsync(request, context.Cancellation);
         return await controller.AskAsync(ControllerContexts.Of(context, null), request, context.Cancellation);
     }

@@ -37,6 +37,9 @@ internal sealed class VoterEndpointCheck(MetadataNode quorum, NodeNetwork networ
             ? ConnectAsync(request.VoterId, endpoint, cancellation)
             : Task.CompletedTask;
 
+    /// <summary>Passes a voter's address to Raft, which needs it most when no leader can store it.</summary>
+    public void OnAnnounced(UpdateRaftVoterRequest request) => quorum.Raft.OnVoterAnnounced(request, listenerName);
+
     private async Task ConnectAsync(int voterId, VoterEndpoint endpoint, CancellationToken cancellation)
     {
         if (quorum.Controller is not { IsActive: true } || quorum.Raft.KRaftVersion == 0)

@@ -7,7 +7,7 @@ namespace Barnabas.Raft.Driver;
 
 /// <summary>
 /// Resolves the endpoints of other replicas from the configuration, the voter set and their messages. Used only on the Raft thread, except that
-/// <see cref="RemoteLeader"/> is thread-safe.
+/// <see cref="RemoteLeader"/> and <see cref="OnAnnounced"/> are thread-safe.
 /// </summary>
 internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterSetHistory history, QuorumStatus status, ILogger logger)
 {
@@ -19,11 +19,18 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
 
     // Voters that were found at another address. An entry applies until the voter's entry in the voter set changes.
     private readonly ConcurrentDictionary<int, (Voter Stored, VoterEndpoint Found)> _located = new();
+
+    // Unverified addresses that voters have announced. They are only searched.
+    private readonly ConcurrentDictionary<int, VoterEndpoint> _announced = new();
     private int _nextBootstrapServer;
     private bool _isAddressConflictLogged;
     private int _leaderWithoutAddress = -1;
 
     internal VoterEndpoint? RemoteLeader => status.Leader.LeaderId is { } leader && leader != options.NodeId ? EndpointOf(leader) : null;
+
+    /// <summary>Whether the voter set of a dynamic quorum lists this node at an address that it does not advertise.</summary>
+    internal bool HasMoved =>
+        history.KRaftVersion > 0 && RecordedEndpointOf(self.Id) is { } recorded && !options.Endpoints.Any(own => IsSameAddress(own, recorded));
 
     internal VoterEndpoint? EndpointOf(int nodeId)
     {
@@ -105,11 +112,23 @@ internal sealed class PeerEndpoints(RaftOptions options, ReplicaKey self, VoterS
         RaftDriverLogMessages.VoterLocated(logger, voter.Id, found.Host, found.Port);
     }
 
+    internal void OnAnnounced(ReplicaKey voter, VoterEndpoint endpoint)
+    {
+        if (history.Latest.IsVoter(voter))
+            _announced[voter.Id] = endpoint;
+    }
+
     /// <summary>Returns the addresses at which a voter may be running, other than the one in use.</summary>
     internal List<VoterEndpoint> OtherAddressesFor(int voterId)
     {
-        var (used, recorded) = (EndpointOf(voterId), history.Latest.Voters.Keys.Select(RecordedEndpointOf));
-        return [.. KnownServers(recorded.Append(_endpoints.GetValueOrDefault(voterId))).Where(server => !IsSameAddress(server, used))];
+        var used = EndpointOf(voterId);
+        VoterEndpoint?[] known =
+        [
+            .. history.Latest.Voters.Keys.Select(RecordedEndpointOf),
+            _endpoints.GetValueOrDefault(voterId),
+            _announced.GetValueOrDefault(voterId),
+        ];
+        return [.. KnownServers(known).Where(server => !IsSameAddress(server, used))];
     }
 
     internal void WarnIfAddressIsUnknown(int leaderId)

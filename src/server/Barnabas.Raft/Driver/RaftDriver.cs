@@ -231,6 +231,13 @@ public sealed partial class RaftDriver : IRaftClient, IAsyncDisposable
     public Task<FetchSnapshotResponse> FetchSnapshotAsync(FetchSnapshotRequest request, string? listener) =>
         _fetchHandler.FetchSnapshotAsync(request, listener);
 
+    /// <summary>Notes the address in a voter's UpdateRaftVoter request, to search for the voter there if the quorum has no leader. Thread-safe.</summary>
+    internal void OnVoterAnnounced(UpdateRaftVoterRequest request, string listenerName)
+    {
+        if (!_options.IsOtherCluster(request.ClusterId) && request.Listeners.Find(listener => listener.Name == listenerName) is { } listener)
+            _peers.OnAnnounced(new(request.VoterId, request.VoterDirectoryId), new(listener.Name, listener.Host, listener.Port));
+    }
+
     /// <summary>Resigns leadership before shutdown, so that the other voters need not wait for the fetch timeout.</summary>
     public async Task ResignAsync()
     {

@@ -92,7 +92,7 @@ internal static partial class RaftDriverLogMessages
         3631,
         LogLevel.Warning,
         "The quorum lists node {Id} at {Host}:{Port}, which this node does not advertise. The address is updated when the quorum has a leader. If "
-            + "most voters have moved, list all new addresses in controller.quorum.bootstrap.servers. If this node's directory is a copy of a running "
+            + "most voters have moved, list their new addresses in controller.quorum.bootstrap.servers. If this node's directory is a copy of a running "
             + "node's, stop this node."
     )]
     internal static partial void FormerAddressStored(ILogger logger, int id, string host, int port);

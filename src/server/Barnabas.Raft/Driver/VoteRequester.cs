@@ -60,6 +60,31 @@ internal sealed class VoteRequester(
         }
     }
 
+    /// <summary>Reports this node's new address to a voter, which may have the most complete log but no way to find the others.</summary>
+    private void AnnounceNewAddress(ReplicaKey voter)
+    {
+        if (!peers.HasMoved || peers.EndpointOf(voter.Id) is not { } endpoint)
+            return;
+        // Without a valid epoch, no node stores the address. Its rejection is expected.
+        var request = new UpdateRaftVoterRequest
+        {
+            ClusterId = options.ClusterId,
+            CurrentLeaderEpoch = -1,
+            VoterId = options.NodeId,
+            VoterDirectoryId = options.DirectoryId,
+        };
+        foreach (var own in options.Endpoints)
+            request.Listeners.Add(
+                new()
+                {
+                    Name = own.Listener,
+                    Host = own.Host,
+                    Port = (ushort)own.Port,
+                }
+            );
+        sender.Send(endpoint, request, options.ElectionTimeout, static (_, _) => { });
+    }
+
     private VoteRequest BuildRequest(ReplicaKey voter, RaftAction.RequestVotes election)
     {
         var request = new VoteRequest { ClusterId = options.ClusterId, VoterId = voter.Id };
@@ -99,6 +124,8 @@ internal sealed class VoteRequester(
         // A voter that does not support pre-vote (before Kafka 4) is treated as granting it.
         var granted = error is UnsupportedVersionException && election.IsPreVote;
         _locator.OnResponse(voter, response);
+        if (election.IsPreVote && VoterLocator.IsFromAddressee(response))
+            AnnounceNewAddress(voter);
         ObserveLeader(response);
         if (response is { Topics: [{ Partitions: [var partition] }] })
         {

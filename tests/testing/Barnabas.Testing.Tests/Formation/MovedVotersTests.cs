@@ -27,6 +27,23 @@ public sealed class MovedVotersTests
         world.Until(() => broker.Node!.Core.Quorum.Raft.Describe().VoterNodes.Voters.All(voter => voter.Value.Endpoints[0].Port == 7000 + voter.Key));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void The_voter_with_the_longest_log_finds_the_others_if_it_is_the_only_bootstrap_server(int seed)
+    {
+        var world = new FormationWorld(seed);
+        var voters = Grow(world);
+        voters[1].Kill();
+        voters[2].Kill();
+        world.Advance(2);
+        Move(voters, NewAddressOf(1));
+
+        world.Serve(voters);
+
+        world.Until(() => voters[0].Node!.Core.Quorum.Raft.Describe().VoterNodes.Voters.All(voter => voter.Value.Endpoints[0].Port == 7000 + voter.Key));
+    }
+
     [Fact]
     public void A_node_of_another_cluster_or_with_another_directory_is_not_taken_for_a_voter()
     {
