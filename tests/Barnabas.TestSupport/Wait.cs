@@ -6,8 +6,8 @@ namespace Barnabas.Tests.Support;
 /// <summary>Polls a condition in real time. A timeout fails the test with the condition's description, or else its source text.</summary>
 public static class Wait
 {
+    private const int MaxBackoffMs = 20;
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan s_pollInterval = TimeSpan.FromMilliseconds(20);
 
     public static Task UntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string source = "") =>
         UntilAsync(source, () => Task.FromResult(condition()));
@@ -15,9 +15,17 @@ public static class Wait
     public static Task UntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string source = "") =>
         UntilAsync(source, condition);
 
-    public static async Task UntilAsync(string description, Func<Task<bool>> condition)
+    /// <param name="description">The condition in words.</param>
+    /// <param name="condition">The condition.</param>
+    /// <param name="details">Returns the text to add to the failure, such as the last response or the end of a log.</param>
+    public static async Task UntilAsync(string description, Func<Task<bool>> condition, Func<string>? details = null)
     {
-        for (var start = Stopwatch.GetTimestamp(); !await condition(); await Task.Delay(s_pollInterval))
-            Assert.True(Stopwatch.GetElapsedTime(start) < s_timeout, $"Timed out waiting until {description}.");
+        var start = Stopwatch.GetTimestamp();
+        for (var backoffMs = 1; !await condition(); backoffMs = Math.Min(2 * backoffMs, MaxBackoffMs))
+        {
+            if (Stopwatch.GetElapsedTime(start) >= s_timeout)
+                Assert.Fail($"Timed out waiting until {description}. {details?.Invoke()}");
+            await Task.Delay(TimeSpan.FromMilliseconds(backoffMs));
+        }
     }
 }

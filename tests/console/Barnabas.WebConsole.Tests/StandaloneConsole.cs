@@ -29,15 +29,16 @@ internal sealed class StandaloneConsole(ConsoleServer server, string pages) : IA
     public async Task<T> WaitForAsync<T>(string path, JsonTypeInfo<T> type, Func<T, bool> condition)
     {
         var (text, data) = ("", default(T)!);
-        var error = await Xunit.Record.ExceptionAsync(() =>
-            Wait.UntilAsync(async () =>
+        await Wait.UntilAsync(
+            $"/api/{path} returns the expected response",
+            async () =>
             {
                 using var response = await Http.GetAsync("/api/" + path);
                 text = await response.Content.ReadAsStringAsync();
                 return response.IsSuccessStatusCode && condition(data = (await response.Content.ReadFromJsonAsync(type))!);
-            })
+            },
+            () => $"The last response was {text}"
         );
-        Assert.True(error is null, $"{error?.Message} The last response was {text}");
         return data;
     }
 

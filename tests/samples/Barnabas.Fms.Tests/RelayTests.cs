@@ -29,7 +29,7 @@ public sealed class RelayTests
         var found = await ReadAsync(broker, "out", sent.Count);
         Assert.Equal(sent.Count, found.Select(alert => (alert.Source.Partition, alert.Source.Offset)).Distinct().Count());
         Assert.All(found, alert => Assert.Equal((alert.Key, 1_000_000L), (alert.Device, alert.Timestamp)));
-        await EventuallyAsync(() => progress.Read == sent.Count + 1);
+        await Wait.UntilAsync(() => progress.Read == sent.Count + 1);
         Assert.Equal(sent.Count, progress.Written);
     }
 
@@ -53,7 +53,7 @@ public sealed class RelayTests
         using var stop = new CancellationTokenSource();
         var progress = new RelayProgress();
         var running = Relays.FilterAsync(Options(broker, "out"), ["CRITICAL"], ignoresCase: false, progress, Environment(), stop.Token);
-        await EventuallyAsync(() => progress is { Read: 4, Written: 2 });
+        await Wait.UntilAsync(() => progress is { Read: 4, Written: 2 });
         await stop.CancelAsync();
         await running;
         Assert.Equal(
@@ -158,14 +158,6 @@ public sealed class RelayTests
         }
 
         return found;
-    }
-
-    private static async Task EventuallyAsync(Func<bool> condition)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(WaitTimeout);
-        while (!condition())
-            await Task.Delay(TimeSpan.FromMilliseconds(20), limit.Token);
     }
 
     private sealed record Found(string Key, string Device, (int Partition, long Offset) Source, double Average, long Timestamp);

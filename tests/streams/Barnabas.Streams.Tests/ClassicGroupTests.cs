@@ -12,7 +12,7 @@ public sealed class ClassicGroupTests
         await cluster.AddTopicsAsync(("wide", 8), ("narrow", 3), ("counts", 1));
         await using var one = await StartAsync("one:80");
         await using var other = await StartAsync("other:80");
-        await TestBed.WaitUntilAsync(() => one.Instances.Count(host => host.ActivePartitions.Count(partition => partition.Topic == "wide") == 4) == 2);
+        await Wait.UntilAsync(() => one.Instances.Count(host => host.ActivePartitions.Count(partition => partition.Topic == "wide") == 4) == 2);
         Assert.All(one.Instances, host =>
             Assert.All(host.ActivePartitions, partition => Assert.Contains(new("wide", partition.Partition), host.ActivePartitions))
         );
@@ -25,7 +25,7 @@ public sealed class ClassicGroupTests
         var (active, standby) = hosts.ActiveHost == "one:80" ? (one, other) : (other, one);
         Assert.NotEqual(hosts.ActiveHost, Assert.Single(hosts.StandbyHosts));
         Assert.True(active.Store<string, long>("all").TryGet("anna", out _));
-        await TestBed.WaitUntilAsync(() => standby.Store<string, long>("all", allowStale: true).TryGet("anna", out _));
+        await Wait.UntilAsync(() => standby.Store<string, long>("all", allowStale: true).TryGet("anna", out _));
         Assert.False(standby.Store<string, long>("all").TryGet("anna", out _));
 
         await active.DisposeAsync();

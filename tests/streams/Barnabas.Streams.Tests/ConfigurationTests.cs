@@ -117,7 +117,7 @@ public sealed class ConfigurationTests
         await host.StartAsync(TestContext.Current.CancellationToken);
         await cluster.ReadUntilAsync<string, string>("long", ("b", "a long line"));
         var health = host.Services.GetRequiredService<HealthCheckService>();
-        await TestBed.WaitUntilAsync(async () => (await health.CheckHealthAsync()).Status == HealthStatus.Healthy);
+        await Wait.UntilAsync(async () => (await health.CheckHealthAsync()).Status == HealthStatus.Healthy);
         await host.StopAsync(TestContext.Current.CancellationToken);
         Assert.Equal(KafkaStreamsState.NotRunning, host.Services.GetRequiredService<KafkaStreams>().State);
     }

@@ -44,12 +44,12 @@ public sealed class HostTests
 
         await host.StartAsync(Token);
         await cluster.ReadAsync<string, string>("out", records.Length);
-        await TestBed.WaitUntilAsync(async () => (await health.CheckHealthAsync()).Status == HealthStatus.Healthy);
+        await Wait.UntilAsync(async () => (await health.CheckHealthAsync()).Status == HealthStatus.Healthy);
         foreach (var service in host.Services.GetServices<IHostedService>().OfType<IHostedLifecycleService>())
             await service.StoppingAsync(Token);
         await host.Services.GetRequiredService<KafkaStreams>().Completion;
 
-        await TestBed.WaitUntilAsync(async () => (await health.CheckHealthAsync()).Entries["kafka"].Description == "Streams application app is NotRunning");
+        await Wait.UntilAsync(async () => (await health.CheckHealthAsync()).Entries["kafka"].Description == "Streams application app is NotRunning");
         Assert.Equal(["AdminClientOptions", "ConsumerOptions", "ProducerOptions"], configured.Distinct().Order(StringComparer.Ordinal));
     }
 

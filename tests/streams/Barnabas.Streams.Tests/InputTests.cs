@@ -75,7 +75,7 @@ public sealed class InputTests
         );
         await cluster.WriteAsync("clicks", ("a", "1"));
         await cluster.ReadUntilAsync("out", ("a", "1"));
-        await TestBed.WaitUntilAsync(async () => await StartOfAsync("purged-pages-repartition") == 2);
+        await Wait.UntilAsync(async () => await StartOfAsync("purged-pages-repartition") == 2);
         Assert.Equal(0, await StartOfAsync("clicks"));
 
         async Task<long> StartOfAsync(string topic) =>

@@ -65,7 +65,7 @@ public sealed class LocalStateTests
         await using (await cluster.RunAsync("reset", Count, OnDisk(cluster)))
             await cluster.ReadUntilAsync<string, long>("out", ("old", 1));
         await cluster.Admin.DeleteTopicsAsync(["reset-counts-changelog"], cancellationToken: TestContext.Current.CancellationToken);
-        await TestBed.WaitUntilAsync(async () => !(await cluster.ListTopicsAsync()).Contains("reset-counts-changelog"));
+        await Wait.UntilAsync(async () => !(await cluster.ListTopicsAsync()).Contains("reset-counts-changelog"));
         await cluster.WriteAsync("in", ("new", "2"));
         await using (await cluster.RunAsync("reset", Count, OnDisk(cluster, "two")))
             await cluster.ReadUntilAsync<string, long>("out", ("new", 1));
@@ -84,7 +84,7 @@ public sealed class LocalStateTests
         Assert.Equal(2, TasksIn("one").Length);
         await using var second = await cluster.RunAsync("moved", Count, OnDisk(cluster, "two"));
         await TestBed.WaitUntilRunningAsync(second);
-        await TestBed.WaitUntilAsync(() => TasksIn("one").Length == 1);
+        await Wait.UntilAsync(() => TasksIn("one").Length == 1);
         Assert.Equal(["0_0", "0_1"], TasksIn("one").Concat(TasksIn("two")).Select(Path.GetFileName).Order());
 
         string[] TasksIn(string directory) => Directory.GetDirectories(Path.Combine(cluster.Folder, directory, "moved"));

@@ -63,7 +63,7 @@ public sealed class RunningTests
         await using var streams = await StartAsync();
         await cluster.WriteAsync("clicks", ("b", "5"));
         await cluster.ReadUntilAsync<string, long>("counts", ("b", 2));
-        await TestBed.WaitUntilAsync(() => streams.Store<string, long>("all", allowStale: true).TryGet("a", out var count) && count == 3);
+        await Wait.UntilAsync(() => streams.Store<string, long>("all", allowStale: true).TryGet("a", out var count) && count == 3);
 
         Task<KafkaStreams> StartAsync() =>
             cluster.RunAsync(
@@ -94,9 +94,9 @@ public sealed class RunningTests
         await cluster.WriteAsync("clicks", [.. keys.Select(key => ((string?)key, "1"))]);
         await using var one = await StartAsync("localhost:7001");
         await using var other = await StartAsync("localhost:7002");
-        await TestBed.WaitUntilAsync(() => one.Instances.Concat(other.Instances).Count(host => host.ActivePartitions.Count == 2) == 4);
+        await Wait.UntilAsync(() => one.Instances.Concat(other.Instances).Count(host => host.ActivePartitions.Count == 2) == 4);
         await cluster.ReadUntilAsync<string, long>("counts", [.. keys.Select(key => (key, 1L))]);
-        await TestBed.WaitUntilAsync(() => keys.All(key => Has(one, key) is { } here && Has(other, key) == !here));
+        await Wait.UntilAsync(() => keys.All(key => Has(one, key) is { } here && Has(other, key) == !here));
         foreach (var key in keys)
         {
             var host = Has(one, key) is true ? "localhost:7001" : "localhost:7002";

@@ -21,7 +21,7 @@ public sealed class SlowProcessorTests
             options => options with { ProcessingGuarantee = guarantee }
         );
         await cluster.ReadUntilAsync("out", ("0_0", "tick"), ("0_1", "tick"));
-        await TestBed.WaitUntilAsync(async () =>
+        await Wait.UntilAsync(async () =>
             (await cluster.Admin.ListGroupOffsetsAsync(new Dictionary<string, IReadOnlyCollection<TopicPartition>?> { ["slow"] = null }))["slow"]
                 .Value.Values.Count(committed => committed?.Offset is > 0 and < Slow.Midway) == 2
         );

@@ -152,7 +152,7 @@ public sealed class StoreReconfigurationTests
             builder => builder.Stream<string, string>("other").GroupByKey().Count(),
             options => options with { StateCleanupDelay = TimeSpan.Zero }
         );
-        await TestBed.WaitUntilAsync(() => _events.Contains(nameof(RunningLogMessages.OnlyCopyDeleted)));
+        await Wait.UntilAsync(() => _events.Contains(nameof(RunningLogMessages.OnlyCopyDeleted)));
     }
 
     [Fact]

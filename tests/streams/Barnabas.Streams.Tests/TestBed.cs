@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Runtime.CompilerServices;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
@@ -112,17 +110,7 @@ internal sealed class TestBed : IAsyncDisposable
         options => options with { Properties = properties.ToDictionary() };
 
     public static Task WaitUntilRunningAsync(params KafkaStreams[] instances) =>
-        WaitUntilAsync(() => instances.All(one => one.State == KafkaStreamsState.Running));
-
-    public static Task WaitUntilAsync(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>
-        WaitUntilAsync(() => Task.FromResult(condition()), what);
-
-    public static async Task WaitUntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string what = "")
-    {
-        using var looks = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        for (var watch = Stopwatch.StartNew(); !await condition(); await looks.WaitForNextTickAsync(TestContext.Current.CancellationToken))
-            Assert.True(watch.Elapsed < WaitTimeout, $"Timed out waiting for {what}");
-    }
+        Wait.UntilAsync(() => instances.All(one => one.State == KafkaStreamsState.Running));
 
     public async Task AddPartitionsAsync(string topic, int count)
     {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 
 namespace Barnabas.Interop.Tests;
@@ -8,7 +7,6 @@ public sealed class DisasterRecoveryTests
 {
     private const int RejectedByStandby = 50004;
     private const string SchemaNotFound = "40403";
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task The_runbook_keeps_records_groups_and_schemas_through_a_drill_a_switch_a_failback_and_a_site_loss()
@@ -171,8 +169,7 @@ public sealed class DisasterRecoveryTests
 
     private static async Task WaitForAsync(string expected, Func<Task<string?>> read)
     {
-        var begin = Stopwatch.GetTimestamp();
-        for (string? actual; (actual = await read()) != expected; await Task.Delay(TimeSpan.FromMilliseconds(100), TestContext.Current.CancellationToken))
-            Assert.True(Stopwatch.GetElapsedTime(begin) < Timeout, $"Expected \"{expected}\" within {Timeout.TotalSeconds} s, but found \"{actual}\".");
+        string? actual = null;
+        await Wait.UntilAsync($"the value is \"{expected}\"", async () => (actual = await read()) == expected, () => $"It is \"{actual}\".");
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 
 namespace Barnabas.Operations.Tests;
 
@@ -42,8 +41,7 @@ public sealed class TieringUpgradeTests
 
         await File.AppendAllLinesAsync(folder.Properties, ["barnabas.tiered.storage=rsm.config"]);
         await using var tiering = await ServerProcess.StartAsync(Distribution.Barnabas, folder);
-        for (var begin = Stopwatch.GetTimestamp(); File.Exists(firstSegment); await Task.Delay(50))
-            Assert.True(Stopwatch.GetElapsedTime(begin) < Command.DefaultTimeout, folder.LogTail());
+        await Wait.UntilAsync("the first segment is deleted", () => Task.FromResult(!File.Exists(firstSegment)), () => folder.LogTail());
         await ConsumeAllAsync();
 
         async Task ConsumeAllAsync() =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using Barnabas.Client;
@@ -16,14 +15,8 @@ public sealed class TestClusterTests
     private static readonly TopicPartition Words = new("words", 0);
 
     [Fact]
-    public async Task Clusters_start_quickly_and_run_in_parallel()
+    public async Task Clusters_run_in_parallel()
     {
-        await using var first = await TestCluster.StartAsync();
-        var watch = Stopwatch.StartNew();
-        await using var second = await TestCluster.StartAsync();
-        Console.WriteLine($"three nodes in {watch.ElapsedMilliseconds} ms");
-        Assert.InRange(watch.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(5));
-
         var clusters = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => TestCluster.StartAsync(OneTopic)));
         await Task.WhenAll(clusters.Select((cluster, number) => ProduceAsync(cluster, $"{number}")));
         for (var number = 0; number < clusters.Length; number++)

@@ -35,7 +35,7 @@ public sealed class TrogdorFixture : IAsyncLifetime
         foreach (var (daemon, client, target) in ((string, string, string)[])[("agent", "agent-client", Agent), ("coordinator", "client", Coordinator)])
         {
             _daemons.Add(VerbRun.RunUntilAsync(["trogdor", daemon, "-c", Config, "-n", "node0"], _stop.Token));
-            await UntilAsync(async () => (await VerbRun.RunAsync("trogdor", client, "uptime", "-t", target)).Status == 0);
+            await Wait.UntilAsync(async () => (await VerbRun.RunAsync("trogdor", client, "uptime", "-t", target)).Status == 0);
         }
     }
 
@@ -76,17 +76,9 @@ public sealed class TrogdorFixture : IAsyncLifetime
     internal async Task<JsonNode> WaitAsync(string id, Func<JsonNode, bool> condition)
     {
         JsonNode? task = null;
-        await UntilAsync(async () => condition(task = JsonNode.Parse((await ClientAsync("showTask", "-i", id, "--json")).Out)!), () => $"{task}");
+        await Wait.UntilAsync($"task {id} has the expected state", async () => condition(task = JsonNode.Parse((await ClientAsync("showTask", "-i", id, "--json")).Out)!), () => $"{task}");
         return task!;
     }
 
     internal static bool IsDone(JsonNode task) => (string?)task["state"] == "DONE";
-
-    private static async Task UntilAsync(Func<Task<bool>> condition, Func<string>? describe = null)
-    {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(90));
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        while (!await condition() && await poll.WaitForNextTickAsync())
-            Assert.False(timeout.IsCancellationRequested, describe?.Invoke() ?? "The daemon did not start.");
-    }
 }

@@ -326,16 +326,16 @@ public sealed class OAuthHttpTests : IDisposable
         );
         using var timeout = new CancellationTokenSource();
         var fetching = endpoint.GetAsync(timeout.Token).AsTask();
-        await ServerFixture.UntilAsync(() => _log.Warnings.Any(line => line.Contains($"token from {_address}", StringComparison.Ordinal)));
+        await Wait.UntilAsync(() => _log.Warnings.Any(line => line.Contains($"token from {_address}", StringComparison.Ordinal)));
         await timeout.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => fetching);
     }
 
     private Task UntilAcceptedAsync(JwksValidator validator, string key) =>
-        ServerFixture.UntilAsync(async () => await Record.ExceptionAsync(async () => await validator.ValidateAsync(Token(key), default)) is null);
+        Wait.UntilAsync(async () => await Record.ExceptionAsync(async () => await validator.ValidateAsync(Token(key), default)) is null);
 
     private Task AdvanceUntilRequestAsync(int count, TimeSpan step) =>
-        ServerFixture.UntilAsync(() =>
+        Wait.UntilAsync(() =>
         {
             if (_asked.Count < count)
                 _time.Advance(step);

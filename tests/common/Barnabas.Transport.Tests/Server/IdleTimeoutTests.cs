@@ -36,7 +36,7 @@ public sealed class IdleTimeoutTests
         _time.Advance(2 * Options.MaxIdle);
 
         server.Handler.Release();
-        await ServerFixture.UntilAsync(() => connection.InFlight == 0);
+        await Wait.UntilAsync(() => connection.InFlight == 0);
         _time.Advance(Options.MaxIdle / 2);
 
         Assert.Null(connection.CloseReason);
@@ -73,13 +73,13 @@ public sealed class IdleTimeoutTests
         server.Handler.Entering = entered.SetResult;
         await ServerFixture.SendAsync(peer, ServerFixture.Frame(request));
         var connection = await entered.Task.WaitAsync(ServerFixture.WaitTimeout);
-        await ServerFixture.UntilAsync(() => !connection.IsIdleFor(TimeSpan.Zero));
+        await Wait.UntilAsync(() => !connection.IsIdleFor(TimeSpan.Zero));
         return connection;
     }
 
     private async Task AdvanceUntilClosedAsync(ServerFixture server)
     {
-        await ServerFixture.UntilAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             _time.Advance(Options.MaxIdle);
             return !server.Handler.CloseReasons.IsEmpty;

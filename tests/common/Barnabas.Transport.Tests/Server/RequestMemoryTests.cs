@@ -50,7 +50,7 @@ public sealed class RequestMemoryTests
         var peak = 0L;
         server.Handler.Entering = _ => Volatile.Write(ref peak, Math.Max(Volatile.Read(ref peak), _memory.ReservedBytes));
         var peers = Task.WhenAll(Enumerable.Range(0, 20).Select(seed => ExchangeAsync(server, seed)));
-        await ServerFixture.UntilAsync(() => _memory.HasWaiters);
+        await Wait.UntilAsync(() => _memory.HasWaiters);
 
         await using var small = await server.ConnectAsync();
         await ServerFixture.SendAsync(small, ServerFixture.Frame(1));
@@ -60,7 +60,7 @@ public sealed class RequestMemoryTests
         server.Handler.Release();
         await peers;
         Assert.InRange(peak, 1, Limit + RequestBytes + 4);
-        await ServerFixture.UntilAsync(() => _memory.ReservedBytes == 0);
+        await Wait.UntilAsync(() => _memory.ReservedBytes == 0);
     }
 
     [Fact]
@@ -75,12 +75,12 @@ public sealed class RequestMemoryTests
         Assert.Equal(2, server.Listener.ConnectionCount);
 
         var waiting = ExchangeAsync(server, 1);
-        await ServerFixture.UntilAsync(() => _memory.HasWaiters);
+        await Wait.UntilAsync(() => _memory.HasWaiters);
         time.Advance(TimeSpan.FromSeconds(10));
 
         Assert.Contains("has stalled", await server.NextCloseReasonAsync(), StringComparison.Ordinal);
         await waiting;
-        await ServerFixture.UntilAsync(() => _memory.ReservedBytes == 0);
+        await Wait.UntilAsync(() => _memory.ReservedBytes == 0);
     }
 
     [Fact]
@@ -91,13 +91,13 @@ public sealed class RequestMemoryTests
         await _memory.ReserveAsync(this, Limit + 1, default);
         await using var peer = await server.ConnectAsync();
         var sending = ServerFixture.SendAsync(peer, ServerFixture.Frame(new byte[RequestBytes])[..^1]);
-        await ServerFixture.UntilAsync(() => _memory.HasWaiters);
+        await Wait.UntilAsync(() => _memory.HasWaiters);
         time.Advance(TimeSpan.FromMinutes(1));
         Assert.Equal(1, server.Listener.ConnectionCount);
 
         _memory.Release(Limit + 1);
         await sending;
-        await ServerFixture.UntilAsync(() => _memory.ReservedBytes >= RequestBytes);
+        await Wait.UntilAsync(() => _memory.ReservedBytes >= RequestBytes);
         var waiting = _memory.ReserveAsync(new object(), RequestBytes, default);
         // Stays below the 30-second timeout.
         for (var seconds = 0; seconds < 25 && !waiting.IsCompleted; seconds++)
@@ -118,7 +118,7 @@ public sealed class RequestMemoryTests
 
         await ServerFixture.SendAsync(peer, ServerFixture.Frame(new byte[RequestBytes])[..100_000]);
 
-        await ServerFixture.UntilAsync(() => _memory.ReservedBytes > 0);
+        await Wait.UntilAsync(() => _memory.ReservedBytes > 0);
         Assert.Equal(RequestBytes + sizeof(int), _memory.ReservedBytes);
     }
 
@@ -138,7 +138,7 @@ public sealed class RequestMemoryTests
     {
         var (peer, before) = (await server.ConnectAsync(), _memory.ReservedBytes);
         await ServerFixture.SendAsync(peer, ServerFixture.Frame(new byte[RequestBytes])[..^1]);
-        await ServerFixture.UntilAsync(() => _memory.ReservedBytes >= before + RequestBytes);
+        await Wait.UntilAsync(() => _memory.ReservedBytes >= before + RequestBytes);
         return peer;
     }
 

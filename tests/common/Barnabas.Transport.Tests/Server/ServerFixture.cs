@@ -80,15 +80,6 @@ internal sealed class ServerFixture : IAsyncDisposable
         Assert.Equal(expected, received);
     }
 
-    public static Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
-
-    public static async Task UntilAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(WaitTimeout);
-        while (!await condition())
-            await Task.Delay(5, timeout.Token);
-    }
-
     public async Task<string> NextCloseReasonAsync()
     {
         Assert.True(await Handler.ClosedSignal.WaitAsync(WaitTimeout), "no connection was closed");

@@ -9,7 +9,6 @@ namespace Barnabas.Broker.Tests.Data;
 /// <summary>Replicas that move between the log directories of a node (KIP-113).</summary>
 public sealed class AlterReplicaLogDirsTests : IDisposable
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
     private readonly string _folder = Directory.CreateTempSubdirectory("barnabas-move-").FullName;
 
     private string First => Path.Combine(_folder, "one");
@@ -29,11 +28,11 @@ public sealed class AlterReplicaLogDirsTests : IDisposable
 
         Assert.Equal(ErrorCode.None, await MoveAsync(words, to));
         var sent = 50;
-        for (var end = DateTime.UtcNow + WaitTimeout; (await DirectoriesOfAsync(words)).Current != to; sent++)
+        await Wait.UntilAsync("the replica has moved", async () =>
         {
-            Assert.True(DateTime.UtcNow < end, "The replica has not moved.");
-            Assert.Equal(ErrorCode.None, (await words.ProduceAsync(Records.Batch($"meanwhile {sent}"))).ErrorCode);
-        }
+            Assert.Equal(ErrorCode.None, (await words.ProduceAsync(Records.Batch($"meanwhile {sent++}"))).ErrorCode);
+            return (await DirectoriesOfAsync(words)).Current == to;
+        });
         var produced = await words.ProduceAsync(Records.Batch("after"));
 
         Assert.Equal((ErrorCode.None, sent), (produced.ErrorCode, produced.BaseOffset));
@@ -55,8 +54,7 @@ public sealed class AlterReplicaLogDirsTests : IDisposable
             await words.ProduceAsync(Records.Batch("a", "b"));
             (_, to) = await DirectoriesOfAsync(words);
             Assert.Equal(ErrorCode.None, await MoveAsync(words, to));
-            for (var end = DateTime.UtcNow + WaitTimeout; (await DirectoriesOfAsync(words)).Current != to; )
-                Assert.True(DateTime.UtcNow < end, "The replica has not moved.");
+            await Wait.UntilAsync(async () => (await DirectoriesOfAsync(words)).Current == to);
         }
 
         // Simulate a crash between the two renames of the swap.

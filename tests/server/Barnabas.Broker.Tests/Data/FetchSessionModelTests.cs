@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Barnabas.Broker.Tests.Support;
 using Barnabas.Broker.Tests.Transactions;
 using Barnabas.Metadata.Image;
@@ -22,7 +21,6 @@ public sealed class FetchSessionModelTests
     private const string Words = "words";
     private const string Other = "other";
 
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     public static TheoryData<int> Seeds => [.. TestSeeds.Range(10)];
 
@@ -152,7 +150,7 @@ public sealed class FetchSessionModelTests
                 };
                 await raw.CallAsync(new DeleteAclsRequest { Filters = [filter] }, 3);
             }
-            await WaitAsync(() => Image.Acls.Entries.Count == (_isDenied ? 2 : 1));
+            await Wait.UntilAsync(() => Image.Acls.Entries.Count == (_isDenied ? 2 : 1));
         }
 
         private async Task CreateAclAsync(AclOperation operation, AclPermissionType permission)
@@ -177,13 +175,7 @@ public sealed class FetchSessionModelTests
                 await raw.CallAsync(new DeleteTopicsRequest { TopicNames = [Other], TimeoutMs = 10_000 }, 5);
             else
                 await (await TopicClient.CreateAsync(broker, Other, PartitionsPerTopic)).DisposeAsync();
-            await WaitAsync(() => Image.Topics.Find(Other) is null == exists);
-        }
-
-        private static async Task WaitAsync(Func<bool> condition)
-        {
-            for (var elapsed = Stopwatch.StartNew(); !condition(); await Task.Delay(1, TestContext.Current.CancellationToken))
-                Assert.True(elapsed.Elapsed < Deadline, "The broker has not applied the metadata change.");
+            await Wait.UntilAsync(() => Image.Topics.Find(Other) is null == exists);
         }
     }
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Barnabas.Broker.Tests.Support;
 using Barnabas.Client.Admin;
 using Barnabas.Protocol;
@@ -123,7 +122,7 @@ public sealed class IdleConsumerTests
             Ops = [new() { Key = "consumer_byte_rate", Value = 10 }],
         };
         await words.Raw.CallAsync(new AlterClientQuotasRequest { Entries = [quota] }, 1);
-        await WaitAsync(() => broker.Node.Core.Quotas.Fetch.IsEnabled);
+        await Wait.UntilAsync(() => broker.Node.Core.Quotas.Fetch.IsEnabled);
         await ProduceAsync(words, 7);
 
         await session.FetchAsync();
@@ -131,7 +130,7 @@ public sealed class IdleConsumerTests
 
         quota.Ops[0].Remove = true;
         await words.Raw.CallAsync(new AlterClientQuotasRequest { Entries = [quota] }, 1);
-        await WaitAsync(() => !broker.Node.Core.Quotas.Fetch.IsEnabled);
+        await Wait.UntilAsync(() => !broker.Node.Core.Quotas.Fetch.IsEnabled);
         // Long enough to end the throttling, and too short for the periodic read of idle partitions.
         time.Advance(TimeSpan.FromSeconds(2));
         await session.FetchAsync();
@@ -173,13 +172,12 @@ public sealed class IdleConsumerTests
 
         async Task CompareUntilAsync(Func<PartitionView, bool> condition)
         {
-            var elapsed = Stopwatch.StartNew();
-            for (var isMet = false; !isMet; await Task.Delay(1, Token))
+            await Wait.UntilAsync("the partition has the expected state", async () =>
             {
-                Assert.True(elapsed.Elapsed < TimeSpan.FromSeconds(30), "The partition has not reached the expected state.");
-                isMet = condition((await session.FetchWithoutSessionAsync())[partition]);
+                var isMet = condition((await session.FetchWithoutSessionAsync())[partition]);
                 await session.FetchAsync();
-            }
+                return isMet;
+            });
             Assert.True(condition(session.View[partition]), $"The session has {session.View[partition]}");
         }
     }
@@ -209,11 +207,5 @@ public sealed class IdleConsumerTests
         Assert.Equal(ErrorCode.None, (await words.Raw.CallAsync(request, 9)).Responses[0].PartitionResponses[0].ErrorCode);
     }
 
-    private static Task WaitUntilWaitingAsync(TestBroker broker) => WaitAsync(() => broker.Node.Replicas.Find(new("words", 0))!.WaitingFetches == 1);
-
-    private static async Task WaitAsync(Func<bool> condition)
-    {
-        for (var elapsed = Stopwatch.StartNew(); !condition(); await Task.Delay(1, Token))
-            Assert.True(elapsed.Elapsed < TimeSpan.FromSeconds(30), "The broker has not reached the expected state.");
-    }
+    private static Task WaitUntilWaitingAsync(TestBroker broker) => Wait.UntilAsync(() => broker.Node.Replicas.Find(new("words", 0))!.WaitingFetches == 1);
 }

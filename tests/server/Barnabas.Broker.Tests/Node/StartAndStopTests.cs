@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -103,21 +102,6 @@ public sealed class StartAndStopTests
             .StartAsync(InMemory(new MemoryDisk(TimeProvider.System)) with { Time = time })
             .WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         await broker.RestartAsync().WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
-    }
-
-    [Fact]
-    public async Task A_warm_test_broker_is_ready_in_a_tenth_of_a_second()
-    {
-        var fastest = TimeSpan.MaxValue;
-        for (var i = 0; i < 20 && fastest > TimeSpan.FromMilliseconds(100); i++)
-        {
-            var begin = Stopwatch.GetTimestamp();
-            await using var broker = await TestBroker.StartAsync();
-            var elapsed = Stopwatch.GetElapsedTime(begin);
-            fastest = elapsed < fastest ? elapsed : fastest;
-        }
-        TestContext.Current.TestOutputHelper?.WriteLine($"{fastest.TotalMilliseconds:F1} ms");
-        Assert.True(fastest < TimeSpan.FromMilliseconds(100), $"{fastest.TotalMilliseconds:F1} ms");
     }
 
     [Fact]

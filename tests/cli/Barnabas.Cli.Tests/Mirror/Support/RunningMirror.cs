@@ -41,17 +41,17 @@ internal sealed class RunningMirror : IAsyncDisposable
     }
 
     /// <summary>Waits for a condition. Fails with the command's output if the command exits first.</summary>
-    public async Task UntilAsync(string description, Func<Task<bool>> condition)
-    {
-        var deadline = DateTime.UtcNow.AddSeconds(90);
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        while (!await condition())
-        {
-            if (Exit.IsCompleted || DateTime.UtcNow > deadline)
-                Assert.Fail($"Expected that {description}. The mirror printed:\n{Output}");
-            await poll.WaitForNextTickAsync();
-        }
-    }
+    public Task UntilAsync(string description, Func<Task<bool>> condition) =>
+        Wait.UntilAsync(
+            description,
+            async () =>
+            {
+                var isMet = await condition();
+                Assert.True(isMet || !Exit.IsCompleted, $"Expected that {description}. The mirror exited after printing:\n{Output}");
+                return isMet;
+            },
+            () => $"The mirror printed:\n{Output}"
+        );
 
     public Task UntilPrintedAsync(string text) => UntilAsync($"it prints \"{text}\"", () => Task.FromResult(Output.Contains(text, StringComparison.Ordinal)));
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Barnabas.Protocol;
@@ -9,7 +8,6 @@ namespace Barnabas.Interop.Tests.Security.Tutorial;
 public sealed partial class SecurityTutorialTests
 {
     private const string Topic = UnauthorizedRequests.Topic;
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
 
     [Fact]
     public async Task The_tutorial_cluster_streams_sensor_data_and_denies_unauthorized_clients_also_during_restarts()
@@ -42,13 +40,13 @@ public sealed partial class SecurityTutorialTests
         await cluster.RunAsync("start_node 2; start_node 3");
         await Task.WhenAll(
             ProbeUntilAllWereTriedAsync(listeners, listeners.Ports),
-            WaitUntilAsync("the worker is back", http.TryEveryConnectRouteAsync),
+            Wait.UntilAsync("the worker is back", http.TryEveryConnectRouteAsync),
             http.TryEveryConsoleRouteAsync(guest, mayBeUnavailable: true)
         );
 
         Assert.Equal(before, await DescribeStateAsync(cluster));
         await cluster.RunAsync("echo after-restart | kcat -F sensors.librdkafka.conf -b $SERVERS -P -t sensor-stream");
-        await WaitUntilAsync("the connector resumes", () => Task.FromResult(File.ReadLines(cluster.PathOf("archive.txt")).Contains("after-restart")));
+        await Wait.UntilAsync("the connector resumes", () => Task.FromResult(File.ReadLines(cluster.PathOf("archive.txt")).Contains("after-restart")));
         await AssertNoPasswordInAnyOutputAsync(cluster, http);
     }
 
@@ -76,7 +74,7 @@ public sealed partial class SecurityTutorialTests
             rows.AssertAll(reader, await File.ReadAllLinesAsync(cluster.PathOf($"{reader}.rows")));
 
         var archive = cluster.PathOf("archive.txt");
-        await WaitUntilAsync("the connector has copied all rows", () => Task.FromResult(File.Exists(archive) && File.ReadLines(archive).Count() >= rows.Count));
+        await Wait.UntilAsync("the connector has copied all rows", () => Task.FromResult(File.Exists(archive) && File.ReadLines(archive).Count() >= rows.Count));
         Assert.Equal(File.ReadLines(rows.File).Select(row => row.Split('\t')[1]).Order(), File.ReadLines(archive).Order());
     }
 
@@ -122,7 +120,7 @@ public sealed partial class SecurityTutorialTests
         Task.WhenAll(
             ports.Select(async port =>
             {
-                await WaitUntilAsync($"port {port} accepts the guest", async () =>
+                await Wait.UntilAsync($"port {port} accepts the guest", async () =>
                 {
                     await probes.AssertRequiresAuthenticationAsync(port);
                     return await probes.TryEveryApiAsGuestAsync(port);
@@ -147,16 +145,6 @@ public sealed partial class SecurityTutorialTests
                 """
             )
         );
-    }
-
-    private static async Task WaitUntilAsync(string description, Func<Task<bool>> condition)
-    {
-        var started = Stopwatch.GetTimestamp();
-        while (!await condition())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(started) < Timeout, $"Timed out waiting until {description}");
-            await Task.Delay(TimeSpan.FromMilliseconds(100));
-        }
     }
 
     [GeneratedRegex(@"TopicId: (\S+)")]
