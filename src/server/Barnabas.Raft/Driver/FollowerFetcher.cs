@@ -1,6 +1,7 @@
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Protocol.Records;
+using Barnabas.Protocol.Threading;
 using Barnabas.Raft.Quorum;
 using Barnabas.Raft.Snapshots;
 using Barnabas.Raft.Threading;
@@ -241,6 +242,7 @@ internal sealed class FollowerFetcher(
                 if (storage.Log.EndOffset == from)
                     return false;
             }
+            FailurePoint.Reach("raft.follower.appended");
             metrics.FetchedRecords.Record(storage.Log.EndOffset - from);
             // The next fetch acknowledges that all records below its offset are durable.
             if (node.IsVoter)
@@ -264,6 +266,7 @@ internal sealed class FollowerFetcher(
             );
         RaftDriverLogMessages.Truncating(logger, storage.Log.EndOffset, end, diverging.Epoch);
         storage.Log.TruncateTo(end);
+        FailurePoint.Reach("raft.follower.truncated");
         storage.VoterHistory.TruncateTo(end);
         executeActions(node.ChangeVoters(storage.VoterHistory.Latest));
     }
@@ -374,6 +377,7 @@ internal sealed class FollowerFetcher(
         var id = snapshot.Id;
         _isCorruptionReported = false;
         storage.Log.TruncateFullyAndStartAt(id.Offset);
+        FailurePoint.Reach("raft.follower.snapshot");
         storage.Snapshots.Add(id, snapshot.SizeInBytes);
         storage.VoterHistory.StartAt(id.Offset - 1, snapshot.KRaftVersion, snapshot.Voters);
         executeActions(node.ChangeVoters(storage.VoterHistory.Latest));

@@ -1,15 +1,21 @@
 using System.Runtime.ExceptionServices;
+using Barnabas.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Server.Memory;
 
 /// <summary>
-/// Logs that the process has run out of memory, whichever code handles the exception. The entry is written later, on a timer thread, because the failing thread
-/// may be unable to allocate it. Thread-safe.
+/// Observes every failed allocation, whichever code handles the exception. If only a large one has failed, its request or job fails, and a timer thread logs
+/// that. If the heap is exhausted, any code can fail, including exception handlers, timers and the scheduling of continuations. A node could then hang while
+/// it reports ready, so the process exits. Thread-safe.
 /// </summary>
 internal sealed class OutOfMemoryReporter : IDisposable
 {
+    private const int MinFreeBytes = 256 * 1024;
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
+
+    [ThreadStatic]
+    private static bool t_isProbing;
 
     private readonly ILogger _logger;
     private readonly ITimer _timer;
@@ -30,8 +36,30 @@ internal sealed class OutOfMemoryReporter : IDisposable
 
     private void OnException(object? sender, FirstChanceExceptionEventArgs thrown)
     {
-        if (thrown.Exception is OutOfMemoryException && Interlocked.Increment(ref _failures) == 1)
+        if (thrown.Exception is not OutOfMemoryException || t_isProbing)
+            return;
+        if (IsHeapExhausted())
+            FatalError.Exit("The process ran out of memory.", thrown.Exception);
+        if (Interlocked.Increment(ref _failures) == 1)
             _timer.Change(Delay, Timeout.InfiniteTimeSpan);
+    }
+
+    private static bool IsHeapExhausted()
+    {
+        try
+        {
+            t_isProbing = true;
+            GC.KeepAlive(GC.AllocateUninitializedArray<byte>(MinFreeBytes));
+            return false;
+        }
+        catch (OutOfMemoryException)
+        {
+            return true;
+        }
+        finally
+        {
+            t_isProbing = false;
+        }
     }
 
     private void Report()
