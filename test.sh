@@ -106,7 +106,7 @@ provide_program
 export BARNABAS_LONG_SCENARIOS=$((${#patterns[@]} > 0))
 linters=()
 if [ ${#patterns[@]} = 0 ]; then linters=(csharpier ${all:+ruff mypy shellcheck}); fi
-mkdir -p TestResults && rm -f TestResults/*.xml
+create_results
 run_jobs "${linters[@]}"
 record_times
 [ -n "$quick" ] || finish

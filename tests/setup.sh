@@ -32,18 +32,21 @@ conda() { retry micromamba create -y -q --no-pyc -p "$cached" -c conda-forge "$@
 # Installing the prometheus package would start a service, so it is only unpacked.
 unpack_deb() { (cd "$work" && { apt-get download -qq "$1" || { apt-get update -qq; retry apt-get download -qq "$1"; }; } && dpkg-deb -x "$1"_*.deb "$cached"); }
 if ! command -v promtool >/dev/null && command -v apt-get >/dev/null && cached prometheus unpack_deb prometheus; then PATH=$PATH:$cached/usr/bin; fi
+# The Debian release fixes the versions of its packages. These are pinned, so that a new release of a server cannot change a result.
 if command -v micromamba >/dev/null; then
   # What is not Debian's: deploy/container and deploy/kubernetes are tried with their own tools.
   if ! { command -v docker-compose && command -v kube-apiserver && command -v kubectl && command -v etcd && command -v helm; } >/dev/null; then
-    if cached tools conda docker-compose kubernetes-client kubernetes-server kubernetes-helm etcd; then PATH=$PATH:$cached/bin; fi
+    if cached tools conda docker-compose=5.5.1 kubernetes-client=1.34.3 kubernetes-server=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16
+    then PATH=$PATH:$cached/bin; fi
   fi
   # Servers and independent readers for the connector tests and samples/pipeline, and the linters. HDFS runs on PySpark's jars.
   if [ -z "${BARNABAS_DATA_TOOLS:-}" ] && mkdir "$work/data-tools" \
-    && cached servers conda mongodb minio-server && ln -s "$cached" "$work/data-tools/servers" \
-    && cached mysql conda mysql-server=8 mysql-client=8 && ln -s "$cached" "$work/data-tools/mysql" \
-    && cached python conda python=3.13 pyspark=4.1.2 pyarrow pymongo fastavro ruff=0.16.9 mypy=1.20.0 shellcheck=0.9.0 \
-      psycopg2 python-confluent-kafka requests pandas matplotlib-base nbconvert-core ipykernel \
-      httpx authlib cachetools attrs jsonschema orjson protobuf googleapis-common-protos && ln -s "$cached" "$work/data-tools/python"
+    && cached servers conda mongodb=8.3.7 minio-server=2025.01.20.14.49.07 && ln -s "$cached" "$work/data-tools/servers" \
+    && cached mysql conda mysql-server=8.4.2 mysql-client=8.4.2 && ln -s "$cached" "$work/data-tools/mysql" \
+    && cached python conda python=3.13 pyspark=4.1.2 pyarrow=24.0.0 pymongo=4.17.0 fastavro=1.12.1 ruff=0.16.9 mypy=1.20.0 shellcheck=0.9.0 \
+      psycopg2=2.9.11 python-confluent-kafka=2.14.0 requests=2.34.2 pandas=3.0.6 matplotlib-base=3.11.2 nbconvert-core=7.17.2 ipykernel=7.4.0 \
+      httpx=0.28.1 authlib=1.6.9 cachetools=7.2.1 attrs=26.1.0 jsonschema=4.26.0 orjson=3.12.0 protobuf=6.33.5 googleapis-common-protos=1.75.5 \
+      && ln -s "$cached" "$work/data-tools/python"
   then export BARNABAS_DATA_TOOLS=$work/data-tools; fi
 fi
 if [ -n "${BARNABAS_PEERS:-}${KAFKA_HOME:-}" ]; then

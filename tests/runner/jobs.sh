@@ -9,6 +9,8 @@ process_projects='@(Aspire.Hosting|Connect.Cdc|Connect.Jdbc|Connect.MongoDb|Conn
 # The connector projects follow the in-process ones, because starting them early means starting their servers twice.
 longest_first=(Interop Browser Operations Shop Pipeline Connect Cli Broker Testing Streams Storage Client Connect.Mirror Registry WebConsole
   Connect.Schemas Confluent Hosting EntityFrameworkCore Connect.Cdc Connect.MongoDb Connect.Jdbc Connect.Storage)
+# A job with more failed test methods than this is not merely flaky.
+max_reruns=10 rerun_timeout=600
 # macOS has no timeout command.
 if command -v timeout > /dev/null; then with_timeout=(timeout -k 10); else with_timeout=(perl -e 'alarm shift; exec @ARGV or exit 127'); fi
 
@@ -32,27 +34,13 @@ late_classes() { # PROJECT
   if [ "$1" = Interop ]; then grep -rl --include='*Tests.cs' IsolatedShell "$(directory Interop)" | sed -E 's|.*/(.*)\.cs|*.\1|'; else echo '*ProcessTests'; fi
 }
 
-# Sets slots to the job limit, plus one if the processors were idle for a quarter of the last three seconds, because many tests mostly wait.
-sampled_at=0 idle_ticks=0 total_ticks=0
-update_slots() {
-  local user nice system idle iowait total
-  slots=$job_limit
-  [ -z "${BARNABAS_TEST_JOBS:-}" ] && [ -r /proc/stat ] && [ $((SECONDS - sampled_at)) -ge 3 ] || return 0
-  read -r _ user nice system idle iowait _ < /proc/stat
-  idle=$((idle + iowait))
-  total=$((user + nice + system + idle))
-  [ "$total_ticks" = 0 ] || [ $((4 * (idle - idle_ticks))) -lt $((total - total_ticks)) ] || slots=$((job_limit + 1))
-  sampled_at=$SECONDS idle_ticks=$idle total_ticks=$total
-}
-
-# The long scenarios of a system project start many processes and far outlast the idle period, so a third would starve the others.
-fits_extra_slot() { [[ $BARNABAS_LONG_SCENARIOS != 1 || ${1%-*} != @($system_projects) ]]; } # JOB
-
 # Runs in the background, and is replaced by the job's process.
-exec_job() { # JOB
-  local command=(tests/runner/lint.sh "$1") project=${1%-*} niceness=0 filter='' class
+exec_job() { # JOB [METHOD...]
+  local command=(tests/runner/lint.sh "$1") project=${1%-*} output=$results/$1 niceness=0 filter='' class method
+  [ $# = 1 ] || output=$results/rerun/$1
   if ! is_linter "$1"; then
-    command=("$(directory "$project")/bin/Release/net10.0/Barnabas.$project.Tests" -noLogo -noColor -xml "TestResults/$1.xml")
+    command=("$(directory "$project")/bin/Release/net10.0/Barnabas.$project.Tests" -noLogo -noColor -xml "$output.xml")
+    for method in "${@:2}"; do command+=(-method "$method"); done
     [ "$BARNABAS_LONG_SCENARIOS" = 1 ] || command+=(-trait- Duration=long)
     # Otherwise xUnit fails a theory if one of its attributes returns no row.
     ! grep -rq --include='*.cs' LongScenarioData "$(directory "$project")" || command+=(-preEnumerateTheories)
@@ -61,22 +49,20 @@ exec_job() { # JOB
   fi
   # The system tests wait for the native binary, whose compiler mostly uses one thread.
   has_program || niceness=5
-  exec nice -n "$niceness" "${with_timeout[@]}" "${BARNABAS_TEST_TIMEOUT:-3600}" "${command[@]}" > "$work/$1.log" 2>&1 < /dev/null
+  exec nice -n "$niceness" "${with_timeout[@]}" "${BARNABAS_TEST_TIMEOUT:-3600}" "${command[@]}" > "$output.log" 2>&1 < /dev/null
 }
 
 run_jobs() { # [LINTER...]
-  local name index pid code pending=() running=() started=() # The last two are indexed by process ID.
+  local name index pid code failed_jobs=() pending=() running=() started=() # The last two are indexed by process ID.
   for name in "${longest_first[@]}" "${projects[@]}"; do
     if is_selected "$name" && [[ " ${pending[*]:-} " != *" $name "* ]]; then pending+=("$name"); fi
   done
   pending+=("$@")
   while [ $((${#pending[@]} + ${#running[@]})) -gt 0 ]; do
     poll_packaging
-    update_slots
     for index in "${!pending[@]}"; do
-      [ ${#running[@]} -lt "$slots" ] || break
+      [ ${#running[@]} -lt "$job_limit" ] || break
       name=${pending[index]}
-      [ ${#running[@]} -lt "$job_limit" ] || fits_extra_slot "$name" || continue
       if is_ready "$name"; then unset "pending[$index]"
       elif can_start_early "$name"; then pending[index]=$name-late name=$name-early
       else continue; fi
@@ -89,9 +75,23 @@ run_jobs() { # [LINTER...]
       wait "$pid"
       code=$? name=${running[pid]}
       step "$name" "${started[pid]} to $SECONDS"
-      if is_linter "$name"; then report_check "$name" "$code" "$work/$name.log"
-      else report_tests "Barnabas.${name%-*}.Tests" "$code" "$work/$name.log"; fi
+      if is_linter "$name"; then report_check "$name" "$code" "$results/$name.log"
+      else report_tests "Barnabas.${name%-*}.Tests" "$code" "$results/$name.log"; fi
+      [ "$code" = 0 ] || is_linter "$name" || failed_jobs+=("$name")
       unset "running[$pid]"
     done
   done
+  for name in "${failed_jobs[@]}"; do rerun_failures "$name"; done
+}
+
+# Runs a job's failed tests once more, alone, to identify the flaky ones. They count as failed either way.
+rerun_failures() { # JOB
+  local method methods=()
+  while read -r method; do methods+=("$method"); done < <(failed_methods "$results/$1.log")
+  [ ${#methods[@]} -gt 0 ] && [ ${#methods[@]} -le "$max_reruns" ] || return 0
+  step "rerunning the failed tests of $1"
+  mkdir -p "$results/rerun"
+  BARNABAS_TEST_TIMEOUT=$rerun_timeout exec_job "$1" "${methods[@]}" &
+  wait $!
+  report_rerun "$1" "$results/rerun/$1.log" "${methods[@]}"
 }

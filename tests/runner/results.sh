@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154
 
 passed=0 failed=0 skipped=0
-times_file=TestResults/times.tsv
+runs_kept=20
 # The skip reasons that indicate a missing dependency, as opposed to an operating system, a privilege or an opt-in test.
 missing_dependency='not installed|is missing|^no |requires python3|javac|BARNABAS_(PEERS|DATA_TOOLS|TEST_PYTHON|SENSORS|PACKAGES)'
 
@@ -12,6 +12,15 @@ fail() { failed=$((failed + 1)); echo "$1" >> "$work/failures"; }
 skip() { # NAME REASON
   if [[ -n $strict && $2 =~ $missing_dependency ]]; then fail "$1: missing dependency: $2"
   else skipped=$((skipped + 1)); printf '%s\t%s\n' "$2" "$1" >> "$work/skips"; fi
+}
+
+# Sets results to a new directory for the logs and timings of this run, and deletes the oldest runs.
+create_results() {
+  local runs
+  mkdir -p TestResults/runs && results=$(mktemp -d "TestResults/runs/$(date -u +%Y%m%dT%H%M%SZ).XXXX") || exit 1
+  chmod 755 "$results" && rm -f TestResults/latest && ln -s "${results#*/}" TestResults/latest
+  runs=(TestResults/runs/*)
+  [ ${#runs[@]} -le "$runs_kept" ] || rm -rf "${runs[@]:0:${#runs[@]}-runs_kept}"
 }
 
 report_check() { # NAME EXIT_CODE LOG
@@ -40,10 +49,24 @@ report_tests() { # NAME EXIT_CODE LOG
   echo "$summary"
 }
 
+# Prints Class.Method for each failed test. xUnit prints "Class.Method(arguments) [FAIL]".
+failed_methods() { sed -nE 's/^ *(Barnabas\.[^ (]+).* \[FAIL\]$/\1/p' "$1" | LC_ALL=C sort -u; } # LOG
+
+report_rerun() { # JOB LOG METHOD...
+  local method verdict
+  for method in "${@:3}"; do
+    if failed_methods "$2" | grep -qFx -- "$method"; then verdict='failed again'
+    elif grep -qaE 'Total: [1-9][0-9]*, Errors: 0,' "$2"; then verdict='passed, so it is flaky'
+    else verdict='did not finish'; fi
+    echo "$1: the rerun of $method $verdict" >> "$work/failures"
+  done
+}
+
 # Writes the seconds, test count and name of each class, slowest first.
 record_times() {
-  compgen -G "TestResults/*.xml" > /dev/null || return 0
-  grep -ahoE '<test [^>]*>' TestResults/*.xml | awk '
+  local times_file=$results/times.tsv
+  compgen -G "$results/*.xml" > /dev/null || return 0
+  grep -ahoE '<test [^>]*>' "$results"/*.xml | awk '
     match($0, / time="[0-9.]+"/) { seconds = substr($0, RSTART + 7, RLENGTH - 8) }
     match($0, / type="[^"]+"/) { class = substr($0, RSTART + 7, RLENGTH - 8); total[class] += seconds; tests[class]++ }
     END { for (class in total) printf "%.1f\t%d\t%s\n", total[class], tests[class], class }' | sort -rn > "$times_file"

@@ -1,4 +1,3 @@
-
 namespace Barnabas.Operations.Tests;
 
 /// <summary>Upgrades a node that ran the installation in BARNABAS_PREVIOUS_RELEASE with Kafka's tiered storage keys, which had no effect there.</summary>

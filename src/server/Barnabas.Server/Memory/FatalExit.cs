@@ -70,7 +70,11 @@ internal sealed unsafe class FatalExit
             return;
         }
         _alarm(WriteTimeoutSeconds);
-        fixed (byte* text = line, path = _logFile, mode = "a\0"u8)
+        fixed (
+            byte* text = line,
+                path = _logFile,
+                mode = "a\0"u8
+        )
         {
             if (_open(path, mode) is not 0 and var file)
             {

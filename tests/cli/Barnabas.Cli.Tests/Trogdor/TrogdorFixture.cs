@@ -76,7 +76,11 @@ public sealed class TrogdorFixture : IAsyncLifetime
     internal async Task<JsonNode> WaitAsync(string id, Func<JsonNode, bool> condition)
     {
         JsonNode? task = null;
-        await Wait.UntilAsync($"task {id} has the expected state", async () => condition(task = JsonNode.Parse((await ClientAsync("showTask", "-i", id, "--json")).Out)!), () => $"{task}");
+        await Wait.UntilAsync(
+            $"task {id} has the expected state",
+            async () => condition(task = JsonNode.Parse((await ClientAsync("showTask", "-i", id, "--json")).Out)!),
+            () => $"{task}"
+        );
         return task!;
     }
 

@@ -21,7 +21,6 @@ public sealed class FetchSessionModelTests
     private const string Words = "words";
     private const string Other = "other";
 
-
     public static TheoryData<int> Seeds => [.. TestSeeds.Range(10)];
 
     [Theory]

@@ -74,7 +74,9 @@ public sealed partial class SecurityTutorialTests
             rows.AssertAll(reader, await File.ReadAllLinesAsync(cluster.PathOf($"{reader}.rows")));
 
         var archive = cluster.PathOf("archive.txt");
-        await Wait.UntilAsync("the connector has copied all rows", () => Task.FromResult(File.Exists(archive) && File.ReadLines(archive).Count() >= rows.Count));
+        await Wait.UntilAsync("the connector has copied all rows", () =>
+            Task.FromResult(File.Exists(archive) && File.ReadLines(archive).Count() >= rows.Count)
+        );
         Assert.Equal(File.ReadLines(rows.File).Select(row => row.Split('\t')[1]).Order(), File.ReadLines(archive).Order());
     }
 
