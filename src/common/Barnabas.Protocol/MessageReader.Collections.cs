@@ -5,7 +5,18 @@ public ref partial struct MessageReader
     /// <summary>
     /// Reads an array length, or -1 for null. Rejects a length that cannot fit in the remaining bytes at <paramref name="minimumSize"/> bytes per element.
     /// </summary>
-    public int ReadArrayLength(bool flexible, int minimumSize, bool isNullable, string field)
+    public int ReadArrayLength(bool flexible, int minimumSize, bool isNullable, string field) =>
+        ReadElementCount(flexible, minimumSize, isNullable, field, ObjectElementBytes);
+
+    private int ReadElementCount(bool flexible, int minimumSize, bool isNullable, string field, int bytesEach)
+    {
+        var count = ReadCount(flexible, minimumSize, isNullable, field);
+        if (count > 0)
+            CountElements(count, bytesEach);
+        return count;
+    }
+
+    private int ReadCount(bool flexible, int minimumSize, bool isNullable, string field)
     {
         var count = flexible ? (int)ReadUnsignedVarint() - 1 : ReadInt32();
         if (count < 0)
@@ -53,21 +64,23 @@ public ref partial struct MessageReader
 
     internal List<Uuid>? ReadUuidList(bool flexible, string field)
     {
-        var count = ReadArrayLength(flexible, 16, isNullable: false, field);
+        var count = ReadElementCount(flexible, 16, isNullable: false, field, NumberElementBytes);
         return count == 0 ? null : ReadUuids(count);
     }
 
     internal List<Uuid>? ReadNullableUuidList(bool flexible)
     {
-        var count = ReadArrayLength(flexible, 16, isNullable: true, "array");
+        var count = ReadElementCount(flexible, 16, isNullable: true, "array", NumberElementBytes);
         return count < 0 ? null : ReadUuids(count);
     }
 
     internal List<sbyte>? ReadInt8List(bool flexible, string field)
     {
-        var count = ReadArrayLength(flexible, 1, isNullable: false, field);
+        var count = ReadCount(flexible, 1, isNullable: false, field);
         if (count == 0)
             return null;
+        // These are types, such as the acknowledgement of each record, which get no results.
+        Meter?.Add(count);
         var items = new List<sbyte>(count);
         for (var i = 0; i < count; i++)
             items.Add(ReadInt8());
@@ -76,7 +89,7 @@ public ref partial struct MessageReader
 
     internal List<short>? ReadInt16List(bool flexible, string field)
     {
-        var count = ReadArrayLength(flexible, 2, isNullable: false, field);
+        var count = ReadElementCount(flexible, 2, isNullable: false, field, NumberElementBytes);
         if (count == 0)
             return null;
         var items = new List<short>(count);
@@ -87,19 +100,19 @@ public ref partial struct MessageReader
 
     internal List<int>? ReadInt32List(bool flexible, string field)
     {
-        var count = ReadArrayLength(flexible, 4, isNullable: false, field);
+        var count = ReadElementCount(flexible, 4, isNullable: false, field, NumberElementBytes);
         return count == 0 ? null : ReadInt32s(count);
     }
 
     internal List<int>? ReadNullableInt32List(bool flexible)
     {
-        var count = ReadArrayLength(flexible, 4, isNullable: true, "array");
+        var count = ReadElementCount(flexible, 4, isNullable: true, "array", NumberElementBytes);
         return count < 0 ? null : ReadInt32s(count);
     }
 
     internal List<long>? ReadInt64List(bool flexible, string field)
     {
-        var count = ReadArrayLength(flexible, 8, isNullable: false, field);
+        var count = ReadElementCount(flexible, 8, isNullable: false, field, NumberElementBytes);
         if (count == 0)
             return null;
         var items = new List<long>(count);

@@ -72,6 +72,7 @@ public ref partial struct MessageReader
         var length = flexible ? (long)ReadUnsignedVarint() - 1 : ReadInt16();
         if (length is < -1 or > short.MaxValue)
             MalformedMessageException.ThrowLength(field, length);
+        CountString((int)length);
         return (int)length;
     }
 

@@ -17,6 +17,8 @@ public ref partial struct MessageReader
             MalformedMessageException.ThrowTags(count, $"the {Remaining} bytes remaining can hold");
         if (count > MaxTaggedFields)
             MalformedMessageException.ThrowTags(count, $"the limit of {MaxTaggedFields}");
+        if (count > 0)
+            Meter?.Add(count * TaggedFieldBytes);
         return (int)count;
     }
 

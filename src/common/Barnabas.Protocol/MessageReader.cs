@@ -11,6 +11,7 @@ public ref partial struct MessageReader
     private readonly ReadOnlyMemory<byte> _memory;
     private readonly ReadOnlySpan<byte> _span;
     private int _position;
+    private int _longestString;
 
     /// <summary>A reader at the start of the memory, which must outlive what is read.</summary>
     public MessageReader(ReadOnlyMemory<byte> memory)
@@ -25,6 +26,9 @@ public ref partial struct MessageReader
 
     /// <summary>Bytes left.</summary>
     public readonly int Remaining => _span.Length - _position;
+
+    /// <summary>Receives a memory estimate before objects are allocated, and may throw <see cref="MemoryLimitException"/>. Null disables the estimate.</summary>
+    internal MemoryMeter? Meter { get; init; }
 
     /// <summary>Reads a byte that is 0 for false, anything else for true.</summary>
     public bool ReadBoolean() => ReadInt8() != 0;

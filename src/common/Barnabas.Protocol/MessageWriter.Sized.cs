@@ -54,11 +54,13 @@ public sealed partial class MessageWriter
         WriteBytesLength(flexible, value?.Length ?? -1);
         if (value is not { } records)
             return;
-        if (records.Length < SpliceThreshold && !Buffers.FileMemory.TryGet(records, out _, out _, out _))
+        var isCopied = records.Length < SpliceThreshold && (_position < MaxMeteredCopyBytes || Meter is null || records.Length < BytesPerSplice);
+        if (isCopied && !Buffers.FileMemory.TryGet(records, out _, out _, out _))
         {
             WriteRaw(records.Span);
             return;
         }
+        Meter?.Add(BytesPerSplice);
         _splices.Add(new Splice(_position, records));
         _splicedLength = checked(_splicedLength + records.Length);
     }

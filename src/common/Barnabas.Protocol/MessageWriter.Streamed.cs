@@ -1,3 +1,4 @@
+using System.Numerics;
 using Barnabas.Protocol.Buffers;
 
 namespace Barnabas.Protocol;
@@ -33,6 +34,7 @@ public sealed partial class MessageWriter
     private void MoveToChunk(int start)
     {
         var length = _position - start;
+        Meter?.Add(BitOperations.RoundUpToPowerOf2((uint)length));
         var chunk = ByteArrayPool.Instance.Rent(length);
         (_chunks ??= []).Add(chunk);
         _buffer.AsSpan(start, length).CopyTo(chunk);

@@ -13,6 +13,11 @@ public sealed partial class MessageWriter : IDisposable
     /// <summary>Records below this many bytes are cheaper to copy than to send as a segment.</summary>
     internal const int SpliceThreshold = 4096;
 
+    /// <summary>A metered message splices even small records once its buffer holds this much, so that they are not held twice.</summary>
+    private const int MaxMeteredCopyBytes = 2 * 1024 * 1024;
+
+    private const int BytesPerSplice = 128;
+
     private readonly List<Splice> _splices = [];
     private readonly List<ReadOnlyMemory<byte>> _segments = [];
     private List<byte[]>? _chunks;
@@ -48,6 +53,12 @@ public sealed partial class MessageWriter : IDisposable
 
     /// <summary>Counts the error codes that are written, at any depth of a message. Null disables counting.</summary>
     internal ErrorCounts? ErrorCounts { get; set; }
+
+    /// <summary>Counts the memory by which the writer grows. A write throws <see cref="MemoryLimitException"/> if it is rejected. Null disables counting.</summary>
+    internal MemoryMeter? Meter { get; set; }
+
+    /// <summary>The size of the buffer that <see cref="Reset"/> keeps.</summary>
+    internal int Capacity => _buffer.Length;
 
     /// <summary>Discards the content and keeps the buffer.</summary>
     public void Reset()
@@ -113,6 +124,7 @@ public sealed partial class MessageWriter : IDisposable
         ObjectDisposedException.ThrowIf(_buffer.Length == 0, this);
         var needed = checked(_position + length);
         var doubled = (int)Math.Min((long)_buffer.Length * 2, Array.MaxLength);
+        Meter?.Add(Math.Max(needed, doubled) - _buffer.Length);
         var larger = ByteArrayPool.Instance.Rent(Math.Max(needed, doubled));
         _buffer.AsSpan(0, _position).CopyTo(larger);
         ByteArrayPool.Instance.Return(_buffer);

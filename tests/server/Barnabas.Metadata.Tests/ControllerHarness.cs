@@ -21,7 +21,8 @@ internal sealed class ControllerHarness
         short elr = 1,
         bool commitsAtOnce = true,
         MetadataVersion? version = null,
-        int seed = 42
+        int seed = 42,
+        long maxMetadataBytes = int.MaxValue
     )
     {
         var config = new Dictionary<string, string>
@@ -45,6 +46,7 @@ internal sealed class ControllerHarness
             Config = BrokerConfig.Create(config),
             Bootstrap = BootstrapMetadata.FromVersions(version, levels, "a test"),
             OwnThread = false,
+            MaxMetadataBytes = maxMetadataBytes,
         };
         Controller = new QuorumController(Options, Raft, Time, new Random(seed), NullLogger.Instance);
         Raft.Register(Controller);

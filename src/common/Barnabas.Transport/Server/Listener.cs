@@ -54,7 +54,7 @@ public sealed class Listener : IAsyncDisposable
             options.MaxIdle > TimeSpan.Zero
                 ? TimeSpan.FromTicks(Math.Clamp(options.MaxIdle.Ticks / 10, TimeSpan.FromMilliseconds(10).Ticks, MaxCheckInterval.Ticks))
                 : MaxCheckInterval;
-        _idleTimer = time.CreateTimer(static l => ((Listener)l!).CloseIdle(), this, _checkInterval, _checkInterval);
+        _idleTimer = time.CreateTimer(static l => ((Listener)l!).OnTimer(), this, _checkInterval, _checkInterval);
     }
 
     /// <summary>The configured listener name, such as PLAINTEXT.</summary>
@@ -128,8 +128,21 @@ public sealed class Listener : IAsyncDisposable
 
     private async Task AcceptAsync()
     {
+        try
+        {
+            await AcceptUntilStoppedAsync();
+        }
+        catch (OutOfMemoryException e)
+        {
+            FatalError.Exit("A listener stopped accepting connections, because the process ran out of memory.", e);
+        }
+    }
+
+    private async Task AcceptUntilStoppedAsync()
+    {
         while (!_stopping.IsCancellationRequested)
         {
+            ITransportConnection? accepted = null;
             try
             {
                 if (_quotas.WaitForCapacityAsync(Name) is { IsCompleted: false } capacityAvailable)
@@ -138,7 +151,7 @@ public sealed class Listener : IAsyncDisposable
                     do await capacityAvailable.WaitAsync(_stopping.Token);
                     while (!(capacityAvailable = _quotas.WaitForCapacityAsync(Name)).IsCompleted);
                 }
-                var accepted = await _transport.AcceptAsync(_stopping.Token);
+                accepted = await _transport.AcceptAsync(_stopping.Token);
                 // First, so that the rejected connections of one address do not use up the rate of all others.
                 if (_quotas.Rates?.Accepted(_quotas.SourceOf(Name, accepted.RemoteEndPoint.Address)) is { } delay && delay > TimeSpan.Zero)
                 {
@@ -146,30 +159,18 @@ public sealed class Listener : IAsyncDisposable
                     continue;
                 }
                 if (_quotas.Rates?.Accepted(Name, _quotas.IsProtected(Name)) is { } wait && wait > TimeSpan.Zero)
-                    await WaitToServeAsync(accepted, wait);
+                    await Task.Delay(wait, _time, _stopping.Token);
                 Serve(accepted);
             }
             catch (Exception e)
             {
+                accepted?.Abort(_stopping.IsCancellationRequested ? "this broker is stopping" : "an internal error");
                 if (_stopping.IsCancellationRequested)
                     return;
                 // Probably out of file descriptors. Back off instead of spinning, and keep the listener running in any case.
                 TransportLogMessages.AcceptFailed(_logger, Name, e);
                 await Task.Delay(TimeSpan.FromMilliseconds(100), _time);
             }
-        }
-    }
-
-    private async Task WaitToServeAsync(ITransportConnection accepted, TimeSpan wait)
-    {
-        try
-        {
-            await Task.Delay(wait, _time, _stopping.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            accepted.Abort("this broker is stopping");
-            throw;
         }
     }
 
@@ -230,6 +231,11 @@ public sealed class Listener : IAsyncDisposable
             await Task.Yield();
             await connection.RunAsync();
         }
+        catch (OutOfMemoryException e)
+        {
+            accepted.Abort("the process ran out of memory");
+            TransportLogMessages.Failed(_logger, accepted.RemoteEndPoint, Name, e);
+        }
         finally
         {
             _connections.TryRemove(id, out _);
@@ -247,6 +253,18 @@ public sealed class Listener : IAsyncDisposable
             return;
         _memoryWarningAt = _time.GetTimestamp();
         TransportLogMessages.RequestMemoryExhausted(_logger, Name, _options.RequestMemory.MaxBytes);
+    }
+
+    private void OnTimer()
+    {
+        try
+        {
+            CloseIdle();
+        }
+        catch (OutOfMemoryException)
+        {
+            // The check changes nothing but the connections that it closes, and the next one repeats it.
+        }
     }
 
     private void CloseIdle()

@@ -65,8 +65,21 @@ internal sealed class RequestMemory(long maxBytes)
 
     private async Task WaitAsync(Waiter waiter, CancellationToken cancellationToken)
     {
-        await using var registration = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), null);
-        await waiter.Task;
+        try
+        {
+            await using var registration = cancellationToken.UnsafeRegister(_ => Cancel(waiter, cancellationToken), null);
+            await waiter.Task;
+        }
+        catch (OutOfMemoryException)
+        {
+            Cancel(waiter, new CancellationToken(canceled: true));
+            if (waiter.Task.IsCompletedSuccessfully)
+            {
+                Release(waiter.Bytes);
+                EndRequest(waiter.Reader);
+            }
+            throw;
+        }
     }
 
     private void Cancel(Waiter waiter, CancellationToken cancellationToken)

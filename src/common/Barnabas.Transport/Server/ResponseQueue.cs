@@ -81,12 +81,12 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
         }
     }
 
-    /// <summary>Reserves the next response slot.</summary>
+    /// <summary>Reserves the next response slot, or returns -1 if the queue is closed.</summary>
     public long Enter()
     {
         lock (_lock)
         {
-            // The queue closed after the caller checked, so the response will be dropped.
+            // The queue closed after the caller checked, so the request is dropped.
             if (_closed)
                 return -1;
             if (_tail - _head == _slots.Length)
@@ -161,13 +161,14 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
             var bytes = 0L;
             while (HeadReadyLocked() && bytes < maxBytes)
             {
-                ref var slot = ref _slots[_head++ & (_slots.Length - 1)];
+                ref var slot = ref _slots[_head & (_slots.Length - 1)];
                 if (slot.Frame is { } frame)
                 {
                     frames.Add(frame);
                     bytes += frame.LengthInBytes;
                 }
                 slot = default;
+                _head++;
             }
             if (bytes == 0)
                 SignalCapacityLocked();
@@ -187,24 +188,19 @@ internal sealed class ResponseQueue : IValueTaskSource<bool>
     /// <summary>Stops both loops and disposes the queued responses. Responses that complete later are disposed immediately.</summary>
     public void Close()
     {
-        List<IOutgoingFrame> dropped = [];
+        Slot[] dropped;
         lock (_lock)
         {
             if (_closed)
                 return;
             _closed = true;
-            for (var i = _head; i < _tail; i++)
-            {
-                if (_slots[i & (_slots.Length - 1)].Frame is { } frame)
-                    dropped.Add(frame);
-            }
-            _slots = [];
+            (dropped, _slots) = (_slots, []);
             _head = _tail = 0;
             _processingCount = 0;
             _capacityAvailable?.TrySetResult();
         }
-        foreach (var frame in dropped)
-            frame.Dispose();
+        foreach (var slot in dropped)
+            slot.Frame?.Dispose();
         Signal();
     }
 

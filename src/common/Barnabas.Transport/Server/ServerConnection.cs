@@ -22,11 +22,12 @@ public sealed class ServerConnection
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _closed = new();
     private readonly AfterResponse.WorkList _deferred = new();
+    private readonly Queue<Task> _pauses = new();
+    private readonly List<IOutgoingFrame> _sending = [];
     private long _lastActivity;
     private long _mutedUntil = long.MinValue;
     private bool _lastIsPipelined;
     private volatile bool _isReceiving;
-    private Task? _pause;
     private string? _closeReason;
 
     internal ServerConnection(
@@ -98,9 +99,7 @@ public sealed class ServerConnection
     {
         if (Interlocked.CompareExchange(ref _closeReason, reason, null) is not null)
             return;
-        _connection.Abort(reason);
-        _responses.Close();
-        _ = _closed.CancelLaterAsync();
+        Disconnect(isGraceful: false);
     }
 
     /// <summary>Like <see cref="Close"/>, but graceful, so that a final error response still reaches the peer.</summary>
@@ -108,9 +107,7 @@ public sealed class ServerConnection
     {
         if (Interlocked.CompareExchange(ref _closeReason, reason, null) is not null)
             return;
-        _ = _connection.DisposeAsync().AsTask();
-        _responses.Close();
-        _ = _closed.CancelLaterAsync();
+        Disconnect(isGraceful: true);
     }
 
     /// <summary>
@@ -127,9 +124,13 @@ public sealed class ServerConnection
 
     /// <summary>
     /// Stops reading requests until the task has completed. A pipelined handler that must wait to preserve the request order calls this method before
-    /// returning.
+    /// returning, or before the task of an earlier call has completed.
     /// </summary>
-    internal void PauseUntil(Task task) => _pause = task;
+    internal void PauseUntil(Task task)
+    {
+        lock (_pauses)
+            _pauses.Enqueue(task);
+    }
 
     /// <summary>
     /// Whether the connection has been idle for the given time. A pending request normally keeps the connection from being idle. The exception is when the read
@@ -164,12 +165,18 @@ public sealed class ServerConnection
         }
         try
         {
-            await writing;
-            _deferred.Execute();
-            _reader.Release();
+            try
+            {
+                await writing;
+                _deferred.Execute();
+            }
+            finally
+            {
+                _reader.Release();
+                _handler.OnClosed(this);
+            }
             await _connection.DisposeAsync();
             TransportLogMessages.Closed(_logger, RemoteEndPoint, ListenerName, CloseReason!);
-            _handler.OnClosed(this);
         }
         catch (Exception e)
         {
@@ -180,26 +187,51 @@ public sealed class ServerConnection
     /// <summary>Limits the warnings about a client that reconnects after each rejected frame.</summary>
     internal LogLimiter<(IPAddress, string)>? BadFrames { get; init; }
 
+    private void Disconnect(bool isGraceful)
+    {
+        try
+        {
+            if (isGraceful)
+                _ = _connection.DisposeAsync().AsTask();
+            else
+                _connection.Abort(_closeReason!);
+            _responses.Close();
+            _ = _closed.CancelLaterAsync();
+        }
+        catch (OutOfMemoryException e)
+        {
+            FatalError.Exit("Failed to close a connection, because the process ran out of memory.", e);
+        }
+    }
+
     private void CloseFor(Exception exception)
     {
-        switch (exception)
+        var reason = "an internal error";
+        try
         {
-            case FrameException:
-                if (BadFrames?.TryAcquire((RemoteEndPoint.Address, exception.Message)) != false)
-                    TransportLogMessages.BadFrame(_logger, RemoteEndPoint, ListenerName, exception.Message);
-                Close(exception.Message);
-                break;
-            case TransportException:
-                Close(exception.Message);
-                break;
-            case OperationCanceledException when Closed.IsCancellationRequested:
-                Close("closed");
-                break;
-            default:
-                TransportLogMessages.Failed(_logger, RemoteEndPoint, ListenerName, exception);
-                Close("an internal error");
-                break;
+            switch (exception)
+            {
+                case FrameException:
+                    reason = exception.Message;
+                    if (BadFrames?.TryAcquire((RemoteEndPoint.Address, reason)) != false)
+                        TransportLogMessages.BadFrame(_logger, RemoteEndPoint, ListenerName, reason);
+                    break;
+                case TransportException:
+                    reason = exception.Message;
+                    break;
+                case OperationCanceledException when Closed.IsCancellationRequested:
+                    reason = "closed";
+                    break;
+                default:
+                    TransportLogMessages.Failed(_logger, RemoteEndPoint, ListenerName, exception);
+                    break;
+            }
         }
+        catch (OutOfMemoryException)
+        {
+            reason = "the process ran out of memory";
+        }
+        Close(reason);
     }
 
     private async Task ReadAsync()
@@ -208,29 +240,42 @@ public sealed class ServerConnection
         {
             while (_reader.TryRead(out var frame))
             {
-                var isPipelined = _handler.IsPipelined(this, frame);
-                if (_responses.IsProcessing && !(isPipelined && _lastIsPipelined))
+                long place;
+                try
                 {
-                    Respond();
-                    await _responses.WaitUntilIdleAsync();
+                    FailurePoint.Reach("connection.read.frame");
+                    var isPipelined = _handler.IsPipelined(this, frame);
+                    if (_responses.IsProcessing && !(isPipelined && _lastIsPipelined))
+                    {
+                        Respond();
+                        await _responses.WaitUntilIdleAsync();
+                    }
+                    _lastIsPipelined = isPipelined;
+                    if (!_responses.HasCapacity)
+                    {
+                        Respond();
+                        await _responses.WaitForCapacityAsync();
+                    }
+                    if (Interlocked.Read(ref _mutedUntil) != long.MinValue)
+                        await WaitWhileMutedAsync();
+                    place = CloseReason is null ? _responses.Enter() : -1;
                 }
-                _lastIsPipelined = isPipelined;
-                if (!_responses.HasCapacity)
+                catch
                 {
-                    Respond();
-                    await _responses.WaitForCapacityAsync();
+                    frame.Dispose();
+                    throw;
                 }
-                if (Interlocked.Read(ref _mutedUntil) != long.MinValue)
-                    await WaitWhileMutedAsync();
-                if (CloseReason is not null)
+                if (place < 0)
                 {
                     frame.Dispose();
                     return;
                 }
-                EnterRequest(frame);
-                if (_pause is { } pause)
+                EnterRequest(place, frame);
+                while (_pauses.Count > 0)
                 {
-                    _pause = null;
+                    Task pause;
+                    lock (_pauses)
+                        pause = _pauses.Dequeue();
                     Respond();
                     await pause.Ended();
                 }
@@ -275,9 +320,8 @@ public sealed class ServerConnection
         return until == long.MinValue ? TimeSpan.Zero : _time.GetElapsedTime(_time.GetTimestamp(), until);
     }
 
-    private void EnterRequest(Frame frame)
+    private void EnterRequest(long place, Frame frame)
     {
-        var place = _responses.Enter();
         var outer = AfterResponse.Collect(_deferred);
         ValueTask<IOutgoingFrame?> handling;
         try
@@ -318,17 +362,16 @@ public sealed class ServerConnection
 
     private async Task WriteAsync()
     {
-        List<IOutgoingFrame> frames = [];
-        List<ReadOnlyMemory<byte>> segments = [];
         try
         {
+            List<ReadOnlyMemory<byte>> segments = [];
             while (await _responses.WaitForReadyAsync())
             {
-                _responses.Dequeue(frames, MaxGatheredBytes);
-                if (frames.Count == 0)
+                _responses.Dequeue(_sending, MaxGatheredBytes);
+                if (_sending.Count == 0)
                     continue;
                 var bytes = 0L;
-                foreach (var frame in frames)
+                foreach (var frame in _sending)
                 {
                     frame.AppendTo(segments);
                     bytes += frame.LengthInBytes;
@@ -336,7 +379,7 @@ public sealed class ServerConnection
                 await _connection.SendAsync(segments, CancellationToken.None);
                 Touch();
                 segments.Clear();
-                DisposeAll(frames);
+                DisposeSending();
                 _responses.Sent(bytes);
             }
         }
@@ -349,14 +392,17 @@ public sealed class ServerConnection
         {
             CloseFor(e);
         }
-        DisposeAll(frames);
+        DisposeSending();
     }
 
-    private static void DisposeAll(List<IOutgoingFrame> frames)
+    // Removes each frame first, because a frame must not be disposed twice if a disposal fails.
+    private void DisposeSending()
     {
-        foreach (var frame in frames)
+        while (_sending is [.., var frame])
+        {
+            _sending.RemoveAt(_sending.Count - 1);
             frame.Dispose();
-        frames.Clear();
+        }
     }
 
     private void Touch() => Interlocked.Exchange(ref _lastActivity, _time.GetTimestamp());

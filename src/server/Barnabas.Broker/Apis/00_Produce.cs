@@ -39,6 +39,9 @@ internal sealed partial class ProduceApi(
     // Larger requests are not flushed inline, so that the next request can be received and appended during the flush.
     private const int MaxInlineFlushRequestBytes = 64 * 1024;
 
+    // A few compressed bytes can cause many record errors. Beyond this number, a batch gets only its error code and message.
+    private const int MaxRecordErrorsPerRequest = 1000;
+
     // Producers pipeline their requests, so concurrent appends can share one flush.
     public override bool IsPipelined => true;
 
@@ -82,6 +85,7 @@ internal sealed partial class ProduceApi(
     {
         var image = metadata.Image;
         List<PendingAppend>? pending = null;
+        var recordErrors = 0;
         foreach (var topic in request.TopicData)
         {
             var result = new ProduceResponse.TopicProduceResponse { Name = topic.Name, TopicId = topic.TopicId };
@@ -112,6 +116,10 @@ internal sealed partial class ProduceApi(
                         data.Records.GetValueOrDefault().Span,
                         partition.ErrorCode
                     );
+                if (partition.ErrorCode != ErrorCode.None && recordErrors >= MaxRecordErrorsPerRequest)
+                    partition.RecordErrors = [];
+                else if (partition.ErrorCode != ErrorCode.None)
+                    recordErrors += partition.RecordErrors.Count;
                 // For an error that the log raised, this repeats a report, which is dropped.
                 if (partition.ErrorCode != ErrorCode.None && name is not null)
                     rejectedRequests.AddWrite(context, name, partition.ErrorCode, partition.ErrorMessage);

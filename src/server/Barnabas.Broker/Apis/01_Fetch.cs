@@ -92,6 +92,7 @@ internal sealed class FetchApi(
             using (var delayed = new DelayedFetch(missingBytes, remaining, time, context.Cancellation, client.IsReplica))
             {
                 Watch(delayed, fetch, client, pass);
+                context.Memory.WaitingFetch = delayed;
                 if (client.IsReplica)
                     followers.Add(client.ReplicaId, delayed);
                 try
@@ -100,6 +101,7 @@ internal sealed class FetchApi(
                 }
                 finally
                 {
+                    context.Memory.WaitingFetch = null;
                     if (client.IsReplica)
                         followers.Remove(client.ReplicaId, delayed);
                 }

@@ -35,9 +35,13 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
         return false;
     }
 
+    internal override bool IsReadOnly => true;
+
     protected override async ValueTask<MetadataResponse?> HandleAsync(RequestContext context, MetadataRequest request)
     {
         var isAll = IsAllTopics(context, request);
+        if (!isAll)
+            RemoveRepeatedTopics(request.Topics!);
         var created = isAll ? null : await CreateMissingAsync(context, request);
         var image = metadata.Image;
         var response = new MetadataResponse { ClusterId = identity.ClusterId, ControllerId = ControllerId(image, context.ListenerName) };
@@ -76,6 +80,14 @@ internal sealed class MetadataApi(BrokerIdentity identity, MetadataCache metadat
 
     private static bool IsAllTopics(RequestContext context, MetadataRequest request) =>
         request.Topics is null || (context.ApiVersion < FirstVersionWithNullForAll && request.Topics.Count == 0);
+
+    private static void RemoveRepeatedTopics(List<MetadataRequest.MetadataRequestTopic> topics)
+    {
+        if (topics.Count < 2)
+            return;
+        HashSet<(string?, Uuid)> seen = [];
+        topics.RemoveAll(topic => !seen.Add((topic.TopicId == Uuid.Zero ? topic.Name : null, topic.TopicId)));
+    }
 
     private static (int Count, IEnumerable<TopicImage> Topics) VisibleTopics(RequestContext context, TopicsImage topics)
     {

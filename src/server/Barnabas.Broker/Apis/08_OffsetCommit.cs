@@ -87,7 +87,7 @@ internal sealed class OffsetCommitApi(MetadataCache metadata, GroupCoordinatorSe
                 },
                 ErrorCode.UnknownTopicOrPartition
             );
-            topic.Partitions.RemoveAll(missing.Contains);
+            topic.Partitions.RemoveAll(missing.ToHashSet().Contains);
         }
 
         if (topic.Partitions.Count > 0)
@@ -104,12 +104,15 @@ internal sealed class OffsetCommitApi(MetadataCache metadata, GroupCoordinatorSe
 
     private static void Merge(OffsetCommitResponse response, OffsetCommitResponse committed)
     {
+        var byTopic = new Dictionary<(string, Uuid), OffsetCommitResponse.OffsetCommitResponseTopic>();
+        foreach (var topic in response.Topics)
+            byTopic.TryAdd((topic.Name, topic.TopicId), topic);
         foreach (var topic in committed.Topics)
         {
-            if (response.Topics.Find(other => other.Name == topic.Name && other.TopicId == topic.TopicId) is { } existing)
-                existing.Partitions.AddRange(topic.Partitions);
-            else
+            if (byTopic.TryAdd((topic.Name, topic.TopicId), topic))
                 response.Topics.Add(topic);
+            else
+                byTopic[(topic.Name, topic.TopicId)].Partitions.AddRange(topic.Partitions);
         }
     }
 }

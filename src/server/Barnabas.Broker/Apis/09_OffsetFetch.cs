@@ -16,6 +16,8 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, GroupCoordinatorSer
     private const short FirstBatchedVersion = 8;
     private const short FirstVersionWithTopicIds = 10;
 
+    internal override bool IsReadOnly => true;
+
     protected override async ValueTask<OffsetFetchResponse?> HandleAsync(RequestContext context, OffsetFetchRequest request)
     {
         if (context.ApiVersion < FirstBatchedVersion)
@@ -58,7 +60,9 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, GroupCoordinatorSer
         OffsetFetchResponse.OffsetFetchResponseGroup response;
         try
         {
-            response = await groups.ReadAsync(group.GroupId, shard => shard.Offsets.Fetch(group, requireStable));
+            response = await groups.ReadAsync(group.GroupId, shard =>
+                context.Memory.IsShort ? new() : Count(context, group, shard.Offsets.Fetch(group, requireStable))
+            );
         }
         catch (KafkaException e)
         {
@@ -77,6 +81,18 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, GroupCoordinatorSer
         return response;
     }
 
+    // Offsets that the request lists were counted when it was decoded.
+    private static OffsetFetchResponse.OffsetFetchResponseGroup Count(
+        RequestContext context,
+        OffsetFetchRequest.OffsetFetchRequestGroup requested,
+        OffsetFetchResponse.OffsetFetchResponseGroup fetched
+    )
+    {
+        if (requested.Topics is null)
+            context.Memory.CountResults(fetched.Topics.Sum(topic => 2L + topic.Partitions.Count));
+        return fetched;
+    }
+
     /// <summary>Adds topic ids to an all-offsets response, which has only names. Omits deleted topics, because they have no id.</summary>
     private void AddTopicIds(OffsetFetchResponse.OffsetFetchResponseGroup response)
     {
@@ -91,7 +107,7 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, GroupCoordinatorSer
         if (group.Topics is not { } topics)
             return [];
         var denied = topics.FindAll(topic => !context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Name));
-        topics.RemoveAll(denied.Contains);
+        topics.RemoveAll(denied.ToHashSet().Contains);
         return denied;
     }
 

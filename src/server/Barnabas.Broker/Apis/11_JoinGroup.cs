@@ -13,6 +13,8 @@ internal sealed class JoinGroupApi(GroupCoordinatorService groups, RejectedReque
 {
     private const short FirstVersionWithNullableProtocol = 7;
 
+    internal override long EstimateExtraBytes(IRequest request) => ((JoinGroupRequest)request).Protocols.Sum(protocol => (long)protocol.Metadata.Length);
+
     protected override async ValueTask<JoinGroupResponse?> HandleAsync(RequestContext context, JoinGroupRequest request)
     {
         context.RequireGroup(AclOperation.Read, request.GroupId);
@@ -23,6 +25,12 @@ internal sealed class JoinGroupApi(GroupCoordinatorService groups, RejectedReque
             throw new KafkaException(ErrorCode.InvalidSessionTimeout);
         }
 
+        // The clients decide how long a rebalance takes, so the request must not hold memory that produce requests wait for.
+        if (context.HasLargeFrame)
+        {
+            request.Protocols.ForEach(protocol => protocol.Metadata = protocol.Metadata.ToArray());
+            context.ReleaseFrame();
+        }
         var client = GroupRequests.ContextOf(context);
         var response = await groups.WriteAsync<JoinGroupResponse>(request.GroupId, (shard, reply) => shard.Join(client, request, reply));
         if (response.ErrorCode is ErrorCode.InconsistentGroupProtocol or ErrorCode.GroupMaxSizeReached)

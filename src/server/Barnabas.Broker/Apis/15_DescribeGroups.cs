@@ -15,6 +15,8 @@ internal sealed class DescribeGroupsApi(GroupCoordinatorService groups)
 
     protected override Group Describe(GroupCoordinatorShard shard, string groupId, short apiVersion) => shard.Classic.Describe(groupId, apiVersion);
 
+    protected override int MemberCountOf(Group group) => group.Members.Count;
+
     protected override ErrorCode ErrorOf(Group group) => group.ErrorCode;
 
     // Topic names appear only in the opaque member metadata, which Kafka returns to any principal that may describe the group.

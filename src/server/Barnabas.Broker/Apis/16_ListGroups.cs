@@ -9,9 +9,11 @@ namespace Barnabas.Broker.Apis;
 
 internal sealed class ListGroupsApi(GroupCoordinatorService groups) : ApiHandler<ListGroupsRequest, ListGroupsResponse>(ApiKey.ListGroups)
 {
+    internal override bool IsReadOnly => true;
+
     protected override async ValueTask<ListGroupsResponse?> HandleAsync(RequestContext context, ListGroupsRequest request)
     {
-        var listed = await groups.ListAsync(shard => shard.ListGroups(request.StatesFilter, request.TypesFilter));
+        var listed = await groups.ListAsync(shard => context.Memory.BuildResults(() => shard.ListGroups(request.StatesFilter, request.TypesFilter)));
         if (!context.IsClusterAuthorized(AclOperation.Describe, logIfDenied: false))
             listed.RemoveAll(group => !context.IsAuthorized(AclOperation.Describe, ResourceType.Group, group.GroupId, logIfDenied: false));
         return new() { Groups = listed };

@@ -15,6 +15,15 @@ internal sealed class CreateTopicsApi(ControllerChannel controller, ControllerMu
     : ApiHandler<CreateTopicsRequest, CreateTopicsResponse>(ApiKey.CreateTopics, ListenerKind.Any)
 {
     private const short FirstVersionWithStrictQuota = 6;
+    private const int ConfigsOfTopicBytes = 2560;
+
+    // The result of a topic lists all of its configs, and a few bytes can request thousands of partitions.
+    internal override long EstimateExtraBytes(IRequest request)
+    {
+        var topics = ((CreateTopicsRequest)request).Topics;
+        var partitions = topics.Sum(topic => topic.NumPartitions > 0 ? topic.NumPartitions : (long)config.NumPartitions);
+        return ((long)topics.Count * ConfigsOfTopicBytes) + (Math.Min(partitions, RecordList.MaxRecords) * MessageReader.ObjectElementBytes);
+    }
 
     protected override async ValueTask<CreateTopicsResponse?> HandleAsync(RequestContext context, CreateTopicsRequest request)
     {

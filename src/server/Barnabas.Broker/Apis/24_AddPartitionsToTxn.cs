@@ -71,7 +71,7 @@ internal sealed class AddPartitionsToTxnApi(MetadataCache metadata, TransactionC
         if (isOfClient && !context.IsAuthorized(AclOperation.Write, ResourceType.TransactionalId, transactionalId))
             return Results(topics, _ => ErrorCode.TransactionalIdAuthorizationFailed);
         var unauthorized = isOfClient
-            ? topics.FindAll(t => !context.IsAuthorized(AclOperation.Write, ResourceType.Topic, t.Name)).ConvertAll(static t => t.Name)
+            ? topics.FindAll(t => !context.IsAuthorized(AclOperation.Write, ResourceType.Topic, t.Name)).Select(static t => t.Name).ToHashSet()
             : [];
         var partitions = new HashSet<TopicPartition>();
         var missing = new HashSet<TopicPartition>();
@@ -95,7 +95,8 @@ internal sealed class AddPartitionsToTxnApi(MetadataCache metadata, TransactionC
             {
                 var ordered = partitions.ToArray();
                 var errors = await transactions.WriteAsync(transactionalId, shard => shard.VerifyPartitions(transactionalId, producer, ordered));
-                return Results(topics, p => errors[Array.IndexOf(ordered, p)]);
+                var byPartition = ordered.Zip(errors).ToDictionary();
+                return Results(topics, p => byPartition[p]);
             }
 
             var version = context.ApiVersion >= FirstVersionWithEpochBump ? TransactionVersions.EpochBump : TransactionVersions.None;

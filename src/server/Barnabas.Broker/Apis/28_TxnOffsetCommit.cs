@@ -84,7 +84,7 @@ internal sealed class TxnOffsetCommitApi(MetadataCache metadata, GroupCoordinato
             if (missing.Count == 0)
                 continue;
             AddFailures(response, topic.Name, missing, isAuthorized ? ErrorCode.UnknownTopicOrPartition : ErrorCode.TopicAuthorizationFailed);
-            topic.Partitions.RemoveAll(missing.Contains);
+            topic.Partitions.RemoveAll(missing.ToHashSet().Contains);
         }
 
         request.Topics.RemoveAll(topic => topic.Partitions.Count == 0);
@@ -105,12 +105,15 @@ internal sealed class TxnOffsetCommitApi(MetadataCache metadata, GroupCoordinato
 
     private static void Merge(TxnOffsetCommitResponse response, TxnOffsetCommitResponse committed)
     {
+        var byTopic = new Dictionary<string, TxnOffsetCommitResponse.TxnOffsetCommitResponseTopic>();
+        foreach (var topic in response.Topics)
+            byTopic.TryAdd(topic.Name, topic);
         foreach (var topic in committed.Topics)
         {
-            if (response.Topics.Find(other => other.Name == topic.Name) is { } existing)
-                existing.Partitions.AddRange(topic.Partitions);
-            else
+            if (byTopic.TryAdd(topic.Name, topic))
                 response.Topics.Add(topic);
+            else
+                byTopic[topic.Name].Partitions.AddRange(topic.Partitions);
         }
     }
 }

@@ -15,6 +15,8 @@ internal sealed class DescribeAclsApi(MetadataCache metadata, StandardAuthorizer
 
     public override AclOperation? ClusterOperation => AclOperation.Describe;
 
+    internal override bool IsReadOnly => true;
+
     protected override ValueTask<DescribeAclsResponse?> HandleAsync(RequestContext context, DescribeAclsRequest request)
     {
         if (authorizer is null)
@@ -53,6 +55,9 @@ internal sealed class DescribeAclsApi(MetadataCache metadata, StandardAuthorizer
                     }
                 );
             response.Resources.Add(described);
+            context.Memory.CountResults(2 + described.Acls.Count);
+            if (context.Memory.IsShort)
+                break;
         }
         return new(response);
     }

@@ -19,34 +19,16 @@ internal sealed class DescribeConfigsApi(BrokerIdentity identity, MetadataCache 
 {
     internal override bool IsCpuIntensive(RequestContext context, IRequest request) => true;
 
-    protected override ValueTask<DescribeConfigsResponse?> HandleAsync(RequestContext context, DescribeConfigsRequest request)
-    {
-        var response = new DescribeConfigsResponse();
-        foreach (var resource in request.Resources)
-        {
-            var result = new DescribeConfigsResponse.DescribeConfigsResult { ResourceType = resource.ResourceType, ResourceName = resource.ResourceName };
-            response.Results.Add(result);
-            var denied = ConfigAuthorization.Check(context, AclOperation.DescribeConfigs, resource.ResourceType, resource.ResourceName);
-            if (denied != ErrorCode.None)
+    internal override bool IsReadOnly => true;
+
+    // Each resource has dozens or hundreds of entries, so only one resource is described at a time, while the response is serialized.
+    protected override ValueTask<DescribeConfigsResponse?> HandleAsync(RequestContext context, DescribeConfigsRequest request) =>
+        new(
+            new DescribeConfigsResponse
             {
-                result.ErrorCode = denied;
-                result.ErrorMessage = ErrorCodes.Message(denied);
-                continue;
+                StreamedResults = new(request.Resources.Count, request.Resources.Select(resource => Describe(context, request, resource))),
             }
-            try
-            {
-                var names = resource.ConfigurationKeys is { Count: > 0 } keys ? keys : null;
-                foreach (var entry in Describe((ConfigResourceType)resource.ResourceType, resource.ResourceName, names))
-                    result.Configs.Add(ToWire(entry, request, context.ApiVersion));
-            }
-            catch (KafkaException e)
-            {
-                result.ErrorCode = e.ErrorCode;
-                result.ErrorMessage = e.Message;
-            }
-        }
-        return new(response);
-    }
+        );
 
     protected override DescribeConfigsResponse ErrorResponse(RequestContext context, DescribeConfigsRequest request, KafkaException error)
     {
@@ -62,6 +44,32 @@ internal sealed class DescribeConfigsApi(BrokerIdentity identity, MetadataCache 
                 }
             );
         return response;
+    }
+
+    private DescribeConfigsResponse.DescribeConfigsResult Describe(
+        RequestContext context,
+        DescribeConfigsRequest request,
+        DescribeConfigsRequest.DescribeConfigsResource resource
+    )
+    {
+        var result = new DescribeConfigsResponse.DescribeConfigsResult { ResourceType = resource.ResourceType, ResourceName = resource.ResourceName };
+        var denied = ConfigAuthorization.Check(context, AclOperation.DescribeConfigs, resource.ResourceType, resource.ResourceName);
+        if (denied != ErrorCode.None)
+        {
+            (result.ErrorCode, result.ErrorMessage) = (denied, ErrorCodes.Message(denied));
+            return result;
+        }
+        try
+        {
+            var names = resource.ConfigurationKeys is { Count: > 0 } keys ? keys : null;
+            foreach (var entry in Describe((ConfigResourceType)resource.ResourceType, resource.ResourceName, names))
+                result.Configs.Add(ToWire(entry, request, context.ApiVersion));
+        }
+        catch (KafkaException e)
+        {
+            (result.ErrorCode, result.ErrorMessage) = (e.ErrorCode, e.Message);
+        }
+        return result;
     }
 
     private IReadOnlyList<ResolvedConfig> Describe(ConfigResourceType type, string name, IReadOnlyCollection<string>? names)

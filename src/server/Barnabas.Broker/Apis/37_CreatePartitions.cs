@@ -14,12 +14,16 @@ internal sealed class CreatePartitionsApi(ControllerChannel controller, Controll
 {
     private const short FirstVersionWithQuotaError = 3;
 
+    internal override long EstimateExtraBytes(IRequest request) =>
+        Math.Clamp(((CreatePartitionsRequest)request).Topics.Sum(topic => (long)Math.Max(0, topic.Count)), 0, RecordList.MaxRecords)
+        * MessageReader.ObjectElementBytes;
+
     protected override async ValueTask<CreatePartitionsResponse?> HandleAsync(RequestContext context, CreatePartitionsRequest request)
     {
         var quota = quotas.For(context.User, context.ClientId ?? "", isStrict: context.ApiVersion >= FirstVersionWithQuotaError);
         var controllerContext = ControllerContexts.Of(context, request.TimeoutMs) with { CountPartitionChanges = quota is null ? null : quota.Count };
         var denied = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Alter, ResourceType.Topic, topic.Name));
-        request.Topics.RemoveAll(denied.Contains);
+        request.Topics.RemoveAll(denied.ToHashSet().Contains);
         var response =
             denied.Count > 0 && request.Topics.Count == 0
                 ? new CreatePartitionsResponse()

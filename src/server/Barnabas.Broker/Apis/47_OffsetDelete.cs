@@ -72,12 +72,15 @@ internal sealed class OffsetDeleteApi(MetadataCache metadata, GroupCoordinatorSe
 
     private static void Merge(OffsetDeleteResponse response, List<OffsetDeleteResponse.OffsetDeleteResponseTopic> missing)
     {
+        var byTopic = new Dictionary<string, OffsetDeleteResponse.OffsetDeleteResponseTopic>();
+        foreach (var topic in response.Topics)
+            byTopic.TryAdd(topic.Name, topic);
         foreach (var topic in missing)
         {
-            if (response.Topics.Find(other => other.Name == topic.Name) is { } existing)
-                existing.Partitions.AddRange(topic.Partitions);
-            else
+            if (byTopic.TryAdd(topic.Name, topic))
                 response.Topics.Add(topic);
+            else
+                byTopic[topic.Name].Partitions.AddRange(topic.Partitions);
         }
     }
 }

@@ -46,7 +46,8 @@ internal sealed class EnvelopeApi(ApiRegistry apis, ILogger logger) : ApiHandler
         var principal = ReadPrincipal(request.RequestPrincipal);
         if (request.ClientHostAddress.Length is not (4 or 16))
             throw new KafkaException(ErrorCode.InvalidRequest);
-        var (handler, header, inner) = Open(request.RequestData);
+        var (handler, header, inner) = Open(request.RequestData, context.Memory);
+        context.Memory.Add(handler.EstimateExtraBytes(inner));
         var client = new ForwardedClient(
             new KafkaPrincipal(principal.Type, principal.Name),
             principal.TokenAuthenticated,
@@ -103,7 +104,7 @@ internal sealed class EnvelopeApi(ApiRegistry apis, ILogger logger) : ApiHandler
         }
     }
 
-    private (ApiHandler Handler, RequestHeader Header, IRequest Request) Open(ReadOnlyMemory<byte> data)
+    private (ApiHandler Handler, RequestHeader Header, IRequest Request) Open(ReadOnlyMemory<byte> data, RequestMeter meter)
     {
         try
         {
@@ -115,7 +116,7 @@ internal sealed class EnvelopeApi(ApiRegistry apis, ILogger logger) : ApiHandler
                 throw new KafkaException(ErrorCode.InvalidRequest);
             if (!handler.Supports(version))
                 throw new KafkaException(ErrorCode.UnsupportedVersion);
-            var reader = new MessageReader(data);
+            var reader = new MessageReader(data) { Meter = meter };
             var header = new RequestHeader();
             header.Read(ref reader, handler.Descriptor.RequestHeaderVersion(version));
             var request = handler.Descriptor.NewRequest();

@@ -10,15 +10,18 @@ namespace Barnabas.Broker.Apis;
 
 internal sealed class DescribeProducersApi(ReplicaManager replicas) : ApiHandler<DescribeProducersRequest, DescribeProducersResponse>(ApiKey.DescribeProducers)
 {
+    internal override bool IsReadOnly => true;
+
     protected override async ValueTask<DescribeProducersResponse?> HandleAsync(RequestContext context, DescribeProducersRequest request)
     {
         var response = BuildResponse(request, (_, index) => new() { PartitionIndex = index, ErrorCode = ErrorCode.TopicAuthorizationFailed });
         foreach (var topic in response.Topics)
         {
-            for (var i = 0; i < topic.Partitions.Count; i++)
+            for (var i = 0; i < topic.Partitions.Count && !context.Memory.IsShort; i++)
             {
                 if (context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.Name))
                     topic.Partitions[i] = await DescribeAsync(topic.Name, topic.Partitions[i].PartitionIndex, context.Cancellation);
+                context.Memory.CountResults(topic.Partitions[i].ActiveProducers.Count);
             }
         }
         return response;

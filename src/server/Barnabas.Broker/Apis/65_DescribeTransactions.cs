@@ -10,6 +10,11 @@ namespace Barnabas.Broker.Apis;
 internal sealed class DescribeTransactionsApi(TransactionCoordinatorService transactions)
     : ApiHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(ApiKey.DescribeTransactions)
 {
+    // A partition is only a number in a list.
+    private const int PartitionsPerResult = 16;
+
+    internal override bool IsReadOnly => true;
+
     protected override async ValueTask<DescribeTransactionsResponse?> HandleAsync(RequestContext context, DescribeTransactionsRequest request) =>
         new() { TransactionStates = [.. await Task.WhenAll(request.TransactionalIds.Select(id => DescribeAsync(context, id)))] };
 
@@ -29,7 +34,12 @@ internal sealed class DescribeTransactionsApi(TransactionCoordinatorService tran
         {
             if (!context.IsAuthorized(AclOperation.Describe, ResourceType.TransactionalId, transactionalId))
                 throw new KafkaException(ErrorCode.TransactionalIdAuthorizationFailed);
-            var transaction = await transactions.ReadAsync(transactionalId, shard => shard.Describe(transactionalId));
+            var transaction = await transactions.ReadAsync(transactionalId, shard =>
+            {
+                var described = context.Memory.IsShort ? new() : shard.Describe(transactionalId);
+                context.Memory.CountResults(described.Topics.Sum(topic => 2L + (topic.Partitions.Count / PartitionsPerResult)));
+                return described;
+            });
             // Omit the topics that the client is not authorized to describe.
             transaction.Topics.RemoveAll(topic => !context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, topic.Topic, logIfDenied: false));
             return transaction;

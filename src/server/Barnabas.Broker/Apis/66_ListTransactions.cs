@@ -10,11 +10,15 @@ namespace Barnabas.Broker.Apis;
 internal sealed class ListTransactionsApi(TransactionCoordinatorService transactions)
     : ApiHandler<ListTransactionsRequest, ListTransactionsResponse>(ApiKey.ListTransactions)
 {
+    internal override bool IsReadOnly => true;
+
+    internal override long EstimateExtraBytes(IRequest request) => RegexMemory.Estimate(((ListTransactionsRequest)request).TransactionalIdPattern);
+
     protected override async ValueTask<ListTransactionsResponse?> HandleAsync(RequestContext context, ListTransactionsRequest request)
     {
         var response = new ListTransactionsResponse();
         var filter = TransactionFilter.Of(request, response.UnknownStateFilters);
-        response.TransactionStates = await transactions.ListAsync(shard => shard.List(filter));
+        response.TransactionStates = await transactions.ListAsync(shard => context.Memory.BuildResults(() => shard.List(filter)));
         response.TransactionStates.RemoveAll(t =>
             !context.IsAuthorized(AclOperation.Describe, ResourceType.TransactionalId, t.TransactionalId, logIfDenied: false)
         );

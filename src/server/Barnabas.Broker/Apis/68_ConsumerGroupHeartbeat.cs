@@ -13,6 +13,8 @@ namespace Barnabas.Broker.Apis;
 internal sealed class ConsumerGroupHeartbeatApi(GroupProtocols protocols, GroupCoordinatorService groups)
     : ApiHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(ApiKey.ConsumerGroupHeartbeat)
 {
+    internal override long EstimateExtraBytes(IRequest request) => RegexMemory.Estimate(((ConsumerGroupHeartbeatRequest)request).SubscribedTopicRegex);
+
     protected override async ValueTask<ConsumerGroupHeartbeatResponse?> HandleAsync(RequestContext context, ConsumerGroupHeartbeatRequest request)
     {
         if (!protocols.ServesConsumerGroups)

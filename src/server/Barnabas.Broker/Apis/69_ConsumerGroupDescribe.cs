@@ -19,6 +19,8 @@ internal sealed class ConsumerGroupDescribeApi(GroupProtocols protocols, GroupCo
     protected override Group Describe(GroupCoordinatorShard shard, string groupId, short apiVersion) =>
         groupId.Length == 0 ? ErrorGroup(groupId, ErrorCode.InvalidGroupId, null) : shard.Consumer.Describe(groupId);
 
+    protected override int MemberCountOf(Group group) => group.Members.Count;
+
     protected override ErrorCode ErrorOf(Group group) => group.ErrorCode;
 
     protected override IEnumerable<string> TopicsOf(Group group) =>

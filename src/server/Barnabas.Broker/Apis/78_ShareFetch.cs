@@ -142,9 +142,11 @@ internal sealed class ShareFetchApi(
     )
     {
         var response = new ShareFetchResponse { AcquisitionLockTimeoutMs = manager.Settings.Of(groupId).LockDurationMs };
+        Dictionary<Uuid, ShareFetchResponse.ShareFetchableTopicResponse> topics = [];
+        Dictionary<SharedPartition, ShareFetchResponse.PartitionData> partitions = [];
         foreach (var outcome in fetched)
         {
-            var data = Add(response, outcome.Partition);
+            var data = Add(outcome.Partition);
             data.Records = outcome.Records;
             foreach (var range in outcome.Acquired)
                 data.AcquiredRecords.Add(
@@ -167,23 +169,21 @@ internal sealed class ShareFetchApi(
 
         foreach (var (partition, error) in acknowledged)
         {
-            var data = Add(response, partition);
+            var data = Add(partition);
             if (error is not null)
                 (data.AcknowledgeErrorCode, data.AcknowledgeErrorMessage) = ((short)error.ErrorCode, error.Message);
         }
 
         return response;
-    }
 
-    private static ShareFetchResponse.PartitionData Add(ShareFetchResponse response, SharedPartition partition)
-    {
-        var topic = response.Responses.Find(one => one.TopicId == partition.TopicId);
-        if (topic is null)
-            response.Responses.Add(topic = new() { TopicId = partition.TopicId });
-        var data = topic.Partitions.Find(one => one.PartitionIndex == partition.Index);
-        if (data is null)
-            topic.Partitions.Add(data = new() { PartitionIndex = partition.Index, Records = ReadOnlyMemory<byte>.Empty });
-        return data;
+        ShareFetchResponse.PartitionData Add(SharedPartition partition)
+        {
+            if (!topics.TryGetValue(partition.TopicId, out var topic))
+                response.Responses.Add(topics[partition.TopicId] = topic = new() { TopicId = partition.TopicId });
+            if (!partitions.TryGetValue(partition, out var added))
+                topic.Partitions.Add(partitions[partition] = added = new() { PartitionIndex = partition.Index, Records = ReadOnlyMemory<byte>.Empty });
+            return added;
+        }
     }
 
     private static void AddEndpoint(ShareFetchResponse response, MetadataImage image, int leaderId, string listenerName)

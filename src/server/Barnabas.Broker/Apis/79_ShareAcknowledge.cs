@@ -41,11 +41,11 @@ internal sealed class ShareAcknowledgeApi(GroupProtocols protocols, MetadataCach
     {
         var image = metadata.Image;
         var response = new ShareAcknowledgeResponse { AcquisitionLockTimeoutMs = manager.Settings.Of(groupId).LockDurationMs };
+        Dictionary<Uuid, ShareAcknowledgeResponse.ShareAcknowledgeTopicResponse> topics = [];
         foreach (var (partition, error) in results)
         {
-            var topic = response.Responses.Find(one => one.TopicId == partition.TopicId);
-            if (topic is null)
-                response.Responses.Add(topic = new() { TopicId = partition.TopicId });
+            if (!topics.TryGetValue(partition.TopicId, out var topic))
+                response.Responses.Add(topics[partition.TopicId] = topic = new() { TopicId = partition.TopicId });
             var data = new ShareAcknowledgeResponse.PartitionData { PartitionIndex = partition.Index };
             topic.Partitions.Add(data);
             if (error is null)

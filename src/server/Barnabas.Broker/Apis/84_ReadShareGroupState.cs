@@ -13,6 +13,10 @@ internal sealed class ReadShareGroupStateApi(ShareCoordinatorService coordinator
     protected override async ValueTask<ReadShareGroupStateResponse?> HandleAsync(RequestContext context, ReadShareGroupStateRequest request)
     {
         context.RequireCluster(AclOperation.ClusterAction);
+        // The state of a partition can be large, so a repeated partition gets one result.
+        HashSet<(Uuid, int)> seen = [];
+        foreach (var topic in request.Topics)
+            topic.Partitions.RemoveAll(partition => !seen.Add((topic.TopicId, partition.Partition)));
         return await coordinator.ReadAsync(request);
     }
 

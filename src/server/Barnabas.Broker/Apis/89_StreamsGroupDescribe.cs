@@ -18,6 +18,8 @@ internal sealed class StreamsGroupDescribeApi(GroupProtocols protocols, GroupCoo
 
     protected override Group Describe(GroupCoordinatorShard shard, string groupId, short apiVersion) => shard.Streams.Describe(groupId);
 
+    protected override int MemberCountOf(Group group) => group.Members.Count;
+
     protected override ErrorCode ErrorOf(Group group) => group.ErrorCode;
 
     protected override IEnumerable<string> TopicsOf(Group group) =>

@@ -23,6 +23,15 @@ internal sealed class DescribeShareGroupOffsetsApi(
     IShareGroupState shareState
 ) : ApiHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(ApiKey.DescribeShareGroupOffsets)
 {
+    // Each partition is read from the share coordinator and from its leader.
+    private const int ObjectsPerPartition = 10;
+
+    internal override bool IsReadOnly => true;
+
+    internal override long EstimateExtraBytes(IRequest request) =>
+        ((DescribeShareGroupOffsetsRequest)request).Groups.Sum(group => group.Topics?.Sum(topic => (long)topic.Partitions.Count) ?? 0)
+        * MessageReader.ObjectElementBytes;
+
     protected override async ValueTask<DescribeShareGroupOffsetsResponse?> HandleAsync(RequestContext context, DescribeShareGroupOffsetsRequest request) =>
         new()
         {
@@ -94,15 +103,26 @@ internal sealed class DescribeShareGroupOffsetsApi(
     }
 
     /// <summary>Returns all authorized topics for which the group has state.</summary>
-    private async Task<List<ReadShareGroupStateSummaryRequest.ReadStateSummaryData>> FindAllAsync(RequestContext context, string groupId) =>
+    private async Task<List<ReadShareGroupStateSummaryRequest.ReadStateSummaryData>> FindAllAsync(RequestContext context, string groupId)
+    {
+        var initialized = await groups.ReadAsync(groupId, shard =>
+        {
+            var partitions = context.Memory.IsShort ? null : shard.Share.InitializedPartitions(groupId);
+            context.Memory.CountResults(partitions?.Sum(topic => (1L + topic.Value.Count) * ObjectsPerPartition) ?? 0);
+            return partitions;
+        });
+        if (initialized is null || context.Memory.IsShort)
+            return [];
+        return
         [
-            .. (await groups.ReadAsync(groupId, shard => shard.Share.InitializedPartitions(groupId)))
+            .. initialized
                 .Where(topic =>
                     metadata.Image.Topics.Find(topic.Key) is { } known
                     && context.IsAuthorized(AclOperation.Describe, ResourceType.Topic, known.Name, logIfDenied: false)
                 )
                 .Select(topic => SummaryRequestFor(topic.Key, topic.Value)),
         ];
+    }
 
     private static ReadShareGroupStateSummaryRequest.ReadStateSummaryData SummaryRequestFor(Uuid topicId, IEnumerable<int> partitions) =>
         new()

@@ -18,7 +18,7 @@ internal sealed class AlterShareGroupOffsetsApi(GroupProtocols protocols, GroupC
             throw new KafkaException(ErrorCode.UnsupportedVersion);
         context.RequireGroup(AclOperation.Read, request.GroupId);
         var unauthorized = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.TopicName));
-        request.Topics.RemoveAll(unauthorized.Contains);
+        request.Topics.RemoveAll(unauthorized.ToHashSet().Contains);
         var (response, initialize) = await groups.WriteAsync(request.GroupId, shard => shard.Share.AlterOffsets(request));
         if (initialize is not null)
             AddErrors(response, await stateInitializer.InitializeAsync(initialize));

@@ -20,7 +20,7 @@ internal sealed class DeleteShareGroupOffsetsApi(GroupProtocols protocols, Metad
             throw new KafkaException(ErrorCode.UnsupportedVersion);
         context.RequireGroup(AclOperation.Delete, request.GroupId);
         var unauthorized = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.TopicName));
-        request.Topics.RemoveAll(unauthorized.Contains);
+        request.Topics.RemoveAll(unauthorized.ToHashSet().Contains);
         var (delete, response) = await groups.WriteAsync(request.GroupId, shard => shard.Share.BeginDeleteOffsets(request));
         if (delete is not null)
             response.Responses.InsertRange(0, await DeleteAsync(delete));

@@ -14,10 +14,13 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(ApiKey
     where TResponse : class, IResponse, new()
     where TGroup : class
 {
+    private const int ObjectsPerMember = 6;
     private const string HiddenTopics = "The group has described topic(s) that the client is not authorized to describe.";
 
     /// <summary>Whether this group type is enabled in the cluster.</summary>
     protected virtual bool IsServed => true;
+
+    internal override bool IsReadOnly => true;
 
     protected sealed override async ValueTask<TResponse?> HandleAsync(RequestContext context, TRequest request)
     {
@@ -36,6 +39,8 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(ApiKey
 
     protected abstract TGroup Describe(GroupCoordinatorShard shard, string groupId, short apiVersion);
 
+    protected abstract int MemberCountOf(TGroup group);
+
     protected abstract ErrorCode ErrorOf(TGroup group);
 
     /// <summary>Returns the topics in the description, possibly with duplicates.</summary>
@@ -47,6 +52,15 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(ApiKey
 
     protected abstract TResponse Respond(List<TGroup> groups);
 
+    private TGroup DescribeAndCount(RequestContext context, GroupCoordinatorShard shard, string groupId)
+    {
+        if (context.Memory.IsShort)
+            return ErrorGroup(groupId, ErrorCode.RequestTimedOut, null);
+        var group = Describe(shard, groupId, context.ApiVersion);
+        context.Memory.CountResults(((long)MemberCountOf(group) * ObjectsPerMember) + (2L * TopicsOf(group).Count()));
+        return group;
+    }
+
     private async Task<TGroup> DescribeAsync(RequestContext context, string groupId, bool wantsOperations)
     {
         if (!context.IsAuthorized(AclOperation.Describe, ResourceType.Group, groupId))
@@ -54,7 +68,7 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(ApiKey
         TGroup group;
         try
         {
-            group = await groups.ReadAsync(groupId, shard => Describe(shard, groupId, context.ApiVersion));
+            group = await groups.ReadAsync(groupId, shard => DescribeAndCount(context, shard, groupId));
         }
         catch (KafkaException e)
         {

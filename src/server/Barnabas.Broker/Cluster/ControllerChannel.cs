@@ -12,7 +12,7 @@ namespace Barnabas.Broker.Cluster;
 /// Sends this node's requests and client requests to the active controller, which may be local or remote. Client requests are forwarded to a remote controller
 /// in an envelope that carries the principal (KIP-590). Thread-safe.
 /// </summary>
-internal sealed class ControllerChannel(MetadataNode quorum, NodeNetwork network, MetadataCache metadata, TimeProvider time)
+internal sealed class ControllerChannel(MetadataNode quorum, NodeNetwork network, MetadataCache metadata, ReplicaCapacity capacity, TimeProvider time)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LeaderBackoff = TimeSpan.FromMilliseconds(20);
@@ -28,7 +28,7 @@ internal sealed class ControllerChannel(MetadataNode quorum, NodeNetwork network
         where TResponse : IResponse, new() =>
         quorum.Controller is { IsActive: true } controller
             ? controller.AskAsync(ControllerRequestContext.Internal, request, cancellation)
-            : network.SendAsync(Leader(), request, timeout ?? RequestTimeout, cancellation);
+            : SendRemotelyAsync(request, timeout ?? RequestTimeout, cancellation);
 
     /// <summary>Sends a request on behalf of a client. For <paramref name="timeoutMs"/>, see <see cref="ControllerContexts.Of"/>.</summary>
     /// <exception cref="KafkaException">The controller rejected the request.</exception>
@@ -73,9 +73,17 @@ internal sealed class ControllerChannel(MetadataNode quorum, NodeNetwork network
         return response;
     }
 
+    private Task<TResponse> SendRemotelyAsync<TResponse>(IRequest<TResponse> request, TimeSpan timeout, CancellationToken cancellation)
+        where TResponse : IResponse, new()
+    {
+        capacity.Check(metadata.Image, request);
+        return network.SendAsync(Leader(), request, timeout, cancellation);
+    }
+
     private async Task<TResponse> ForwardAsync<TResponse>(RequestContext client, IRequest<TResponse> request)
         where TResponse : IResponse, new()
     {
+        capacity.Check(metadata.Image, request);
         var envelope = await network.SendAsync(Leader(), ClientEnvelope.Wrap(client, request), RequestTimeout, client.Cancellation);
         if (envelope.ErrorCode != ErrorCode.None)
             throw new KafkaException(envelope.ErrorCode);

@@ -46,6 +46,8 @@ internal sealed class FetchContext
             throw Error(ErrorCode.FetchSessionTopicIdError);
         if (!session.TryUpdate(request.SessionEpoch, requested, ForgottenOf(request)))
             throw Error(ErrorCode.InvalidFetchSessionEpoch);
+        if (!sessions.TryRecount(session))
+            throw Error(ErrorCode.FetchSessionIdNotFound);
         if (session.Count == 0)
         {
             sessions.Remove(session.Id);
@@ -115,7 +117,43 @@ internal sealed class FetchContext
                 );
             }
         }
-        return targets;
+        return count > 1 && MayRepeatPartitions(request) ? WithoutRepetitions(targets) : targets;
+    }
+
+    // A filter with false positives, so that a typical fetch needs no dictionary.
+    private static bool MayRepeatPartitions(FetchRequest request)
+    {
+        Span<ulong> topics = stackalloc ulong[64];
+        Span<ulong> partitions = stackalloc ulong[16];
+        foreach (var topic in request.Topics)
+        {
+            if (request.Topics.Count > 1 && !TrySet(topics, topic.Topic.GetHashCode(StringComparison.Ordinal) ^ topic.TopicId.GetHashCode()))
+                return true;
+            partitions.Clear();
+            foreach (var partition in topic.Partitions)
+            {
+                if (!TrySet(partitions, partition.Partition))
+                    return true;
+            }
+        }
+        return false;
+
+        static bool TrySet(Span<ulong> bits, int value)
+        {
+            ref var word = ref bits[(value >> 6) & (bits.Length - 1)];
+            var before = word;
+            word |= 1UL << value;
+            return word != before;
+        }
+    }
+
+    // As in Kafka, a repeated partition has the position of its first occurrence and the values of its last.
+    private static List<FetchTarget> WithoutRepetitions(List<FetchTarget> targets)
+    {
+        var byKey = new Dictionary<FetchKey, FetchTarget>(targets.Count);
+        foreach (var target in targets)
+            byKey[target.Key] = target;
+        return byKey.Count == targets.Count ? targets : [.. byKey.Values];
     }
 
     private static IEnumerable<FetchKey> ForgottenOf(FetchRequest request)

@@ -14,6 +14,8 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
     public const int FinalEpoch = -1;
     public const int InitialEpoch = 0;
 
+    private const int BytesPerPartition = 320;
+
     // A follower's reads also report its position, from which the leader decides on ISR changes.
     private const long FollowerIdleAfterMs = 1000;
 
@@ -41,6 +43,14 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
 
     public int Count => _count;
 
+    /// <summary>The estimated memory of the session's partitions.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>The amount that the cache has counted for this session, or null after its removal. Guarded by the cache.</summary>
+    public long? CountedBytes { get; set; } = 0;
+
+    public static long BytesOf(FetchTarget target) => BytesPerPartition + (2L * target.Topic.Length);
+
     /// <summary>Checks and increments the epoch, and applies the changes of an incremental request.</summary>
     /// <returns>False if the epoch is not the expected one.</returns>
     public bool TryUpdate(int epoch, IEnumerable<FetchTarget> changed, IEnumerable<FetchKey> forgotten)
@@ -59,6 +69,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
                 if (!entry.IsIdle)
                     _active.Remove(entry.Node);
                 entry.IsRemoved = true;
+                Bytes -= BytesOf(entry.Target);
                 (removed ??= []).Add(entry);
             }
             _count = _byKey.Count;
@@ -74,7 +85,10 @@ internal sealed class FetchSession(int id, bool usesTopicIds, bool isFollower)
             foreach (var target in targets)
             {
                 if (!_byKey.TryGetValue(target.Key, out var entry))
+                {
                     _byKey.Add(target.Key, entry = new Entry(this, target));
+                    Bytes += BytesOf(target);
+                }
                 (entry.Target, entry.ChangedMs) = (target, _nowMs);
                 if (entry.IsIdle)
                     _active.AddLast(entry.Node);

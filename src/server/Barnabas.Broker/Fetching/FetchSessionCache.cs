@@ -1,3 +1,5 @@
+using Barnabas.Broker.Node;
+
 namespace Barnabas.Broker.Fetching;
 
 /// <summary>
@@ -12,6 +14,10 @@ internal sealed class FetchSessionCache
     private const int MinSlotsPerShard = 64;
 
     private readonly FetchSessionShard[] _shards;
+    private readonly Lock _bytesLock = new();
+
+    // For consumers and for followers.
+    private readonly long[] _bytes = new long[2];
     private uint _nextShard;
 
     public FetchSessionCache(int maxSessions, TimeProvider time, Random random, int processors)
@@ -22,16 +28,37 @@ internal sealed class FetchSessionCache
             _shards[i] = new(i, count, (maxSessions / count) + (i < maxSessions % count ? 1 : 0), time, new Random(random.Next()));
     }
 
+    /// <summary>The memory limit for the sessions of consumers, and separately for those of followers. Beyond it, clients fetch without a session.</summary>
+    public long MaxBytes { get; init; } = MemoryBudgets.OfProcess.Sessions;
+
     public int Count => _shards.Sum(shard => shard.Count);
 
     public FetchSession? Find(int id) => ShardOf((uint)id).Find(id);
 
-    public void Remove(int id) => ShardOf((uint)id).Remove(id)?.Close();
+    public void Remove(int id) => Close(ShardOf((uint)id).Remove(id));
+
+    /// <summary>Counts a session's current size. Removes the session and returns false if it has grown beyond the limit.</summary>
+    public bool TryRecount(FetchSession session)
+    {
+        if (session.Bytes == session.CountedBytes)
+            return true;
+        lock (_bytesLock)
+        {
+            ref var total = ref TotalOf(session.IsFollower);
+            if (session.CountedBytes is { } counted && session.Bytes is var bytes && total + bytes - counted <= MaxBytes)
+            {
+                (total, session.CountedBytes) = (total + bytes - counted, bytes);
+                return true;
+            }
+        }
+        Remove(session.Id);
+        return false;
+    }
 
     /// <summary>Creates a session for the partitions. Returns null if there are no partitions or the cache is full.</summary>
     public FetchSession? TryCreate(bool usesTopicIds, IReadOnlyCollection<FetchTarget> targets, bool isFollower)
     {
-        if (targets.Count == 0)
+        if (targets.Count == 0 || !TryFree(targets.Sum(FetchSession.BytesOf), isFollower))
             return null;
         var first = Interlocked.Increment(ref _nextShard);
         for (var i = 1; i < _shards.Length && ShardOf(first).IsFull; i++)
@@ -41,12 +68,38 @@ internal sealed class FetchSessionCache
         {
             if (ShardOf(first + i).TryCreate(usesTopicIds, targets.Count, isFollower, out var evicted) is not { } session)
                 continue;
-            evicted?.Close();
+            Close(evicted);
             session.Put(targets);
-            return session;
+            return TryRecount(session) ? session : null;
         }
         return null;
     }
+
+    private bool TryFree(long bytes, bool isFollower)
+    {
+        foreach (var shard in _shards)
+        {
+            while (!Fits() && shard.RemoveUnused() is { } unused)
+                Close(unused);
+        }
+        return Fits();
+
+        bool Fits() => Volatile.Read(ref TotalOf(isFollower)) + bytes <= MaxBytes;
+    }
+
+    private void Close(FetchSession? session)
+    {
+        if (session is null)
+            return;
+        lock (_bytesLock)
+        {
+            TotalOf(session.IsFollower) -= session.CountedBytes ?? 0;
+            session.CountedBytes = null;
+        }
+        session.Close();
+    }
+
+    private ref long TotalOf(bool isFollower) => ref _bytes[isFollower ? 1 : 0];
 
     private FetchSessionShard ShardOf(uint number) => _shards[number % (uint)_shards.Length];
 }

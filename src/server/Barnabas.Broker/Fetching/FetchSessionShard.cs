@@ -58,6 +58,13 @@ internal sealed class FetchSessionShard(int index, int shards, int maxSessions, 
         }
     }
 
+    /// <summary>Removes the least recently used session if it is old enough to be evicted. The caller must close it.</summary>
+    public FetchSession? RemoveUnused()
+    {
+        lock (_lock)
+            return _byLastUse.First is { Value: var oldest } && time.GetElapsedTime(oldest.LastUsedTimestamp) > EvictionAge ? Remove(oldest.Session.Id) : null;
+    }
+
     /// <summary>Creates an empty session for the given number of partitions. The caller must close the evicted session.</summary>
     /// <returns>Null if the shard is full and no session can be evicted.</returns>
     public FetchSession? TryCreate(bool usesTopicIds, int size, bool isFollower, out FetchSession? evicted)

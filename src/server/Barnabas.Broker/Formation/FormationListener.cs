@@ -23,7 +23,7 @@ internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
     /// <summary>The error with which DescribeCluster reports an unformatted node.</summary>
     public const ErrorCode Unformatted = ErrorCode.NotController;
 
-    private const int MaxRequestBytes = 1024 * 1024;
+    private const int MaxRequestBytes = 128 * 1024;
 
     private readonly ShutdownStack _shutdown = new();
     private readonly Lock _gate = new();
@@ -106,7 +106,7 @@ internal sealed class FormationListener : IFrameHandler, IAsyncDisposable
                 throw new FrameException("the node is not formatted yet");
             var (header, request) = Decode(frame.Memory, api, version);
             if (Respond(request) is { } response)
-                return new(ResponseFrame.Create(header.CorrelationId, response, version, api.ResponseHeaderVersion(version), null));
+                return new(ResponseFrame.Create(header.CorrelationId, response, version, api.ResponseHeaderVersion(version)));
             var context = new RequestContext(connection, frame, ListenerKind.Controller, api.Key, version, header.CorrelationId, header.ClientId, _authorizer);
             if (ContactOf(request) is { } contact && context.IsClusterAuthorized(AclOperation.ClusterAction))
             {

@@ -1,3 +1,4 @@
+using Barnabas.Broker.Requests;
 using Barnabas.Configuration.Brokers;
 
 namespace Barnabas.Broker.Node;
@@ -18,6 +19,15 @@ internal readonly record struct MemoryBudgets(long AvailableBytes)
     public long TailCache => Math.Min(Math.Clamp(AvailableBytes / 256, 32 * MiB, 1024 * MiB), AvailableBytes / 16);
 
     public long FetchResponses => Math.Min(64 * MiB, AvailableBytes / 16);
+
+    /// <summary>A small heap has little to spare beyond the other budgets, whereas a large one serves many waiting fetches.</summary>
+    public HandlerMemoryLimits Handlers => new(Math.Max(AvailableBytes / 8, (AvailableBytes / 3) - (64 * MiB)), AvailableBytes / 4, AvailableBytes / 3);
+
+    /// <summary>The buffers that pooled responses keep.</summary>
+    public long ResponseBuffers => AvailableBytes / 32;
+
+    /// <summary>Applies separately to the fetch sessions of consumers, those of followers, and share sessions.</summary>
+    public long Sessions => AvailableBytes / 16;
 
     public long Requests(BrokerConfig config) =>
         config.GetLong("queued.max.request.bytes") is var bytes and > 0 ? bytes : Math.Min(512 * MiB, AvailableBytes / 8);

@@ -45,6 +45,9 @@ internal sealed record NodeEnvironment(
     /// <summary>Opens a store that is not a directory of <see cref="Disk"/>. If it is unset or returns null, only such a directory can be used.</summary>
     public Func<Tiering.RemoteStorageOptions, Barnabas.Tiering.Stores.IRemoteStore?>? OpenRemoteStore { get; init; }
 
+    /// <summary>The limits for the memory that is built from requests.</summary>
+    public HandlerMemoryLimits HandlerMemory { get; init; } = MemoryBudgets.OfProcess.Handlers;
+
     /// <summary>Creates a separate random number generator for one component.</summary>
     public Random NewRandom() => new(Random.Next());
 }
@@ -84,7 +87,8 @@ internal sealed class NodeCore
         if (redacting is not null)
             DynamicConfig.Changed += redacting.Update;
         DynamicConfig.Altered += network.Reconfigure;
-        Controller = new ControllerChannel(quorum, network, Metadata, environment.Time);
+        var capacity = new ReplicaCapacity(config.NodeId, config.NumPartitions, config.DefaultReplicationFactor, ReplicaCapacity.MaxReplicasOfProcess);
+        Controller = new ControllerChannel(quorum, network, Metadata, capacity, environment.Time);
         VoterEndpoints = new VoterEndpointCheck(quorum, network, config.ControllerListenerNames[0], Logger);
         Quotas = new QuotaManagers(DynamicConfig, environment.Time);
         ConnectionQuotas = new ConnectionQuotas(ListenerSet.Limits(config), Quotas.Connections);
@@ -92,6 +96,7 @@ internal sealed class NodeCore
             ? new StandardAuthorizer(rules, environment.Loggers.CreateLogger("kafka.authorizer.logger"))
             : null;
         LogLevels = new RuntimeLoggerManager(config.NodeId, (redacting?.Inner ?? environment.Loggers) as ILoggerLevels ?? new FixedLevels(), Logger);
+        HandlerMemory = new HandlerMemory(environment.HandlerMemory, environment.Time, NetworkLogger);
         RequestMetrics = new RequestMetrics(environment.Time);
         RaftTraffic = network.RaftTraffic;
         Tracing = RequestTracing.Create(config, Metadata);
@@ -138,6 +143,8 @@ internal sealed class NodeCore
     public StandardAuthorizer? Authorizer { get; }
 
     public RuntimeLoggerManager LogLevels { get; }
+
+    public HandlerMemory HandlerMemory { get; }
 
     public RequestMetrics RequestMetrics { get; }
 
@@ -221,7 +228,7 @@ internal sealed class NodeCore
 
     /// <summary>Creates the request dispatcher for one kind of listener.</summary>
     public RequestDispatcher CreateDispatcher(ApiRegistry apis, ListenerKind kind) =>
-        new(apis, kind, Authorizer, Quotas.Request, RequestMetrics, Tracing, Environment.Time, Logger);
+        new(apis, kind, Authorizer, Quotas.Request, HandlerMemory, RequestMetrics, Tracing, Environment.Time, Logger);
 
     /// <summary>Waits for a task, or throws if the node's metadata log fails first.</summary>
     /// <exception cref="Protocol.KafkaException">The node cannot follow its metadata log.</exception>

@@ -46,6 +46,15 @@ public abstract class ApiHandler
     /// </summary>
     internal virtual bool IsCpuIntensive(RequestContext context, IRequest request) => false;
 
+    /// <summary>
+    /// Whether a request can be handled again, or rejected after it was handled, when memory is short. A handler whose result for one element can be large,
+    /// because it depends on the node's state, must either return true and call <see cref="RequestMeter.CountResults"/>, or limit that result.
+    /// </summary>
+    internal virtual bool IsReadOnly => false;
+
+    /// <summary>Estimates the memory that a request needs in addition to the amount that <see cref="MessageReader"/> counts for its elements.</summary>
+    internal virtual long EstimateExtraBytes(IRequest request) => 0;
+
     internal ApiDescriptor Descriptor { get; }
 
     /// <summary>unstable.api.versions.enable. Set before the first request.</summary>

@@ -32,6 +32,7 @@ public sealed partial class RequestContext
         ClientId = header.ClientId;
         RequestBytes = outer.RequestBytes;
         Arrived = outer.Arrived;
+        Memory = outer.Memory;
         _apiKey = apiKey;
         _authorizer = outer._authorizer;
         Principal = client.Principal;
@@ -103,6 +104,18 @@ public sealed partial class RequestContext
     /// <summary>The connection, which lives longer than the request.</summary>
     public ServerConnection Connection { get; }
 
+    /// <summary>Counts the memory that is built from the request. The dispatcher sets it before it calls a handler.</summary>
+    internal RequestMeter Memory { get; init; } = null!;
+
+    /// <summary>The size of the request header in bytes.</summary>
+    internal int HeaderBytes { get; init; }
+
+    /// <summary>Whether the request's buffer counts toward <c>queued.max.request.bytes</c>, so that other large requests may wait for it.</summary>
+    internal bool HasLargeFrame => RequestBytes > RequestMemory.LargestExemptBytes;
+
+    /// <summary>The request without its header. Valid until <see cref="ReleaseFrame"/>.</summary>
+    internal ReadOnlyMemory<byte> Body => _frame.Memory[HeaderBytes..];
+
     /// <summary>The clock timestamp at which processing started.</summary>
     internal long Arrived { get; set; }
 
@@ -129,6 +142,15 @@ public sealed partial class RequestContext
 
     /// <summary>Creates the context for the request embedded in an envelope, with the original client's identity.</summary>
     internal RequestContext Forwarded(ForwardedClient client, ApiKey apiKey, RequestHeader header) => new(this, client, apiKey, header);
+
+    /// <summary>Releases everything that a response has not taken over. Can be called repeatedly.</summary>
+    internal void Release()
+    {
+        if (!Memory.IsSending)
+            Memory.Release();
+        ReleaseFrame();
+        DisposeUntilSent();
+    }
 
     internal List<IDisposable>? TakeUntilSent()
     {

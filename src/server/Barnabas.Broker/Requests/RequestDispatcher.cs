@@ -5,6 +5,7 @@ using Barnabas.Configuration;
 using Barnabas.Metadata.Authorizer;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Barnabas.Protocol.Threading;
 using Barnabas.Transport.Server;
 using Microsoft.Extensions.Logging;
 
@@ -13,11 +14,12 @@ namespace Barnabas.Broker.Requests;
 /// <summary>
 /// Parses request frames, calls their handlers and serializes the responses, for one kind of listener. Thread-safe; called from each connection's read loop.
 /// </summary>
-internal sealed class RequestDispatcher(
+internal sealed partial class RequestDispatcher(
     ApiRegistry apis,
     ListenerKind kind,
     StandardAuthorizer? authorizer,
     ClientQuotaManager requestQuota,
+    HandlerMemory memory,
     RequestMetrics metrics,
     RequestTracing? tracing,
     TimeProvider time,
@@ -36,19 +38,27 @@ internal sealed class RequestDispatcher(
 
     public ValueTask<IOutgoingFrame?> HandleAsync(ServerConnection connection, Frame frame)
     {
-        RequestContext context;
-        ApiHandler handler;
-        IRequest request;
+        RequestContext? context = null;
         try
         {
-            handler = FindHandler(frame.Memory.Span, out var version, out var isFutureApiVersions);
-            (context, request) = Decode(connection, frame, handler, version, isFutureApiVersions);
+            var handler = FindHandler(frame.Memory.Span, out var version);
+            context = ReadHeader(connection, frame, handler, version);
+            return Start(context, handler);
         }
         catch
         {
-            frame.Dispose();
+            if (context is null)
+                frame.Dispose();
+            context?.Release();
             throw;
         }
+    }
+
+    private ValueTask<IOutgoingFrame?> Start(RequestContext context, ApiHandler handler)
+    {
+        var request = TryDecode(context, handler);
+        if (request is null || !TryAdmit(context, handler, request))
+            return RestartAsync(context, handler, request);
         context.Arrived = time.GetTimestamp();
         return handler.IsCpuIntensive(context, request)
             ? DispatchThroughGateAsync(context, handler, request)
@@ -61,22 +71,21 @@ internal sealed class RequestDispatcher(
         try
         {
             await CpuPermits.WaitAsync(context.Cancellation);
-        }
-        catch (OperationCanceledException)
-        {
-            context.ReleaseFrame();
-            throw;
-        }
-        ValueTask<IOutgoingFrame?> response;
-        try
-        {
-            response = DispatchAsync(context, handler, request, time.GetTimestamp());
+            ValueTask<IOutgoingFrame?> response;
+            try
+            {
+                response = DispatchAsync(context, handler, request, time.GetTimestamp());
+            }
+            finally
+            {
+                CpuPermits.Release();
+            }
+            return await response;
         }
         finally
         {
-            CpuPermits.Release();
+            context.Release();
         }
-        return await response;
     }
 
     private ValueTask<IOutgoingFrame?> DispatchAsync(RequestContext context, ApiHandler handler, IRequest request, long startedAt)
@@ -91,7 +100,7 @@ internal sealed class RequestDispatcher(
             handling = ValueTask.FromException<IResponse?>(e);
         }
         if (handling.IsCompletedSuccessfully)
-            return new ValueTask<IOutgoingFrame?>(Finish(context, handler, request, handling.Result, startedAt));
+            return Finish(context, handler, request, handling.Result, startedAt);
         if (IsSubjectToRequestQuota(context, handler))
             requestQuota.Record(context.User, context.ClientId ?? "", PercentOf(startedAt));
         return FinishLaterAsync(context, handler, request, handling);
@@ -99,67 +108,94 @@ internal sealed class RequestDispatcher(
 
     public void OnClosed(ServerConnection connection) => ConnectionClosed?.Invoke(connection);
 
-    private ApiHandler FindHandler(ReadOnlySpan<byte> frame, out short version, out bool isFutureApiVersions)
+    private ApiHandler FindHandler(ReadOnlySpan<byte> frame, out short version)
     {
         if (frame.Length < FixedHeaderBytes)
             throw new FrameException($"a request of {frame.Length} bytes is shorter than its header");
         var key = BinaryPrimitives.ReadInt16BigEndian(frame);
         version = BinaryPrimitives.ReadInt16BigEndian(frame[2..]);
-        isFutureApiVersions = false;
         var handler = apis.Find(key, kind) ?? throw new FrameException($"the API key {key} is not known or not enabled on this listener");
-        if (handler.Supports(version))
-            return handler;
         // ApiVersions is the only API that responds to unsupported versions, so that the client can negotiate one (KIP-511).
-        isFutureApiVersions = handler.Key == ApiKey.ApiVersions;
-        if (isFutureApiVersions)
+        if (handler.Supports(version) || handler.Key == ApiKey.ApiVersions)
             return handler;
         var isOldConsumer = handler.Key == ApiKey.Fetch && version < handler.LowestVersion;
         throw new FrameException($"version {version} of {handler.Key} is not supported{(isOldConsumer ? $". {Hints.OldConsumer}" : "")}");
     }
 
-    private (RequestContext Context, IRequest Request) Decode(
-        ServerConnection connection,
-        Frame frame,
-        ApiHandler handler,
-        short version,
-        bool isFutureApiVersions
-    )
+    private RequestContext ReadHeader(ServerConnection connection, Frame frame, ApiHandler handler, short version)
     {
         try
         {
             var reader = new MessageReader(frame.Memory);
             var header = new RequestHeader();
             header.Read(ref reader, handler.Descriptor.RequestHeaderVersion(version));
-            var request = handler.Descriptor.NewRequest();
-            if (!isFutureApiVersions)
-                request.Read(ref reader, version);
-            return (new RequestContext(connection, frame, kind, handler.Key, version, header.CorrelationId, header.ClientId, authorizer), request);
+            return new RequestContext(connection, frame, kind, handler.Key, version, header.CorrelationId, header.ClientId, authorizer)
+            {
+                Memory = new(memory, connection),
+                HeaderBytes = reader.Position,
+            };
         }
         catch (MalformedMessageException e)
         {
-            throw new FrameException($"malformed {handler.Key} request, version {version}: {e.Message}", e);
+            throw Malformed(handler, version, e);
         }
     }
+
+    /// <returns>Null if the memory for the request is not available.</returns>
+    private static IRequest? TryDecode(RequestContext context, ApiHandler handler)
+    {
+        try
+        {
+            FailurePoint.Reach("request.decode");
+            context.Memory.BeginRequest();
+            var request = handler.Descriptor.NewRequest();
+            if (handler.Supports(context.ApiVersion))
+            {
+                var reader = new MessageReader(context.Body) { Meter = context.Memory };
+                request.Read(ref reader, context.ApiVersion);
+            }
+            return request;
+        }
+        catch (MemoryLimitException)
+        {
+            return null;
+        }
+        catch (MalformedMessageException e)
+        {
+            throw Malformed(handler, context.ApiVersion, e);
+        }
+    }
+
+    private static FrameException Malformed(ApiHandler handler, short version, MalformedMessageException e) =>
+        new($"malformed {handler.Key} request, version {version}: {e.Message}", e);
 
     private async ValueTask<IOutgoingFrame?> FinishLaterAsync(RequestContext context, ApiHandler handler, IRequest request, ValueTask<IResponse?> handling)
     {
         try
         {
-            var response = await handling;
-            return Finish(context, handler, request, response, time.GetTimestamp());
-        }
-        catch (Exception e) when (e is not FrameException && !(e is OperationCanceledException && context.Cancellation.IsCancellationRequested))
-        {
-            return FinishWithError(context, handler, request, e);
+            ValueTask<IOutgoingFrame?> finishing;
+            try
+            {
+                var response = await handling;
+                finishing = Finish(context, handler, request, response, time.GetTimestamp());
+            }
+            catch (MemoryLimitException)
+            {
+                finishing = RestartAsync(context, handler, request);
+            }
+            catch (Exception e) when (e is not FrameException && !(e is OperationCanceledException && context.Cancellation.IsCancellationRequested))
+            {
+                finishing = FinishWithError(context, handler, request, e);
+            }
+            return await finishing;
         }
         finally
         {
-            context.ReleaseFrame();
-            context.DisposeUntilSent();
+            context.Release();
         }
     }
 
-    private IOutgoingFrame? FinishWithError(RequestContext context, ApiHandler handler, IRequest request, Exception exception)
+    private ValueTask<IOutgoingFrame?> FinishWithError(RequestContext context, ApiHandler handler, IRequest request, Exception exception)
     {
         var error = exception as KafkaException;
         if (error is null)
@@ -168,36 +204,51 @@ internal sealed class RequestDispatcher(
             error = new KafkaException(ErrorCode.UnknownServerError, ErrorCodes.Message(ErrorCode.UnknownServerError));
         }
         context.DisposeUntilSent();
-        if (handler.BuildErrorResponse(context, request, error) is { } response)
-            return Finish(context, handler, request, response, time.GetTimestamp());
-        context.ReleaseFrame();
-        throw new FrameException($"a {handler.Key} request that expects no response failed: {error.Message}", error);
+        return handler.BuildErrorResponse(context, request, error) is { } response
+            ? Finish(context, handler, request, response, time.GetTimestamp())
+            : throw new FrameException($"a {handler.Key} request that expects no response failed: {error.Message}", error);
     }
 
-    private ResponseFrame? Finish(RequestContext context, ApiHandler handler, IRequest request, IResponse? response, long startedAt)
+    /// <summary>Serializes the response. If this method throws, the caller releases the context.</summary>
+    private ValueTask<IOutgoingFrame?> Finish(RequestContext context, ApiHandler handler, IRequest request, IResponse? response, long startedAt)
     {
+        if (context.Memory.IsShort)
+            return RestartAsync(context, handler, request);
+        tracing?.Record(context, handler, request, time.GetUtcNow(), time.GetElapsedTime(context.Arrived));
+        Throttle(context, handler, response, startedAt);
+        var frame = response is null ? null : TrySerialize(context, handler, response, metrics.ErrorsOf(handler.Key));
+        return frame is null && response is not null ? SerializeLaterAsync(context, handler, request, response) : new(Complete(context, request, frame));
+    }
+
+    /// <returns>Null if the memory for the response is not available.</returns>
+    private ResponseFrame? TrySerialize(RequestContext context, ApiHandler handler, IResponse response, ErrorCounts? errors)
+    {
+        // An unsupported ApiVersions version gets a version 0 response.
+        var version = handler.Supports(context.ApiVersion) ? context.ApiVersion : (short)0;
+        // Serializing can be most of a request's work, because streamed arrays are produced then. That time delays the client's next request.
+        long? serializedFrom = IsSubjectToRequestQuota(context, handler) ? time.GetTimestamp() : null;
+        ResponseFrame? frame;
         try
         {
-            tracing?.Record(context, handler, request, time.GetUtcNow(), time.GetElapsedTime(context.Arrived));
-            Throttle(context, handler, response, startedAt);
-            if (response is null)
-                return null;
-            // An unsupported ApiVersions version gets a version 0 response.
-            var version = handler.Supports(context.ApiVersion) ? context.ApiVersion : (short)0;
-            var headerVersion = handler.Descriptor.ResponseHeaderVersion(version);
-            // Serializing can be most of a request's work, because streamed arrays are produced then. That time delays the client's next request.
-            long? serializedFrom = IsSubjectToRequestQuota(context, handler) ? time.GetTimestamp() : null;
-            var frame = ResponseFrame.Create(context.CorrelationId, response, version, headerVersion, context.TakeUntilSent(), metrics.ErrorsOf(handler.Key));
-            if (serializedFrom is { } from)
-                requestQuota.Record(context.User, context.ClientId ?? "", PercentOf(from));
-            return frame;
+            FailurePoint.Reach("request.serialize");
+            context.Memory.BeginResponse();
+            frame = ResponseFrame.Create(context.CorrelationId, response, version, handler.Descriptor.ResponseHeaderVersion(version), errors, context.Memory);
         }
-        finally
+        catch (MemoryLimitException)
         {
-            metrics.Record(request, context.ApiVersion, context.Arrived);
-            context.ReleaseFrame();
-            context.DisposeUntilSent();
+            frame = null;
         }
+        if (serializedFrom is { } from)
+            requestQuota.Record(context.User, context.ClientId ?? "", PercentOf(from));
+        return frame;
+    }
+
+    private ResponseFrame? Complete(RequestContext context, IRequest request, ResponseFrame? frame)
+    {
+        metrics.Record(request, context.ApiVersion, context.Arrived);
+        frame?.TakeOver(context);
+        context.Release();
+        return frame;
     }
 
     private void Throttle(RequestContext context, ApiHandler handler, IResponse? response, long startedAt)

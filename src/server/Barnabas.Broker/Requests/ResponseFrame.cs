@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Barnabas.Broker.Node;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
 using Barnabas.Transport.Server;
@@ -12,29 +13,37 @@ internal sealed class ResponseFrame : IOutgoingFrame
 {
     private const int MaxPooled = 256;
     private const int MaxKeptBytes = 4 * 1024 * 1024;
+    private const int MaxUncountedBytes = 8 * 1024;
+    private static readonly long MaxTotalKeptBytes = MemoryBudgets.OfProcess.ResponseBuffers;
     private static readonly ConcurrentQueue<ResponseFrame> Pool = new();
     private static int pooled;
+
+    // The buffers that frames have kept from earlier responses, whether or not they are in use again. No request's meter counts them.
+    private static long totalKeptBytes;
 
     private readonly MessageWriter _writer = new();
     private readonly ResponseHeader _header = new();
     private List<IDisposable>? _owners;
+    private RequestMeter? _memory;
+    private int _keptBytes;
 
     public long LengthInBytes => _writer.WrittenLength;
 
+    /// <exception cref="MemoryLimitException">The meter rejected the memory for the response.</exception>
     public static ResponseFrame Create(
         int correlationId,
         IResponse response,
         short version,
         short headerVersion,
-        List<IDisposable>? owners,
-        ErrorCounts? errors = null
+        ErrorCounts? errors = null,
+        MemoryMeter? meter = null
     )
     {
         if (Pool.TryDequeue(out var frame))
             Interlocked.Decrement(ref pooled);
         else
             frame = new ResponseFrame();
-        frame._owners = owners;
+        frame._writer.Meter = meter;
         frame._writer.ErrorCounts = errors;
         try
         {
@@ -52,6 +61,13 @@ internal sealed class ResponseFrame : IOutgoingFrame
         return frame;
     }
 
+    /// <summary>Takes over the resources that a request holds until its response is sent.</summary>
+    public void TakeOver(RequestContext context)
+    {
+        (_owners, _memory) = (context.TakeUntilSent(), context.Memory);
+        _memory.BeginSending();
+    }
+
     public void AppendTo(List<ReadOnlyMemory<byte>> segments)
     {
         var written = _writer.Segments;
@@ -61,21 +77,33 @@ internal sealed class ResponseFrame : IOutgoingFrame
 
     public void Dispose()
     {
+        _memory?.Release();
+        (_memory, _writer.Meter) = (null, null);
         if (_owners is { } owners)
         {
             _owners = null;
             foreach (var owner in owners)
                 owner.Dispose();
         }
-        var isLarge = _writer.WrittenLength > MaxKeptBytes;
+        var isKept = _writer.WrittenLength <= MaxKeptBytes && TryKeepBuffer();
         _writer.Reset();
-        if (!isLarge && Interlocked.Increment(ref pooled) <= MaxPooled)
+        if (isKept && Interlocked.Increment(ref pooled) <= MaxPooled)
         {
             Pool.Enqueue(this);
             return;
         }
-        if (!isLarge)
+        if (isKept)
             Interlocked.Decrement(ref pooled);
+        Interlocked.Add(ref totalKeptBytes, -_keptBytes);
         _writer.Dispose();
+    }
+
+    private bool TryKeepBuffer()
+    {
+        if (_writer.Capacity <= Math.Max(MaxUncountedBytes, _keptBytes))
+            return true;
+        var growth = _writer.Capacity - _keptBytes;
+        _keptBytes += growth;
+        return Interlocked.Add(ref totalKeptBytes, growth) <= MaxTotalKeptBytes;
     }
 }

@@ -241,6 +241,6 @@ internal sealed class SaslFrameHandler(IFrameHandler inner, Func<SaslListener> l
     private static ResponseFrame Respond(RequestHeader header, IResponse response)
     {
         var version = header.RequestApiVersion;
-        return ResponseFrame.Create(header.CorrelationId, response, version, ApiCatalog.Get(response.ApiKey).ResponseHeaderVersion(version), null);
+        return ResponseFrame.Create(header.CorrelationId, response, version, ApiCatalog.Get(response.ApiKey).ResponseHeaderVersion(version));
     }
 }

@@ -11,6 +11,9 @@ internal sealed class ShareSession(string groupId, string memberId, long connect
     public const int InitialEpoch = 0;
     public const int FinalEpoch = -1;
 
+    // Includes the result that every fetch builds for the partition.
+    private const int BytesPerPartition = 512;
+
     private readonly HashSet<SharedPartition> _partitions = [];
 
     public string GroupId { get; } = groupId;
@@ -23,6 +26,12 @@ internal sealed class ShareSession(string groupId, string memberId, long connect
     public int Epoch { get; set; } = 1;
 
     public IReadOnlyCollection<SharedPartition> Partitions => _partitions;
+
+    /// <summary>The estimated memory of the session.</summary>
+    public long Bytes => ((1L + _partitions.Count) * BytesPerPartition) + (2L * GroupId.Length);
+
+    /// <summary>The memory that the session would need for more partitions.</summary>
+    public long BytesToAdd(IReadOnlyList<SharedPartition> added) => (long)added.Count(partition => !_partitions.Contains(partition)) * BytesPerPartition;
 
     public void Update(IEnumerable<SharedPartition> added, IEnumerable<SharedPartition> forgotten)
     {

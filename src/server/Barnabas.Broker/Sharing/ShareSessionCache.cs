@@ -1,10 +1,11 @@
+using Barnabas.Broker.Node;
 using Barnabas.Client.Networking;
 using Barnabas.Protocol;
 
 namespace Barnabas.Broker.Sharing;
 
 /// <summary>
-/// A broker's share sessions: one per group member, up to group.share.max.share.sessions. A session is closed by a final-epoch request or a disconnect.
+/// A broker's share sessions: one per group member, up to group.share.max.share.sessions and a memory limit. A session is closed by a final-epoch request or a disconnect.
 /// Thread-safe.
 /// </summary>
 internal sealed class ShareSessionCache(int maxSessions)
@@ -12,6 +13,10 @@ internal sealed class ShareSessionCache(int maxSessions)
     private readonly Lock _lock = new();
     private readonly Dictionary<(string GroupId, string MemberId), ShareSession> _sessions = [];
     private readonly HashSet<long> _connections = [];
+    private long _bytes;
+
+    /// <summary>The memory limit for all sessions.</summary>
+    public long MaxBytes { get; init; } = MemoryBudgets.OfProcess.Sessions;
 
     public int Count
     {
@@ -47,19 +52,24 @@ internal sealed class ShareSessionCache(int maxSessions)
 
             if (epoch != ShareSession.InitialEpoch)
             {
+                if (requested.Count > 0 && _bytes + Get(groupId, memberId).BytesToAdd(requested) > MaxBytes)
+                    throw Error(ErrorCode.ShareSessionLimitReached);
                 var session = Advance(groupId, memberId, epoch);
+                var before = session.Bytes;
                 session.Update(requested, forgotten);
+                _bytes += session.Bytes - before;
                 return Rotate(session.Partitions, epoch);
             }
 
             if (hasAcknowledgements)
                 throw Error(ErrorCode.InvalidRequest);
-            _sessions.Remove((groupId, memberId));
-            if (_sessions.Count >= maxSessions)
-                throw Error(ErrorCode.ShareSessionLimitReached);
+            Remove(groupId, memberId);
             var created = new ShareSession(groupId, memberId, connectionId);
             created.Update(requested, []);
+            if (_sessions.Count >= maxSessions || _bytes + created.Bytes > MaxBytes)
+                throw Error(ErrorCode.ShareSessionLimitReached);
             _sessions.Add((groupId, memberId), created);
+            _bytes += created.Bytes;
             return Rotate(created.Partitions, epoch);
         }
     }
@@ -83,7 +93,11 @@ internal sealed class ShareSessionCache(int maxSessions)
     public ShareSession? Remove(string groupId, string memberId)
     {
         lock (_lock)
-            return _sessions.Remove((groupId, memberId), out var session) ? session : null;
+        {
+            if (_sessions.Remove((groupId, memberId), out var session))
+                _bytes -= session.Bytes;
+            return session;
+        }
     }
 
     /// <summary>Returns true for a connection's first session. The caller must then call <see cref="RemoveConnection"/> when the connection closes.</summary>
@@ -100,7 +114,7 @@ internal sealed class ShareSessionCache(int maxSessions)
         {
             _connections.Remove(connectionId);
             var ended = _sessions.Values.Where(session => session.ConnectionId == connectionId).ToList();
-            ended.ForEach(session => _sessions.Remove((session.GroupId, session.MemberId)));
+            ended.ForEach(session => Remove(session.GroupId, session.MemberId));
             return ended;
         }
     }

@@ -55,7 +55,7 @@ internal sealed class AutoTopicCreation(ControllerChannel controller, MetadataCa
     private async ValueTask<IReadOnlyDictionary<string, ErrorCode>> CreateAsync(CreateTopicsRequest request)
     {
         var outcome = new Dictionary<string, ErrorCode>(StringComparer.Ordinal);
-        var response = await controller.SendAsync(request);
+        var response = await SendAsync(request);
         foreach (var result in response.Topics)
         {
             outcome[result.Name] = result.ErrorCode;
@@ -73,6 +73,27 @@ internal sealed class AutoTopicCreation(ControllerChannel controller, MetadataCa
             time
         );
         return outcome;
+    }
+
+    // A request that is too large must not fail the existing topics of the client's Metadata request.
+    private async Task<CreateTopicsResponse> SendAsync(CreateTopicsRequest request)
+    {
+        try
+        {
+            return await controller.SendAsync(request);
+        }
+        catch (KafkaException e) when (e.ErrorCode == ErrorCode.PolicyViolation)
+        {
+            return new()
+            {
+                Topics = request.Topics.ConvertAll(topic => new CreateTopicsResponse.CreatableTopicResult
+                {
+                    Name = topic.Name,
+                    ErrorCode = e.ErrorCode,
+                    ErrorMessage = e.Message,
+                }),
+            };
+        }
     }
 
     private static string FactorKeyOf(string topic) =>

@@ -38,7 +38,8 @@ internal sealed class AclControlManager(ControllerState state, Random random)
     {
         var response = new DeleteAclsResponse();
         var records = new RecordList();
-        var removed = new HashSet<Uuid>();
+        var removed = new Dictionary<Uuid, DeleteAclsResponse.DeleteAclsMatchingAcl>();
+        var search = new AclSearch(state.Image.Acls);
         foreach (var wire in request.Filters)
         {
             var filter = new AclBindingFilter(
@@ -58,13 +59,14 @@ internal sealed class AclControlManager(ControllerState state, Random random)
                 result.ErrorMessage = filter.IsPatternUnknown ? "Unknown patternFilter." : "Unknown entryFilter.";
                 continue;
             }
-            foreach (var (binding, id) in state.Image.Acls.ByBinding)
+            foreach (var (binding, id) in search.Find(filter))
             {
-                if (!filter.Matches(binding))
-                    continue;
-                result.MatchingAcls.Add(Matching(binding));
-                if (removed.Add(id))
+                if (!removed.TryGetValue(id, out var matching))
+                {
                     records.Add(new RemoveAccessControlEntryRecord { Id = id });
+                    removed[id] = matching = Matching(binding);
+                }
+                result.MatchingAcls.Add(matching);
             }
         }
         return ControllerResult.Of(records.Records, response);

@@ -55,6 +55,7 @@ internal sealed class ClusterControlManager(ControllerState state, BrokerHeartbe
         {
             throw new KafkaException(ErrorCode.InconsistentClusterId, $"Expected cluster ID {state.Options.ClusterId}, but got cluster ID {request.ClusterId}");
         }
+        EnsureDistinctFeatures(request.Features.ConvertAll(feature => feature.Name));
         var existing = state.Image.Cluster.Broker(request.BrokerId);
         var sameIncarnation = existing?.IncarnationId == request.IncarnationId;
         // The co-located broker holds the lock on its log directories, so its previous incarnation cannot still be running.
@@ -124,6 +125,7 @@ internal sealed class ClusterControlManager(ControllerState state, BrokerHeartbe
         {
             throw new KafkaException(ErrorCode.UnsupportedVersion, "The current MetadataVersion is too old to support controller registrations.");
         }
+        EnsureDistinctFeatures(request.Features.ConvertAll(feature => feature.Name));
         var record = new RegisterControllerRecord
         {
             ControllerId = request.ControllerId,
@@ -192,6 +194,13 @@ internal sealed class ClusterControlManager(ControllerState state, BrokerHeartbe
         }
 
         static KafkaException Invalid(string message) => new(ErrorCode.InvalidRegistration, message);
+    }
+
+    // A registration with a repeated feature cannot be replayed.
+    private static void EnsureDistinctFeatures(List<string> names)
+    {
+        if (names.Distinct().Count() < names.Count)
+            throw new KafkaException(ErrorCode.InvalidRegistration, "The registration lists a feature more than once.");
     }
 
     private void CheckFeatures(BrokerRegistrationRequest request, RegisterBrokerRecord record)

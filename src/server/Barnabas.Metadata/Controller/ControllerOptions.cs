@@ -20,6 +20,9 @@ public sealed record ControllerOptions
     /// <summary>Whether the event loop runs on a dedicated thread. False if the owner drains it, as simulations do.</summary>
     public bool OwnThread { get; init; } = true;
 
+    /// <summary>The limit of the <see cref="MetadataBudget"/>.</summary>
+    internal long MaxMetadataBytes { get; init; } = MetadataBudget.MaxBytesOfProcess;
+
     /// <summary>The node id.</summary>
     public int NodeId => Config.NodeId;
 

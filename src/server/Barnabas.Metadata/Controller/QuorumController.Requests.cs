@@ -7,6 +7,8 @@ namespace Barnabas.Metadata.Controller;
 /// <content>Dispatches requests to the control managers.</content>
 public sealed partial class QuorumController
 {
+    private MetadataBudget Budget => field ??= new(_state);
+
     /// <summary>
     /// Handles a request and returns the response once its changes are committed. Per-item errors are returned in the response, with Kafka's codes and
     /// messages.
@@ -22,19 +24,19 @@ public sealed partial class QuorumController
     {
         return request switch
         {
-            CreateTopicsRequest r => Write(() => _replication.CreateTopics(r, context.IsDescribable ?? (static _ => true), context.CountPartitionChanges)),
+            CreateTopicsRequest r => Grow(() => _replication.CreateTopics(r, context.IsDescribable ?? (static _ => true), context.CountPartitionChanges)),
             DeleteTopicsRequest r => Write(() => _replication.DeleteTopics(r, context.ApiVersion, context.CountPartitionChanges)),
-            CreatePartitionsRequest r => Write(() => _replication.CreatePartitions(r, context.CountPartitionChanges)),
+            CreatePartitionsRequest r => Grow(() => _replication.CreatePartitions(r, context.CountPartitionChanges)),
             ElectLeadersRequest r => Write(() => _replication.ElectLeaders(r)),
             AlterPartitionReassignmentsRequest r => Write(() => _replication.AlterReassignments(r)),
             ListPartitionReassignmentsRequest r => Write(() => ControllerResult.Of(ReplicationControlManager.ListReassignments(_state.Image, r))),
-            AlterConfigsRequest r => Write(() => _replication.WithElrCleared(_configuration.LegacyAlter(r, context.IsForwarded))),
-            IncrementalAlterConfigsRequest r => Write(() => _replication.WithElrCleared(_configuration.IncrementalAlter(r, context.IsForwarded))),
-            AlterClientQuotasRequest r => Write(() => _clientQuotas.Alter(r)),
-            CreateAclsRequest r => Write(() => _acls.Create(r)),
+            AlterConfigsRequest r => Grow(() => _replication.WithElrCleared(_configuration.LegacyAlter(r, context.IsForwarded))),
+            IncrementalAlterConfigsRequest r => Grow(() => _replication.WithElrCleared(_configuration.IncrementalAlter(r, context.IsForwarded))),
+            AlterClientQuotasRequest r => Grow(() => _clientQuotas.Alter(r)),
+            CreateAclsRequest r => Grow(() => _acls.Create(r)),
             DeleteAclsRequest r => Write(() => _acls.Delete(r)),
-            AlterUserScramCredentialsRequest r => Write(() => _scram.Alter(r)),
-            CreateDelegationTokenRequest r => Write(() => _tokens.Create(context, r)),
+            AlterUserScramCredentialsRequest r => Grow(() => _scram.Alter(r)),
+            CreateDelegationTokenRequest r => Grow(() => _tokens.Create(context, r)),
             RenewDelegationTokenRequest r => Write(() => _tokens.Renew(context, r)),
             ExpireDelegationTokenRequest r => Write(() => _tokens.Expire(context, r)),
             UpdateFeaturesRequest r => Write(() => _features.Update(r, context.ApiVersion, _raft.KRaftVersion, () => _raft.UpdatedVoters, AppendVoters)),
@@ -61,6 +63,8 @@ public sealed partial class QuorumController
             UpdateRaftVoterRequest r => Write(() => ControllerResult.Of(VoterUpdates.Update(DescribeVoters(), _raft.KRaftVersion, _options, r, ReplaceVoters))),
             _ => throw new ArgumentException($"The controller does not handle {request.ApiKey} requests.", nameof(request)),
         };
+
+        Task<T> Grow<T>(Func<ControllerResult<T>> operation) => Write(() => Budget.Admit(operation(), _claimedEpoch));
 
         Task<T> Write<T>(Func<ControllerResult<T>> operation, Action<T, long>? written = null) =>
             this.Write(request.ApiKey, context, operation, cancellation, written);

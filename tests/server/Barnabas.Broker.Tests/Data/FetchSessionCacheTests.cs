@@ -80,6 +80,23 @@ public sealed class FetchSessionCacheTests
         int[] Remaining(params int[] ids) => Array.FindAll(ids, id => cache.Find(id) is not null);
     }
 
+    [Fact]
+    public void Sessions_are_limited_by_memory_and_unused_ones_release_theirs()
+    {
+        var cache = new FetchSessionCache(1000, _time, new Random(1), processors: 2) { MaxBytes = Targets(100).Sum(FetchSession.BytesOf) };
+        var growing = cache.TryCreate(usesTopicIds: false, Targets(60), isFollower: false)!;
+        Assert.Null(cache.TryCreate(usesTopicIds: false, Targets(60), isFollower: false));
+        Assert.NotNull(cache.TryCreate(usesTopicIds: false, Targets(60), isFollower: true));
+
+        growing.Put(Targets(101));
+        Assert.False(cache.TryRecount(growing));
+        Assert.Null(cache.Find(growing.Id));
+        Assert.NotNull(cache.TryCreate(usesTopicIds: false, Targets(100), isFollower: false));
+
+        _time.Advance(TimeSpan.FromMinutes(3));
+        Assert.NotNull(cache.TryCreate(usesTopicIds: false, Targets(100), isFollower: false));
+    }
+
     private static List<FetchTarget> Targets(int count) =>
         [.. Enumerable.Range(0, count).Select(index => new FetchTarget("words", Uuid.Zero, index, 0, 1024, -1, -1, -1))];
 }

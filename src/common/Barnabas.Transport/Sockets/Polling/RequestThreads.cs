@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using Barnabas.Protocol.Threading;
 
 namespace Barnabas.Transport.Sockets.Polling;
 
@@ -70,7 +71,7 @@ internal sealed partial class RequestThreads
         lock (_lock)
         {
             if (!_isStarted)
-                new Thread(Monitor) { IsBackground = true, Name = "request-monitor" }.UnsafeStart();
+                new Thread(() => RunOrExit(Monitor)) { IsBackground = true, Name = "request-monitor" }.UnsafeStart();
             _isStarted = true;
             Refill();
         }
@@ -82,6 +83,19 @@ internal sealed partial class RequestThreads
     }
 
     public void Unregister(long id) => _sockets.TryRemove(id, out _);
+
+    // An exception here has lost a socket's event or the count of threads, and the runtime's own handler cannot end the process without memory.
+    private static void RunOrExit(Action loop)
+    {
+        try
+        {
+            loop();
+        }
+        catch (OutOfMemoryException e)
+        {
+            FatalError.Exit("A request thread failed, because the process ran out of memory.", e);
+        }
+    }
 
     private void Run(Worker worker)
     {
@@ -258,10 +272,12 @@ internal sealed partial class RequestThreads
     {
         if (_threads == _maxThreads)
             return null;
-        var worker = new Worker { Poller = poller };
+        Worker worker;
         try
         {
-            new Thread(() => Run(worker)) { IsBackground = true, Name = "request" }.UnsafeStart();
+            worker = new Worker { Poller = poller };
+            Action run = () => Run(worker);
+            new Thread(() => RunOrExit(run)) { IsBackground = true, Name = "request" }.UnsafeStart();
         }
         catch (Exception error) when (error is OutOfMemoryException or ThreadStartException && _threads > 0)
         {
