@@ -18,7 +18,7 @@ internal enum ShardFault
     Stuck,
 }
 
-/// <summary>Decides from periodic observations whether one coordinator partition can serve, and when to hand it over. Performs no I/O. Not thread-safe.</summary>
+/// <summary>Decides from observations whether one coordinator partition can serve, and when to hand it over. Performs no I/O. Not thread-safe.</summary>
 internal sealed class ShardWatch
 {
     private const long SlowLoadMs = 10_000;

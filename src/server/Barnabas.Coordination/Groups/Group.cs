@@ -21,7 +21,7 @@ internal abstract class Group(string groupId, GroupType type)
     /// <summary>The size of the group and its members, without its offsets.</summary>
     public MemoryAccount Memory { get; } = new(GroupSizes.OfEmptyGroup(type, groupId));
 
-    /// <summary>The largest size for which the group has had room. It has priority when it returns to that size, for example after a restart of its members.</summary>
+    /// <summary>The largest size for which the group has had room. It has priority when it returns to that size, as its members restart.</summary>
     public long PeakBytes { get; set; }
 
     /// <summary>The state's name as ListGroups and DescribeGroups show it.</summary>

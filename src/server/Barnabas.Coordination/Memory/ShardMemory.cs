@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Barnabas.Coordination.Memory;
 
 /// <summary>
-/// The size of a shard's state. Other shards see it only once it is published, so a change that is applied and then rejected does not affect them. Accessed only
-/// on the shard's thread.
+/// The size of a shard's state. Other shards see it only once it is published, so a change that is applied and then rejected does not affect them. Accessed
+/// only on the shard's thread.
 /// </summary>
 internal sealed partial class ShardMemory(CoordinatorBudget budget, TopicPartition topicPartition, ILogger logger) : MemoryAccount
 {

@@ -14,8 +14,8 @@ internal enum GrowthKind
 }
 
 /// <summary>
-/// The memory limit for the state of a node's coordinators. It rejects only growth: stored state is always loaded, and can use reserves above the limit, so that
-/// its clients keep working. Thread-safe.
+/// The memory limit for the state of a node's coordinators. It rejects only growth: stored state is always loaded, and can use reserves above the limit, so
+/// that its clients keep working. Thread-safe.
 /// </summary>
 internal sealed class StateBudget(long limitBytes)
 {

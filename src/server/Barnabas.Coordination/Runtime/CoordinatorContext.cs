@@ -134,7 +134,7 @@ internal sealed partial class CoordinatorContext<TShard>
         }
     }
 
-    /// <summary>Retries a notification that could not be queued or scheduled. Does not allocate. A wake-up checks the high watermark and all deadlines.</summary>
+    /// <summary>Retries a lost notification without allocating. A wake-up checks the high watermark and all deadlines.</summary>
     private void WakeUpSoon() => _wakeUp.Change(NotificationBackoff, Timeout.InfiniteTimeSpan);
 
     /// <summary>Abandons the context if the disk times out before the returned registration is disposed.</summary>

@@ -33,8 +33,8 @@ public static class CoordinatorErrors
         error.ErrorCode == ErrorCode.UnknownServerError || error.Message == ErrorCodes.Message(error.ErrorCode) ? null : error.Message;
 
     /// <summary>
-    /// Returns <paramref name="exception"/> if it is a <see cref="KafkaException"/>. Wraps a lack of memory as COORDINATOR_NOT_AVAILABLE, and any other exception
-    /// as UNKNOWN_SERVER_ERROR.
+    /// Returns <paramref name="exception"/> if it is a <see cref="KafkaException"/>. Wraps a lack of memory as COORDINATOR_NOT_AVAILABLE, and any other
+    /// exception as UNKNOWN_SERVER_ERROR.
     /// </summary>
     public static KafkaException Wrap(Exception exception) =>
         exception as KafkaException

@@ -43,7 +43,7 @@ public sealed class CoordinatorShardContext
     public long NowMs { get; set; }
 
     /// <summary>
-    /// Set by an operation before it changes state that <see cref="Rollback"/> does not track. If the operation then throws unexpectedly, the shard is reloaded.
+    /// Set by an operation before it changes state that <see cref="Rollback"/> does not track. An unexpected exception then reloads the shard.
     /// </summary>
     internal bool HasUntrackedChanges { get; set; }
 }

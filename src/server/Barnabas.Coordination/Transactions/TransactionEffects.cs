@@ -53,8 +53,8 @@ internal sealed class TransactionEffects(
     }
 
     /// <summary>
-    /// Reloads the shard, which cancels any marker that is still in flight and sends the markers again. The transaction would otherwise stay prepared, and block
-    /// its producer and the consumers of its partitions.
+    /// Reloads the shard, which cancels any marker that is still in flight and sends the markers again. The transaction would otherwise stay prepared, and
+    /// block its producer and the consumers of its partitions.
     /// </summary>
     private void ResumeByReloading(TopicPartition shard, Exception cause)
     {

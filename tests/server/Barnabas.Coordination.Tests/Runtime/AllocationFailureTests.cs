@@ -66,6 +66,25 @@ public sealed class AllocationFailureTests
         Assert.Equal(1, host.Runtime.Statistics.ActivePartitions);
     }
 
+    [Fact]
+    public void An_exception_that_escapes_from_an_event_ends_the_process_and_releases_the_mailbox()
+    {
+        var mailbox = new ShardMailbox(new QueueScheduler(), onPause: () => { }, onWakeFailed: () => Assert.Fail("No run is scheduled."));
+        var (failure, exits, previous) = (new InsufficientMemoryException(), new List<Exception>(), SynchronizationContext.Current);
+        SynchronizationContext.SetSynchronizationContext(new SimulatedProcess { FatalErrorHandler = (_, cause) => exits.Add(cause) });
+        try
+        {
+            Assert.Throws<InsufficientMemoryException>(() => mailbox.TryRun(() => throw failure));
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(previous);
+        }
+
+        Assert.Same(failure, Assert.Single(exits));
+        Assert.Null(mailbox.PendingEvent);
+    }
+
     /// <param name="failing">The positions of the steps that throw.</param>
     /// <returns>The steps that were reached.</returns>
     private static List<string> RunScenario(params int[] failing)
@@ -133,6 +152,11 @@ public sealed class AllocationFailureTests
             logs.Commit();
             host.Advance(100);
         }
+    }
+
+    private sealed class SimulatedProcess : OneThread
+    {
+        public override void PostBlocking(Action work) => work();
     }
 
     private sealed class Host : IDisposable
