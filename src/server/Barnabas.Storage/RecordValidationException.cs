@@ -14,6 +14,6 @@ public sealed class RecordValidationException : KafkaException
     public RecordValidationException(ErrorCode errorCode, string message, IReadOnlyList<RecordError> recordErrors)
         : base(errorCode, message) => RecordErrors = recordErrors;
 
-    /// <summary>The per-record errors, in batch order.</summary>
+    /// <summary>The per-record errors, in batch order. The log reports only the first 1,000.</summary>
     public IReadOnlyList<RecordError> RecordErrors { get; }
 }

@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Protocol.Compression;
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
@@ -18,6 +19,9 @@ public sealed partial class UnifiedLog
 
     /// <summary>The ListOffsets timestamp that requests the first local offset (KIP-405).</summary>
     public const long EarliestLocalTimestamp = -4;
+
+    /// <summary>The decompression pool for timestamp searches. Clients can start any number of them, so it enforces the budget.</summary>
+    internal BufferPool SearchDecompression => _services.Decompression;
 
     /// <summary>Finds the first local record at or after a timestamp, or resolves a special ListOffsets timestamp. Returns null if there is none.</summary>
     /// <exception cref="KafkaStorageException">The disk failed.</exception>
@@ -41,7 +45,7 @@ public sealed partial class UnifiedLog
             throw _local.Failed("looking up a timestamp in", e);
         }
 
-        TimestampSearch Search() => new(Segments, LogStartOffset, _services.Decompression);
+        TimestampSearch Search() => new(Segments, LogStartOffset, SearchDecompression);
     }
 
     /// <summary>Like <see cref="FetchOffsetByTimestamp"/>, but waits asynchronously if too many threads are reading from the disk.</summary>

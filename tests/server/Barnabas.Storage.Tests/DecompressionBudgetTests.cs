@@ -21,10 +21,10 @@ public sealed class DecompressionBudgetTests : IDisposable
     [InlineData(CompressionType.Snappy)]
     [InlineData(CompressionType.Lz4)]
     [InlineData(CompressionType.Zstd)]
-    public void A_batch_that_exceeds_the_budget_is_rejected_with_a_retriable_error(CompressionType type)
+    public void A_batch_that_can_never_fit_into_the_budget_is_rejected_as_too_large(CompressionType type)
     {
         using var log = _fixture.Open(Config);
-        Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, Batches.Compressed(type, NowMs, new string('x', 3_900_000))));
+        Assert.Throws<DecompressedSizeExceededException>(() => log.AppendAsLeader(Batches.Compressed(type, NowMs, new string('x', 1_100_000)), 1));
         Assert.Equal((0L, 0L), (log.LogEndOffset, _fixture.Decompression.RentedBytes));
         log.AppendAsLeader(Batches.Compressed(type, NowMs, "small"), 1);
         Assert.Equal((1L, 0L), (log.LogEndOffset, _fixture.Decompression.RentedBytes));
@@ -46,7 +46,8 @@ public sealed class DecompressionBudgetTests : IDisposable
     public void Recompression_counts_against_the_budget()
     {
         using var log = _fixture.Open(Config with { CompressionType = CompressionType.Lz4 });
-        Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, Batches.Of(new string('x', 2_000_000))));
+        using (new PooledBuffer(_fixture.Decompression.Unrefused, 2_000_000, 2_000_000))
+            Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, Batches.Of(new string('x', 100_000))));
         log.AppendAsLeader(Batches.Of(new string('x', 100_000)), 1);
         Assert.Equal((1L, 0L), (log.LogEndOffset, _fixture.Decompression.RentedBytes));
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Numerics;
 using Barnabas.Protocol.Buffers;
 
 namespace Barnabas.Protocol.Compression;
@@ -6,8 +7,11 @@ namespace Barnabas.Protocol.Compression;
 /// <summary>Pools arrays for decompressed records, with a per-batch limit and a total limit. Thread-safe.</summary>
 public sealed class BufferPool
 {
+    private const int MaxWaitMs = 5000;
+
     private readonly ArrayPool<byte> _arrays;
-    private readonly Counter _rented;
+    private readonly Budget _budget;
+    private readonly bool _isUnrefused;
 
     /// <summary>A pool over <paramref name="arrays"/>.</summary>
     /// <param name="arrays">The underlying array pool.</param>
@@ -20,7 +24,7 @@ public sealed class BufferPool
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxRentedBytes);
         MaxRentedBytes = maxRentedBytes;
         _arrays = arrays;
-        _rented = new Counter();
+        _budget = new Budget(maxRentedBytes);
         MaxDecompressedBytes = Math.Min(maxDecompressedBytes, Array.MaxLength);
         Unrefused = maxRentedBytes == long.MaxValue ? this : new BufferPool(this, Math.Min(maxDecompressedBytes, Array.MaxLength));
     }
@@ -29,7 +33,8 @@ public sealed class BufferPool
     {
         MaxRentedBytes = long.MaxValue;
         _arrays = counted._arrays;
-        _rented = counted._rented;
+        _budget = counted._budget;
+        _isUnrefused = true;
         MaxDecompressedBytes = maxDecompressedBytes;
         Unrefused = this;
     }
@@ -43,39 +48,70 @@ public sealed class BufferPool
     /// <summary>The maximum decompressed size of one batch.</summary>
     public int MaxDecompressedBytes { get; }
 
-    /// <summary>The maximum number of bytes rented at one time. An array can be almost twice the requested size.</summary>
+    /// <summary>The maximum number of bytes rented at one time. An array counts with its full size, which can be almost twice the requested one.</summary>
     public long MaxRentedBytes { get; }
 
     /// <summary>The number of bytes currently rented.</summary>
-    public long RentedBytes => Interlocked.Read(ref _rented.Bytes);
+    public long RentedBytes => Interlocked.Read(ref _budget.Bytes);
 
     /// <summary>
     /// A view of this pool whose rentals count toward the total limit but are never rejected. Used for reads that must succeed even when incoming requests have
-    /// exhausted the pool.
+    /// exhausted the pool. A rental that exceeds the limit first waits for those requests to return their arrays.
     /// </summary>
     public BufferPool Unrefused { get; }
 
+    /// <summary>The largest size that is guaranteed to fit into the total limit, for each of an operation's buffers.</summary>
+    internal int GetMaxBufferBytes(int buffers = 1) => (int)Math.Min(MaxDecompressedBytes, _budget.LargestBufferBytes / buffers);
+
     internal byte[] Rent(int minimumBytes)
     {
-        if (Interlocked.Add(ref _rented.Bytes, minimumBytes) > MaxRentedBytes)
+        // Array pools round sizes up to a power of two.
+        var reserved = (long)BitOperations.RoundUpToPowerOf2((uint)minimumBytes);
+        var total = Count(reserved);
+        try
         {
-            Interlocked.Add(ref _rented.Bytes, -minimumBytes);
-            throw new BufferPoolExhaustedException(MaxRentedBytes);
+            if (!_isUnrefused && total > _budget.GetLimit(reserved))
+                throw new BufferPoolExhaustedException(MaxRentedBytes);
+            // Requests hold their arrays only while they compute, and can rent no more until the total is below the limit again.
+            if (total > _budget.MaxBytes)
+                SpinWait.SpinUntil(_budget.IsAvailable, MaxWaitMs);
+            var array = _arrays.Rent(minimumBytes);
+            reserved -= array.Length;
+            return array;
         }
-
-        var array = _arrays.Rent(minimumBytes);
-        Interlocked.Add(ref _rented.Bytes, array.Length - minimumBytes);
-        return array;
+        finally
+        {
+            if (reserved != 0)
+                Count(-reserved);
+        }
     }
 
     internal void Return(byte[] array)
     {
-        Interlocked.Add(ref _rented.Bytes, -array.Length);
+        Count(-array.Length);
         _arrays.Return(array);
     }
 
-    private sealed class Counter
+    private long Count(long bytes)
+    {
+        if (_isUnrefused)
+            Interlocked.Add(ref _budget.UnrefusedBytes, bytes);
+        return Interlocked.Add(ref _budget.Bytes, bytes);
+    }
+
+    private sealed class Budget(long maxBytes)
     {
         public long Bytes;
+        public long UnrefusedBytes;
+
+        public long MaxBytes => maxBytes;
+
+        // A buffer that grows to this size also holds its previous array, of half the size, and both must fit into the limit for large arrays.
+        public long LargestBufferBytes { get; } = 1L << BitOperations.Log2((ulong)(maxBytes / 12 * 7));
+
+        // The last eighth is reserved for small arrays, so that a few huge batches cannot cause ordinary ones to be rejected.
+        public long GetLimit(long arrayBytes) => arrayBytes <= maxBytes / 32 ? maxBytes : maxBytes - (maxBytes / 8);
+
+        public bool IsAvailable() => Interlocked.Read(ref Bytes) <= Math.Max(maxBytes, Interlocked.Read(ref UnrefusedBytes));
     }
 }

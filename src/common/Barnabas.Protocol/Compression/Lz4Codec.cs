@@ -4,7 +4,7 @@ using K4os.Compression.LZ4;
 namespace Barnabas.Protocol.Compression;
 
 /// <summary>LZ4 frames, written as Java does: independent blocks of 64 KiB, no checksums.</summary>
-internal sealed class Lz4Codec(int level) : ICompressionCodec
+internal sealed class Lz4Codec(int level) : ICompressionCodec, IPortableDecoder
 {
     private const int BlockBytes = 64 * 1024;
 
@@ -41,5 +41,13 @@ internal sealed class Lz4Codec(int level) : ICompressionCodec
     {
         do source = Lz4Frame.Read(source, destination);
         while (!source.IsEmpty);
+    }
+
+    public bool TryDecompressPortable(ReadOnlySpan<byte> source, PooledBuffer destination)
+    {
+        if (!Lz4Frame.IsPortable(source))
+            return false;
+        Lz4Frame.Read(source, destination);
+        return true;
     }
 }

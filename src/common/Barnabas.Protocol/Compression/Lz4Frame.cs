@@ -53,6 +53,24 @@ internal static class Lz4Frame
         return source;
     }
 
+    /// <summary>
+    /// Whether the bytes are exactly one frame of independent blocks, none of them empty. The Java client rejects linked blocks and skippable frames, and stops
+    /// at an empty block; neither it nor librdkafka reads a second frame.
+    /// </summary>
+    /// <exception cref="InvalidRecordException">The frame is invalid.</exception>
+    public static bool IsPortable(ReadOnlySpan<byte> source)
+    {
+        if (ReadUInt32(ref source) != Magic || Header.Read(ref source) is not { AreBlocksLinked: false } header)
+            return false;
+        while (ReadUInt32(ref source) is not 0 and var size)
+        {
+            if (size == Uncompressed)
+                return false;
+            Take(ref source, (size & ~Uncompressed) + (header.HasBlockChecksums ? sizeof(uint) : 0u));
+        }
+        return source.Length == (header.HasContentChecksum ? sizeof(uint) : 0);
+    }
+
     private static void Decode(ReadOnlySpan<byte> data, in Header header, int start, PooledBuffer destination)
     {
         var maxBytes = (int)Math.Min(header.BlockBytes, data.Length * MaxExpansion);

@@ -1,44 +1,36 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
-using ZstdSharp;
 using ZstdSharp.Unsafe;
 
 namespace Barnabas.Protocol.Compression;
 
-/// <summary>A decompression context of the libzstd that ships with the program. It is a faster replacement for ZstdSharp's. Not thread-safe.</summary>
-internal sealed unsafe class NativeZstd : SafeHandleZeroOrMinusOneIsInvalid
+/// <summary>A decompression context of the libzstd that ships with the program. It is a faster replacement for ZstdSharp's.</summary>
+internal sealed unsafe class NativeZstd : ZstdContext
 {
     private static readonly nint Library = Load();
 
-    private readonly delegate* unmanaged[Cdecl]<nint, byte*, nint, byte*, nint, nuint> _decompress;
+    private readonly nint _decompress = NativeLibrary.GetExport(Library, "ZSTD_decompressDCtx");
+    private readonly nint _begin = NativeLibrary.GetExport(Library, "ZSTD_decompressBegin");
+    private readonly nint _nextInputBytes = NativeLibrary.GetExport(Library, "ZSTD_nextSrcSizeToDecompress");
+    private readonly nint _continue = NativeLibrary.GetExport(Library, "ZSTD_decompressContinue");
+    private readonly nint _insertBlock = NativeLibrary.GetExport(Library, "ZSTD_insertBlock");
 
-    private NativeZstd()
-        : base(ownsHandle: true)
-    {
-        _decompress = (delegate* unmanaged[Cdecl]<nint, byte*, nint, byte*, nint, nuint>)NativeLibrary.GetExport(Library, "ZSTD_decompressDCtx");
-        SetHandle(((delegate* unmanaged[Cdecl]<nint>)NativeLibrary.GetExport(Library, "ZSTD_createDCtx"))());
-    }
+    private NativeZstd() => SetHandle(((delegate* unmanaged[Cdecl]<nint>)NativeLibrary.GetExport(Library, "ZSTD_createDCtx"))());
 
     /// <summary>Creates a context, or returns null if the library is unavailable, as in an application that references only the client.</summary>
     public static NativeZstd? TryCreate() => Library != 0 && new NativeZstd() is { IsInvalid: false } context ? context : null;
 
-    /// <summary>Decompresses all frames. Returns false if the output is too small.</summary>
-    /// <exception cref="ZstdException">The input is invalid.</exception>
-    public bool TryUnwrap(ReadOnlySpan<byte> input, Span<byte> output, out int written)
-    {
-        nuint result;
-        fixed (byte* source = input)
-        fixed (byte* destination = output)
-            result = _decompress(handle, destination, output.Length, source, input.Length);
-        GC.KeepAlive(this);
-        written = Methods.ZSTD_isError(result) ? 0 : (int)result;
-        return Methods.ZSTD_getErrorCode(result) switch
-        {
-            ZSTD_ErrorCode.ZSTD_error_no_error => true,
-            ZSTD_ErrorCode.ZSTD_error_dstSize_tooSmall => false,
-            var code => throw new ZstdException(code, Methods.ZSTD_getErrorName(result)),
-        };
-    }
+    protected override nuint Decompress(byte* destination, nuint capacity, byte* source, nuint sourceBytes) =>
+        ((delegate* unmanaged[Cdecl]<nint, byte*, nuint, byte*, nuint, nuint>)_decompress)(handle, destination, capacity, source, sourceBytes);
+
+    protected override nuint Begin() => ((delegate* unmanaged[Cdecl]<nint, nuint>)_begin)(handle);
+
+    protected override nuint GetNextInputBytes() => ((delegate* unmanaged[Cdecl]<nint, nuint>)_nextInputBytes)(handle);
+
+    protected override nuint Continue(byte* destination, nuint capacity, byte* source, nuint sourceBytes) =>
+        ((delegate* unmanaged[Cdecl]<nint, byte*, nuint, byte*, nuint, nuint>)_continue)(handle, destination, capacity, source, sourceBytes);
+
+    protected override nuint InsertHistory(byte* start, nuint bytes) =>
+        ((delegate* unmanaged[Cdecl]<nint, byte*, nuint, nuint>)_insertBlock)(handle, start, bytes);
 
     protected override bool ReleaseHandle() => ((delegate* unmanaged[Cdecl]<nint, nuint>)NativeLibrary.GetExport(Library, "ZSTD_freeDCtx"))(handle) == 0;
 

@@ -8,7 +8,7 @@ namespace Barnabas.Protocol.Compression;
 /// Snappy as Java's SnappyOutputStream frames it: a header of 16 bytes, then blocks of up to 32 KiB, each after its
 /// compressed length in big-endian. librdkafka and others send one bare block instead, which is read too.
 /// </summary>
-internal sealed class SnappyCodec : ICompressionCodec
+internal sealed class SnappyCodec : ICompressionCodec, IPortableDecoder
 {
     private const int BlockBytes = 32 * 1024;
     private const int HeaderBytes = 16;
@@ -35,12 +35,16 @@ internal sealed class SnappyCodec : ICompressionCodec
         }
     }
 
-    public void Decompress(ReadOnlySpan<byte> source, PooledBuffer destination)
+    public void Decompress(ReadOnlySpan<byte> source, PooledBuffer destination) => Decode(source, destination, isPortableOnly: false);
+
+    public bool TryDecompressPortable(ReadOnlySpan<byte> source, PooledBuffer destination) => Decode(source, destination, isPortableOnly: true);
+
+    private static bool Decode(ReadOnlySpan<byte> source, PooledBuffer destination, bool isPortableOnly)
     {
         if (source.Length < HeaderBytes || !source[..8].SequenceEqual(Header[..8]))
         {
             DecodeBlock(source, destination);
-            return;
+            return true;
         }
         var version = BinaryPrimitives.ReadInt32BigEndian(source[8..]);
         if (version < 1)
@@ -48,9 +52,11 @@ internal sealed class SnappyCodec : ICompressionCodec
         source = source[HeaderBytes..];
         while (!source.IsEmpty)
         {
-            // Each concatenated stream has its own header.
+            // Each concatenated stream has its own header, which librdkafka mistakes for a block.
             if (source.Length >= HeaderBytes && source[..8].SequenceEqual(Header[..8]))
             {
+                if (isPortableOnly)
+                    return false;
                 source = source[HeaderBytes..];
                 continue;
             }
@@ -64,6 +70,7 @@ internal sealed class SnappyCodec : ICompressionCodec
             DecodeBlock(source.Slice(4, length), destination);
             source = source[(4 + length)..];
         }
+        return true;
     }
 
     private static void DecodeBlock(ReadOnlySpan<byte> source, PooledBuffer destination)

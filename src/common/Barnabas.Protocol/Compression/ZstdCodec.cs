@@ -1,5 +1,6 @@
 using Barnabas.Protocol.Records;
 using ZstdSharp;
+using ZstdSharp.Unsafe;
 
 namespace Barnabas.Protocol.Compression;
 
@@ -7,17 +8,35 @@ namespace Barnabas.Protocol.Compression;
 /// The Zstandard codec. Decompresses directly into the destination in one call, so that no frame can make the library allocate a window. If the destination is
 /// too small, it is quadrupled, up to the limit.
 /// </summary>
-internal sealed class ZstdCodec(int level) : ICompressionCodec
+internal sealed class ZstdCodec(int level) : ICompressionCodec, IPortableDecoder
 {
     private const int SmallestGuessBytes = 16 * 1024;
     private const int ExpansionGuess = 8;
 
     public CompressionType Type => CompressionType.Zstd;
 
-    public void Compress(ReadOnlySpan<byte> source, PooledBuffer destination) =>
-        destination.Advance(ThreadContexts.Compressor(level).Wrap(source, destination.GetSpan(ZstdSharp.Compressor.GetCompressBound(source.Length))));
+    /// <summary>Lowers a level above the default until the compressor's native tables fit. At level 22, they are many times larger than the input.</summary>
+    public static int LimitLevel(int level, int sourceBytes, int maxTableBytes)
+    {
+        var lowest = CompressionTypes.DefaultLevel(CompressionType.Zstd);
+        while (level > lowest && Methods.ZSTD_estimateCCtxSize_usingCParams(Methods.ZSTD_getCParams(level, (ulong)sourceBytes, 0)) > (nuint)maxTableBytes)
+            level--;
+        return level;
+    }
 
-    public void Decompress(ReadOnlySpan<byte> source, PooledBuffer destination)
+    public void Compress(ReadOnlySpan<byte> source, PooledBuffer destination)
+    {
+        var output = destination.GetSpan(Math.Min(Compressor.GetCompressBound(source.Length), destination.LimitBytes - destination.WrittenBytes));
+        if (!ThreadContexts.Compressor(level).TryWrap(source, output, out var written))
+            throw new DecompressedSizeExceededException(destination.LimitBytes);
+        destination.Advance(written);
+    }
+
+    public void Decompress(ReadOnlySpan<byte> source, PooledBuffer destination) => Decode(source, destination, isPortableOnly: false);
+
+    public bool TryDecompressPortable(ReadOnlySpan<byte> source, PooledBuffer destination) => Decode(source, destination, isPortableOnly: true);
+
+    private static bool Decode(ReadOnlySpan<byte> source, PooledBuffer destination, bool isPortableOnly)
     {
         var room = destination.LimitBytes - destination.WrittenBytes;
         var guess = (int)Math.Min(Math.Max((long)source.Length * ExpansionGuess, SmallestGuessBytes), room);
@@ -27,10 +46,12 @@ internal sealed class ZstdCodec(int level) : ICompressionCodec
             var output = destination.FreeBytes > 0 ? destination.GetSpan() : default;
             try
             {
-                if (ThreadContexts.TryUnwrap(source, output, out var written))
+                var context = ThreadContexts.Decompressor;
+                var result = isPortableOnly ? context.DecodePortable(source, output, out var written) : context.Decode(source, output, out written);
+                if (result != ZstdResult.OutputTooSmall)
                 {
                     destination.Advance(written);
-                    return;
+                    return result == ZstdResult.Decoded;
                 }
             }
             catch (ZstdException e)
@@ -50,15 +71,9 @@ internal sealed class ZstdCodec(int level) : ICompressionCodec
         private static Compressor? _compressor;
 
         [ThreadStatic]
-        private static Decompressor? _decompressor;
+        private static ZstdContext? _decompressor;
 
-        [ThreadStatic]
-        private static NativeZstd? _native;
-
-        public static bool TryUnwrap(ReadOnlySpan<byte> source, Span<byte> output, out int written) =>
-            (_native ??= NativeZstd.TryCreate()) is { } native
-                ? native.TryUnwrap(source, output, out written)
-                : (_decompressor ??= new Decompressor()).TryUnwrap(source, output, out written);
+        public static ZstdContext Decompressor => _decompressor ??= NativeZstd.TryCreate() ?? (ZstdContext)new ManagedZstd();
 
         public static Compressor Compressor(int level)
         {

@@ -260,7 +260,7 @@ public sealed class RecordBatchBuilder : IDisposable
         RecordCount++;
     }
 
-    private static int WriteField(Span<byte> output, bool isNull, ReadOnlySpan<byte> bytes)
+    internal static int WriteField(Span<byte> output, bool isNull, ReadOnlySpan<byte> bytes)
     {
         if (isNull)
             return Varint.Write(output, -1);

@@ -9,7 +9,7 @@ namespace Barnabas.Protocol.Records;
 /// </summary>
 public struct RecordEnumerator : IDisposable
 {
-    private readonly BufferPool _pool;
+    private readonly BufferPool? _pool;
     private readonly ReadOnlyMemory<byte> _payload;
     private byte[]? _rented;
     private int _remaining;
@@ -19,11 +19,17 @@ public struct RecordEnumerator : IDisposable
     internal RecordEnumerator(RecordBatch batch, BufferPool pool)
     {
         _pool = pool;
-        _remaining = batch.RecordCount;
-        if (_remaining < 0)
-            throw new InvalidRecordException($"Found invalid record count {_remaining} in magic v{batch.Magic} batch");
+        _remaining = GetRecordCount(batch);
         _payload = batch.Compression == CompressionType.None || _remaining == 0 ? batch.Payload : Decompress(batch, pool, out _rented);
         _current = new RecordView(batch, _payload);
+    }
+
+    /// <summary>Enumerates records that the caller has decompressed and owns.</summary>
+    internal RecordEnumerator(RecordBatch batch, ReadOnlyMemory<byte> payload)
+    {
+        _remaining = GetRecordCount(batch);
+        _payload = payload;
+        _current = new RecordView(batch, payload);
     }
 
     /// <summary>The record that <see cref="MoveNext"/> found; valid until the enumerator moves or is disposed.</summary>
@@ -61,7 +67,7 @@ public struct RecordEnumerator : IDisposable
             if (timestamp > maxTimestamp)
                 maxTimestamp = timestamp;
         }
-        return new(minTimestamp, maxTimestamp, areConsecutive, haveKeys);
+        return new(minTimestamp, maxTimestamp, areConsecutive, haveKeys, record.IsAmbiguous);
     }
 
     /// <summary>Returns the decompression buffer to the pool.</summary>
@@ -70,14 +76,19 @@ public struct RecordEnumerator : IDisposable
         if (_rented is not { } rented)
             return;
         _rented = null;
-        _pool.Return(rented);
+        _pool!.Return(rented);
     }
+
+    private static int GetRecordCount(RecordBatch batch) =>
+        batch.RecordCount is >= 0 and var count
+            ? count
+            : throw new InvalidRecordException($"Found invalid record count {batch.RecordCount} in magic v{batch.Magic} batch");
 
     /// <returns>The position of the next record.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static int Read(ReadOnlySpan<byte> payload, int position, bool isLast, ref RecordView record)
     {
-        if (!Varint.TryRead(payload, ref position, out int bodyBytes))
+        if (!Varint.TryRead(payload, ref position, out int bodyBytes, ref record.IsAmbiguous))
             throw new InvalidRecordException("Incorrect declared batch size, premature EOF reached");
         if ((uint)bodyBytes > (uint)(payload.Length - position))
             throw WrongSize(bodyBytes, payload.Length - position);
@@ -92,10 +103,7 @@ public struct RecordEnumerator : IDisposable
 
     private static ReadOnlyMemory<byte> Decompress(RecordBatch batch, BufferPool pool, out byte[] rented)
     {
-        var codec = CompressionCodecs.Get(batch.Compression);
-        var payload = batch.Payload.Span;
-        using var buffer = new PooledBuffer(pool, (int)Math.Min(payload.Length * 4L, pool.MaxDecompressedBytes), pool.MaxDecompressedBytes);
-        codec.Decompress(payload, buffer);
+        using var buffer = DecompressedRecords.Decompress(batch, pool);
         var length = buffer.WrittenBytes;
         rented = buffer.Detach();
         return rented.AsMemory(0, length);
@@ -107,4 +115,5 @@ public struct RecordEnumerator : IDisposable
 /// <param name="MaxTimestamp">The largest timestamp, and at least -1.</param>
 /// <param name="AreConsecutive">Whether the offset deltas start at 0 and have no gaps.</param>
 /// <param name="HaveKeys">Whether every record has a key.</param>
-internal readonly record struct RecordsSummary(long MinTimestamp, long MaxTimestamp, bool AreConsecutive, bool HaveKeys);
+/// <param name="AreAmbiguous">Whether clients disagree on the meaning of a record's encoding.</param>
+internal readonly record struct RecordsSummary(long MinTimestamp, long MaxTimestamp, bool AreConsecutive, bool HaveKeys, bool AreAmbiguous);

@@ -45,5 +45,5 @@ public static class RecordSizes
     private static int SizeOfParts(int keyBytes, int valueBytes, IReadOnlyList<RecordHeader>? headers) =>
         checked(SizeOfField(keyBytes) + SizeOfField(valueBytes) + (headers is null ? 1 : SizeOfHeaders(headers)));
 
-    private static int SizeOfField(int bytes) => bytes < 0 ? 1 : checked(Varint.SizeOf(bytes) + bytes);
+    internal static int SizeOfField(int bytes) => bytes < 0 ? 1 : checked(Varint.SizeOf(bytes) + bytes);
 }

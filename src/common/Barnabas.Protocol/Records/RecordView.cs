@@ -8,6 +8,12 @@ namespace Barnabas.Protocol.Records;
 /// </summary>
 public struct RecordView
 {
+    /// <summary>
+    /// Whether a record read so far has an encoding that librdkafka interprets differently from the Java client: a length below -1, an integer of more than 32
+    /// bits, or the attribute bit that means log append time in format v1.
+    /// </summary>
+    internal bool IsAmbiguous;
+
     private readonly ReadOnlyMemory<byte> _payload;
     private readonly long _baseOffset;
     private readonly long _baseTimestamp;
@@ -78,43 +84,51 @@ public struct RecordView
     /// <summary>The headers, in order; keys may repeat.</summary>
     public readonly RecordHeaderEnumerable Headers => new(_payload, _headersStart, HeaderCount);
 
+    internal readonly long TimestampDelta => _timestampDelta;
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal void Read(ReadOnlySpan<byte> body, int bodyStart)
     {
         if (body.IsEmpty)
             throw Malformed();
         Attributes = (sbyte)body[0];
+        if ((body[0] & RecordBatchLayout.LogAppendTimeFlag) != 0)
+            IsAmbiguous = true;
         _bodyBytes = body.Length;
         var position = 1;
-        if (!Varint.TryRead(body, ref position, out _timestampDelta) || !Varint.TryRead(body, ref position, out int offsetDelta))
+        if (!Varint.TryRead(body, ref position, out _timestampDelta) || !Varint.TryRead(body, ref position, out int offsetDelta, ref IsAmbiguous))
             throw Malformed();
         OffsetDelta = offsetDelta;
-        (_keyStart, _keyBytes) = ReadField(body, bodyStart, ref position);
-        (_valueStart, _valueBytes) = ReadField(body, bodyStart, ref position);
-        if (!Varint.TryRead(body, ref position, out int headerCount))
+        (_keyStart, _keyBytes) = ReadField(body, bodyStart, ref position, ref IsAmbiguous);
+        (_valueStart, _valueBytes) = ReadField(body, bodyStart, ref position, ref IsAmbiguous);
+        if (!Varint.TryRead(body, ref position, out int headerCount, ref IsAmbiguous))
             throw Malformed();
         HeaderCount = headerCount;
         _headersStart = bodyStart + position;
         if (headerCount != 0)
-            position = SkipHeaders(body, bodyStart, headerCount, position);
+            (position, IsAmbiguous) = SkipHeaders(body, bodyStart, headerCount, position, IsAmbiguous);
         if (position != body.Length)
             throw WrongSize(body.Length, position);
     }
 
     // As in Kafka, any negative length means null.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static (int Start, int Bytes) ReadField(ReadOnlySpan<byte> body, int bodyStart, ref int position)
+    private static (int Start, int Bytes) ReadField(ReadOnlySpan<byte> body, int bodyStart, ref int position, ref bool isAmbiguous)
     {
-        if (!Varint.TryRead(body, ref position, out int length) || length > body.Length - position)
+        if (!Varint.TryRead(body, ref position, out int length, ref isAmbiguous) || length > body.Length - position)
             throw Malformed();
         var start = bodyStart + position;
         if (length < 0)
+        {
+            if (length != -1)
+                isAmbiguous = true;
             return (start, -1);
+        }
         position += length;
         return (start, length);
     }
 
-    private static int SkipHeaders(ReadOnlySpan<byte> body, int bodyStart, int headerCount, int position)
+    private static (int Position, bool IsAmbiguous) SkipHeaders(ReadOnlySpan<byte> body, int bodyStart, int headerCount, int position, bool isAmbiguous)
     {
         if (headerCount < 0)
             throw new InvalidRecordException($"Found invalid number of record headers {headerCount}");
@@ -127,10 +141,10 @@ public struct RecordView
             var before = position;
             if (Varint.TryRead(body, ref before, out int keyBytes) && keyBytes < 0)
                 throw new InvalidRecordException($"Invalid negative header key size {keyBytes}");
-            ReadField(body, bodyStart, ref position);
-            ReadField(body, bodyStart, ref position);
+            ReadField(body, bodyStart, ref position, ref isAmbiguous);
+            ReadField(body, bodyStart, ref position, ref isAmbiguous);
         }
-        return position;
+        return (position, isAmbiguous);
     }
 
     // Formatting the message in Read would make every call clear a larger stack frame.

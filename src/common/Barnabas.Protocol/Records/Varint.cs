@@ -25,9 +25,18 @@ internal static class Varint
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> input, ref int position, out int value)
     {
+        var overflows = false;
+        return TryRead(input, ref position, out value, ref overflows);
+    }
+
+    /// <summary>Reads a value, and sets <paramref name="overflows"/> if it has more than 32 bits. Like the Java client, it discards the excess bits.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool TryRead(ReadOnlySpan<byte> input, ref int position, out int value, ref bool overflows)
+    {
         if (TryReadShort(input, ref position, out value))
             return true;
         var (raw, length) = ReadUnsigned(input, position, MaxInt32Bytes);
+        overflows |= raw > uint.MaxValue;
         value = (int)((uint)raw >> 1) ^ -(int)(raw & 1);
         position += length;
         return length > 0;

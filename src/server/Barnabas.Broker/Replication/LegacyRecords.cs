@@ -17,9 +17,16 @@ internal static class LegacyRecords
         if (codec > CompressionType.Lz4)
             throw new KafkaException(ErrorCode.UnsupportedCompressionType, "Message formats v0 and v1 support only gzip, snappy and lz4.");
 
-        var options = new RecordBatchOptions { Codec = CompressionCodecs.Get(codec), MaxUncompressedBytes = pool.MaxDecompressedBytes };
+        var maxBytes = pool.GetMaxBufferBytes(buffers: codec == CompressionType.None ? 1 : 2);
+        var options = new RecordBatchOptions { Codec = CompressionCodecs.Get(codec), MaxUncompressedBytes = maxBytes };
         using var batch = new RecordBatchBuilder(options, messageSet.Length, pool);
-        using var buffer = new PooledBuffer(pool, 0, pool.MaxDecompressedBytes);
+        AppendMessages(messageSet, batch, pool, maxBytes);
+        return batch.Build().ToArray();
+    }
+
+    private static void AppendMessages(ReadOnlyMemory<byte> messageSet, RecordBatchBuilder batch, BufferPool pool, int maxBytes)
+    {
+        using var buffer = new PooledBuffer(pool, 0, maxBytes);
         foreach (var outer in LegacyMessage.ParseAll(messageSet, checksCrc: false))
         {
             buffer.Clear();
@@ -30,7 +37,5 @@ internal static class LegacyRecords
                 batch.Append(message.Timestamp, message.Key, message.Value);
             }
         }
-
-        return batch.Build().ToArray();
     }
 }

@@ -1,3 +1,5 @@
+using System.Collections;
+using System.Numerics;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage.Segments;
@@ -19,7 +21,7 @@ internal sealed class BatchFilter(
 )
 {
     // For each record of the current data batch, whether it is retained.
-    private readonly List<bool> _isRetained = [];
+    private readonly BitArray _isRetained = new(1024);
 
     /// <summary>Records read and kept.</summary>
     public (long Read, long Kept) Records { get; private set; }
@@ -36,14 +38,15 @@ internal sealed class BatchFilter(
         Records = (Records.Read + header.RecordCount, Records.Kept);
         if (discardsRecords)
             return retainsEmptyBatch ? Empty(batch) : default;
-        var (kept, hasTombstone) = header.IsControl ? (header.RecordCount, isDiscardable) : Count(batch);
+        using var records = DecompressedRecords.OfStored(batch, pool);
+        var (kept, keptBytes, hasTombstone) = header.IsControl ? (header.RecordCount, records.Bytes.Length, isDiscardable) : Count(records);
         Records = (Records.Read, Records.Kept + kept);
         if (kept == 0)
             return retainsEmptyBatch ? Empty(batch) : default;
         var needsHorizon = hasTombstone && !batch.HasDeleteHorizon;
         if (kept == header.RecordCount && !needsHorizon)
             return bytes;
-        return Rebuild(batch, needsHorizon ? horizons.NewMs : batch.DeleteHorizonMs ?? RecordBatchLayout.NoTimestamp);
+        return Rebuild(records, kept, keptBytes, needsHorizon ? horizons.NewMs : batch.DeleteHorizonMs ?? RecordBatchLayout.NoTimestamp);
     }
 
     private static ReadOnlyMemory<byte> Empty(RecordBatch batch) => batch.RecordCount == 0 ? batch.Bytes : EmptyRecordBatch.Of(batch);
@@ -53,22 +56,24 @@ internal sealed class BatchFilter(
         && producers.TryGetValue(header.ProducerId, out var last)
         && (last.DataOffset >= 0 ? header.LastOffset == last.DataOffset : header.IsControl && header.ProducerEpoch == last.ProducerEpoch);
 
-    private (int Kept, bool HasTombstone) Count(RecordBatch batch)
+    private (int Kept, int KeptBytes, bool HasTombstone) Count(in DecompressedRecords records)
     {
-        var kept = 0;
+        var (index, kept, keptBytes) = (0, 0, 0);
         var hasTombstone = false;
-        _isRetained.Clear();
-        foreach (ref readonly var record in batch.Records(pool))
+        foreach (ref readonly var record in records)
         {
-            var isRetained = ShouldRetain(batch, record);
-            _isRetained.Add(isRetained);
+            var isRetained = ShouldRetain(records.Batch, record);
+            if (index == _isRetained.Length)
+                _isRetained.Length *= 2;
+            _isRetained[index++] = isRetained;
             if (!isRetained)
                 continue;
             kept++;
+            keptBytes += record.SizeInBytes;
             // A tombstone's retention starts when the values before it are removed, which needs its key in the map.
             hasTombstone |= !record.HasValue && record.Offset < mappedEnd;
         }
-        return (kept, hasTombstone);
+        return (kept, keptBytes, hasTombstone);
     }
 
     private bool ShouldRetain(RecordBatch batch, in RecordView record)
@@ -81,35 +86,77 @@ internal sealed class BatchFilter(
         return record.HasValue || !(batch.DeleteHorizonMs <= horizons.ExpiredMs);
     }
 
-    private byte[] Rebuild(RecordBatch batch, long deleteHorizonMs)
+    private ReadOnlyMemory<byte> Rebuild(in DecompressedRecords records, int kept, int keptBytes, long deleteHorizonMs)
     {
-        using var builder = new RecordBatchBuilder(
-            new RecordBatchOptions
-            {
-                BaseOffset = batch.BaseOffset,
-                Codec = CompressionCodecs.Get(batch.Compression),
-                TimestampType = batch.TimestampType,
-                LogAppendTime = batch.TimestampType == TimestampType.LogAppendTime ? batch.MaxTimestamp : RecordBatchLayout.NoTimestamp,
-                ProducerId = batch.ProducerId,
-                ProducerEpoch = batch.ProducerEpoch,
-                BaseSequence = batch.BaseSequence,
-                IsTransactional = batch.IsTransactional,
-                IsControl = batch.IsControl,
-                PartitionLeaderEpoch = batch.PartitionLeaderEpoch,
-                DeleteHorizonMs = deleteHorizonMs,
-                IsRewrite = true,
-            },
-            batch.SizeInBytes,
-            pool
-        );
-        var index = 0;
-        foreach (ref readonly var record in batch.Records(pool))
+        var batch = records.Batch;
+        using var output = BatchRewriter.CreateBuffer(pool, kept, keptBytes, GetMaxRebuiltBytes(records));
+        RecordBatchHeader header;
+        try
         {
-            if (batch.IsControl || _isRetained[index++])
-                builder.AppendWithOffset(record.Offset, record.Timestamp, record.Key, record.Value, record.HeaderCount == 0 ? null : record.Headers.ToArray());
+            header = CopyRetained(records, output, deleteHorizonMs);
         }
-        builder.OverrideLastOffset(batch.LastOffset);
-        return builder.Build().ToArray();
+        catch (DecompressedSizeExceededException)
+        {
+            // Another base timestamp lengthens the timestamp deltas. A batch that cannot grow keeps its base, and its tombstones, until it has fewer records.
+            if (kept == batch.RecordCount)
+                return batch.Bytes;
+            output.Clear();
+            header = CopyRetained(records, output, deleteHorizonMs: null);
+        }
+        records.Dispose();
+        return BatchRewriter.TryBuild(
+            header with
+            {
+                RecordCount = kept,
+            },
+            output.WrittenSpan,
+            CompressionCodecs.Get(batch.Compression),
+            batch.SizeInBytes,
+            Array.MaxLength,
+            pool
+        ) ?? throw new InvalidRecordException($"The batch at offset {batch.BaseOffset} is too large to be rewritten");
+    }
+
+    // A compressed batch must not outgrow the memory in which this node, or librdkafka, can decompress it.
+    private int GetMaxRebuiltBytes(in DecompressedRecords records)
+    {
+        if (records.Batch.Compression == CompressionType.None)
+            return Array.MaxLength;
+        var bufferBytes = Math.Max(pool.GetMaxBufferBytes(), BitOperations.RoundUpToPowerOf2((uint)records.Bytes.Length));
+        return (int)Math.Max(records.Bytes.Length, Math.Min(bufferBytes, ZstdContext.MaxPortableContentBytes));
+    }
+
+    /// <summary>
+    /// Copies the retained records and returns their header. The base timestamp becomes the delete horizon, or the first record's timestamp if the horizon is
+    /// negative. It is unchanged if the horizon is null.
+    /// </summary>
+    private RecordBatchHeader CopyRetained(in DecompressedRecords records, PooledBuffer output, long? deleteHorizonMs)
+    {
+        var batch = records.Batch;
+        var baseTimestamp =
+            deleteHorizonMs is null ? batch.BaseTimestamp
+            : deleteHorizonMs >= 0 ? deleteHorizonMs
+            : null;
+        var (index, maxTimestamp) = (0, RecordBatchLayout.NoTimestamp);
+        foreach (ref readonly var record in records)
+        {
+            if (!batch.IsControl && !_isRetained[index++])
+                continue;
+            baseTimestamp ??= record.Timestamp;
+            maxTimestamp = Math.Max(maxTimestamp, record.Timestamp);
+            BatchRewriter.WriteRecord(
+                output,
+                record,
+                record.OffsetDelta,
+                deleteHorizonMs is null ? record.TimestampDelta : record.Timestamp - baseTimestamp.Value
+            );
+        }
+        return BatchRewriter.GetHeader(batch) with
+        {
+            HasDeleteHorizon = deleteHorizonMs is null ? batch.HasDeleteHorizon : deleteHorizonMs >= 0,
+            BaseTimestamp = baseTimestamp.GetValueOrDefault(),
+            MaxTimestamp = maxTimestamp,
+        };
     }
 }
 

@@ -10,10 +10,18 @@ internal readonly record struct ValidatedBatch(Memory<byte> Records, long LogApp
 
 /// <summary>
 /// Validates a batch on the leader before offsets are assigned, outside the log's lock. Every record is parsed without copying its key or value, so an
-/// unreadable batch never enters the log. Compressed batches are decompressed into pooled memory.
+/// unreadable batch never enters the log. A valid batch that the Java client or librdkafka would misread is rebuilt. Compressed batches are decompressed once,
+/// into pooled memory.
 /// </summary>
 internal static class LogValidator
 {
+    /// <summary>The maximum number of record errors listed for a batch. A few kilobytes of compressed data can contain millions of invalid records.</summary>
+    public const int MaxRecordErrors = 1000;
+
+    /// <exception cref="RecordValidationException">Some records are invalid.</exception>
+    /// <exception cref="InvalidRecordException">The records cannot be decompressed, are malformed, or do not match the header's record count.</exception>
+    /// <exception cref="DecompressedSizeExceededException">The decompressed records can never fit into the pool.</exception>
+    /// <exception cref="BufferPoolExhaustedException">All of the pool's memory is in use.</exception>
     public static ValidatedBatch Validate(Memory<byte> records, TopicPartition partition, LogConfig config, AppendOrigin origin, long nowMs, BufferPool pool)
     {
         var batch = SingleBatch(records.Span, partition, config, origin);
@@ -22,7 +30,8 @@ internal static class LogValidator
         var target = config.CompressionType ?? source;
         // Uncompressed control batches are never compressed.
         var recompress = source != target && !(source == CompressionType.None && batch.IsControl);
-        var summary = CheckRecords(new RecordBatch(bytes), partition, config, nowMs, pool);
+        using var decompressed = DecompressedRecords.OfProduced(new RecordBatch(bytes), pool);
+        var summary = CheckRecords(decompressed, partition, config, nowMs);
         if (!summary.AreConsecutive && origin == AppendOrigin.Client)
         {
             // Old clients assign wrong offset deltas in compressed batches. Rebuild those batches, as Kafka does.
@@ -32,68 +41,73 @@ internal static class LogValidator
         }
 
         if (recompress)
-            return new ValidatedBatch(Recompressor.Rebuild(bytes, target, partition, config, nowMs, pool), AppendTime(config, nowMs));
+            CheckConvertible(decompressed.Batch, summary, partition);
+        if (recompress || !decompressed.IsPortable || summary.AreAmbiguous)
+        {
+            var rebuilt = Recompressor.Rebuild(decompressed, summary, recompress ? target : source, partition, config, nowMs, pool);
+            return new ValidatedBatch(rebuilt, AppendTime(config, nowMs));
+        }
         SetTimestamp(bytes.Span, batch, config, summary.MaxTimestamp, nowMs);
         return new ValidatedBatch(bytes, AppendTime(config, nowMs));
     }
 
-    /// <exception cref="RecordValidationException">Some records are invalid.</exception>
-    /// <exception cref="InvalidRecordException">The records cannot be decompressed, are malformed, or do not match the header's record count.</exception>
-    /// <exception cref="DecompressedSizeExceededException">The decompressed records exceed the pool's size limit.</exception>
-    /// <exception cref="BufferPoolExhaustedException">All of the pool's memory is in use.</exception>
-    private static RecordsSummary CheckRecords(RecordBatch batch, TopicPartition partition, LogConfig config, long nowMs, BufferPool pool)
+    private static RecordsSummary CheckRecords(in DecompressedRecords records, TopicPartition partition, LogConfig config, long nowMs)
     {
-        RecordsSummary summary;
-        using (var records = batch.Records(pool).GetEnumerator())
-            summary = records.Summarize();
+        var batch = records.Batch;
+        var summary = records.Summarize();
         // The range check can overflow for a negative timestamp.
         var hasValidTimestamps =
             summary.MinTimestamp >= RecordBatchLayout.NoTimestamp
             && !IsOutOfRange(summary.MinTimestamp, config, nowMs)
             && !IsOutOfRange(summary.MaxTimestamp, config, nowMs);
         if (!hasValidTimestamps || batch.TimestampType == TimestampType.LogAppendTime || (RequiresKeys(batch, config) && !summary.HaveKeys))
-            CheckEachRecord(batch, partition, config, nowMs, pool);
+            CheckEachRecord(records, partition, config, nowMs);
         return summary;
     }
 
     private static bool RequiresKeys(RecordBatch batch, LogConfig config) => config.Compact && !batch.IsControl;
 
-    private static void CheckEachRecord(RecordBatch batch, TopicPartition partition, LogConfig config, long nowMs, BufferPool pool)
+    private static void CheckEachRecord(in DecompressedRecords records, TopicPartition partition, LogConfig config, long nowMs)
     {
-        var keysRequired = RequiresKeys(batch, config);
-        using var records = batch.Records(pool).GetEnumerator();
+        var keysRequired = RequiresKeys(records.Batch, config);
+        var isLogAppendTime = records.Batch.TimestampType == TimestampType.LogAppendTime;
         List<RecordError> errors = [];
-        var timestampErrors = false;
-        for (var index = 0; records.MoveNext(); index++)
+        string? keyError = null;
+        var (index, count, timestampErrors) = (-1, 0, false);
+        foreach (ref readonly var record in records)
         {
-            ref readonly var record = ref records.Current;
-            var timestamp = record.Timestamp;
-            if (keysRequired && !record.HasKey)
-            {
-                errors.Add(new RecordError(index, $"Compacted topic cannot accept message without key in topic partition {partition}"));
-            }
-            else if (config.TimestampType == TimestampType.CreateTime && timestamp != RecordBatchLayout.NoTimestamp)
-            {
-                if (IsOutOfRange(timestamp, config, nowMs))
-                {
-                    errors.Add(new RecordError(index, OutOfRange(timestamp, record.Offset, config, nowMs)));
-                    timestampErrors = true;
-                }
-            }
-            else if (batch.TimestampType == TimestampType.LogAppendTime)
-            {
-                errors.Add(
-                    new RecordError(
-                        index,
-                        $"Invalid timestamp type in message at offset {record.Offset}. Producer should not set timestamp type to LogAppendTime."
-                    )
-                );
-                timestampErrors = true;
-            }
+            index++;
+            var lacksKey = keysRequired && !record.HasKey;
+            var hasCreateTime = config.TimestampType == TimestampType.CreateTime && record.Timestamp != RecordBatchLayout.NoTimestamp;
+            if (!lacksKey && !(hasCreateTime ? IsOutOfRange(record.Timestamp, config, nowMs) : isLogAppendTime))
+                continue;
+            timestampErrors |= !lacksKey;
+            if (++count > MaxRecordErrors)
+                continue;
+            var message =
+                lacksKey ? keyError ??= $"Compacted topic cannot accept message without key in topic partition {partition}"
+                : hasCreateTime ? OutOfRange(record.Timestamp, record.Offset, config, nowMs)
+                : $"Invalid timestamp type in message at offset {record.Offset}. Producer should not set timestamp type to LogAppendTime.";
+            errors.Add(new RecordError(index, message));
         }
 
-        if (errors.Count > 0)
-            throw CreateValidationException(errors, timestampErrors);
+        if (count > 0)
+            throw CreateValidationException(errors, count, timestampErrors);
+    }
+
+    // Kafka checks these only in a batch that it rebuilds.
+    private static void CheckConvertible(RecordBatch batch, RecordsSummary summary, TopicPartition partition)
+    {
+        const int None = -1;
+        if (batch.ProducerId == None ? batch.IsTransactional : batch.ProducerEpoch == None || (batch.BaseSequence < 0 && !batch.IsControl))
+        {
+            throw new InvalidRecordException(
+                $"Producer id {batch.ProducerId}, epoch {batch.ProducerEpoch} and sequence number {batch.BaseSequence} of the batch in the append "
+                    + $"to {partition} are inconsistent"
+            );
+        }
+        if (summary.MinTimestamp < RecordBatchLayout.NoTimestamp)
+            throw new InvalidRecordException($"A record of the batch in the append to {partition} has the negative timestamp {summary.MinTimestamp}");
     }
 
     private static BatchHeader SingleBatch(ReadOnlySpan<byte> bytes, TopicPartition partition, LogConfig config, AppendOrigin origin)
@@ -157,12 +171,12 @@ internal static class LogValidator
         $"Timestamp {timestamp} of message with offset {offset} is out of range. The timestamp should be within "
         + $"[{unchecked(nowMs - config.TimestampBeforeMaxMs)}, {unchecked(nowMs + config.TimestampAfterMaxMs)}]";
 
-    private static RecordValidationException CreateValidationException(List<RecordError> errors, bool timestampErrors) =>
+    private static RecordValidationException CreateValidationException(List<RecordError> errors, int count, bool timestampErrors) =>
         timestampErrors
             ? new RecordValidationException(ErrorCode.InvalidTimestamp, "One or more records have been rejected due to invalid timestamp", errors)
             : new RecordValidationException(
                 ErrorCode.InvalidRecord,
-                $"One or more records have been rejected due to {errors.Count} record errors in total, and only showing the first three errors at most: "
+                $"One or more records have been rejected due to {count} record errors in total, and only showing the first three errors at most: "
                     + $"[{string.Join(", ", errors.Take(3).Select(static e => $"RecordError(batchIndex={e.BatchIndex}, message='{e.Message}')"))}]",
                 errors
             );

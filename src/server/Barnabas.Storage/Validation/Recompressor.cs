@@ -4,11 +4,13 @@ using Barnabas.Protocol.Records;
 
 namespace Barnabas.Storage.Validation;
 
-/// <summary>Rebuilds a validated batch with the topic's compression codec.</summary>
+/// <summary>Rebuilds a validated batch with another codec, or in a form that both the Java client and librdkafka can read.</summary>
 internal static class Recompressor
 {
-    public static Memory<byte> Rebuild(
-        ReadOnlyMemory<byte> bytes,
+    /// <exception cref="KafkaException">MESSAGE_TOO_LARGE, or REQUEST_TIMED_OUT if the pool is exhausted.</exception>
+    public static byte[] Rebuild(
+        in DecompressedRecords records,
+        RecordsSummary summary,
         CompressionType target,
         TopicPartition partition,
         LogConfig config,
@@ -16,44 +18,55 @@ internal static class Recompressor
         BufferPool pool
     )
     {
-        var batch = new RecordBatch(bytes);
-        const int None = -1;
-        if (batch.ProducerId == None ? batch.IsTransactional : batch.ProducerEpoch == None || (batch.BaseSequence < 0 && !batch.IsControl))
+        var batch = records.Batch;
+        var header = BatchRewriter.GetHeader(batch) with
         {
-            throw new InvalidRecordException(
-                $"Producer id {batch.ProducerId}, epoch {batch.ProducerEpoch} and sequence number {batch.BaseSequence} of the batch in the append "
-                    + $"to {partition} are inconsistent"
-            );
-        }
-        var options = new RecordBatchOptions
-        {
-            Codec = config.CompressionLevel is { } level ? CompressionCodecs.Create(target, level) : CompressionCodecs.Get(target),
             TimestampType = config.TimestampType,
-            LogAppendTime = config.TimestampType == TimestampType.LogAppendTime ? nowMs : RecordBatchLayout.NoTimestamp,
-            ProducerId = batch.ProducerId,
-            ProducerEpoch = batch.ProducerEpoch,
-            BaseSequence = batch.BaseSequence,
-            IsTransactional = batch.IsTransactional,
-            IsControl = batch.IsControl,
+            HasDeleteHorizon = false,
+            MaxTimestamp = config.TimestampType == TimestampType.LogAppendTime ? nowMs : summary.MaxTimestamp,
         };
-        using var builder = new RecordBatchBuilder(options, bytes.Length, pool);
-        foreach (ref readonly var record in batch.Records(pool))
-        {
-            if (record.Timestamp < RecordBatchLayout.NoTimestamp)
-                throw new InvalidRecordException($"A record of the batch in the append to {partition} has the negative timestamp {record.Timestamp}");
-            builder.Append(record.Timestamp, record.Key, record.Value, record.HeaderCount == 0 ? null : record.Headers.ToArray());
-        }
+        if (summary is { AreConsecutive: true, AreAmbiguous: false } && batch.TimestampType == TimestampType.CreateTime)
+            return Compress(header, records.Bytes.Span, batch, target, partition, config, pool);
 
-        var rebuilt = builder.Build();
-        if (rebuilt.Length > config.MaxMessageBytes)
+        var limitBytes = pool.GetMaxBufferBytes(buffers: batch.Compression == CompressionType.None ? 1 : 2);
+        using var output = BatchRewriter.CreateBuffer(pool, batch.RecordCount, records.Bytes.Length, limitBytes);
+        var index = 0;
+        foreach (ref readonly var record in records)
         {
-            throw new KafkaException(
+            if (index == 0)
+                header = header with { BaseTimestamp = record.Timestamp };
+            BatchRewriter.WriteRecord(output, record, index++, record.Timestamp - header.BaseTimestamp);
+        }
+        records.Dispose();
+        return Compress(header, output.WrittenSpan, batch, target, partition, config, pool);
+    }
+
+    private static byte[] Compress(
+        RecordBatchHeader header,
+        ReadOnlySpan<byte> records,
+        RecordBatch original,
+        CompressionType target,
+        TopicPartition partition,
+        LogConfig config,
+        BufferPool pool
+    )
+    {
+        // Every client can read gzip, of any size.
+        if (target == CompressionType.Zstd && records.Length > ZstdContext.MaxPortableContentBytes)
+            target = CompressionType.Gzip;
+        var level = (target == config.CompressionType ? config.CompressionLevel : null) ?? CompressionTypes.DefaultLevel(target);
+        if (target == CompressionType.Zstd)
+            level = ZstdCodec.LimitLevel(level, records.Length, pool.GetMaxBufferBytes(buffers: 2));
+        var codec = CompressionCodecs.Create(target, level);
+        var rebuilt = BatchRewriter.TryBuild(header, records, codec, original.SizeInBytes, config.MaxMessageBytes, pool);
+        // Independent blocks compress less than linked ones. The producer's batch was within the limit, and gzip usually keeps it there.
+        if (rebuilt is null && target == original.Compression && target is CompressionType.Lz4 or CompressionType.Snappy)
+            rebuilt = BatchRewriter.TryBuild(header, records, CompressionCodecs.Get(CompressionType.Gzip), original.SizeInBytes, config.MaxMessageBytes, pool);
+        return rebuilt
+            ?? throw new KafkaException(
                 ErrorCode.MessageTooLarge,
-                $"Message batch size is {rebuilt.Length} bytes in append to partition {partition} which exceeds the maximum configured size of "
+                $"After recompression, the batch of {original.SizeInBytes} bytes in the append to partition {partition} exceeds the maximum configured size of "
                     + $"{config.MaxMessageBytes}."
             );
-        }
-
-        return rebuilt.ToArray();
     }
 }

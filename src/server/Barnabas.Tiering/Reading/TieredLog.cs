@@ -61,7 +61,7 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
             try
             {
                 var (range, found) = await WithSegmentAsync(offset, range =>
-                    range.Segment.MaxTimestamp < timestamp ? default : segments.FindAsync(range, timestamp, log.Decompression)
+                    range.Segment.MaxTimestamp < timestamp ? default : segments.FindAsync(range, timestamp, log.SearchDecompression)
                 );
                 if (found is not null)
                     return found;
@@ -84,7 +84,7 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
             if (largest is { } best && (range.Segment.MaxTimestamp, best.Offset).CompareTo((best.Timestamp, range.StartOffset)) <= 0)
                 break;
             cancellation.ThrowIfCancellationRequested();
-            var found = await segments.FindLargestAsync(range, log.Decompression);
+            var found = await segments.FindLargestAsync(range, log.SearchDecompression);
             if (found is { } record && (largest is not { } other || (record.Timestamp, other.Offset).CompareTo((other.Timestamp, record.Offset)) > 0))
                 largest = found;
         }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 using Barnabas.Protocol.Compression;
 using Barnabas.Tests.Support;
 using K4os.Compression.LZ4;
@@ -7,20 +8,18 @@ using ZstdSharp;
 
 namespace Barnabas.Protocol.Tests.Fuzzing;
 
-/// <summary>Compares the decoders with independent ones, and checks that their results depend on nothing but their input.</summary>
+/// <summary>Compares the decoders with independent ones, and checks that they stay within their buffers and depend on nothing but their input.</summary>
 public sealed class DecompressionFuzzTests
 {
-    private const int GuardBytes = 256;
+    private const int FrameHeaderBytes = 7;
     private const int MaxBytes = 1 << 16;
 
     private delegate int Decoder(ReadOnlySpan<byte> input, Span<byte> output);
 
-    private static IEnumerable<int> Seeds => FuzzSeeds.From([.. Enumerable.Range(1, 300), 1053677926]);
-
     [Fact]
     public void Lz4Block_decodes_valid_blocks_and_accepts_no_more_than_the_library()
     {
-        foreach (var seed in Seeds)
+        foreach (var seed in Seeds())
         {
             var data = CreateData(seed);
             var buffer = new byte[LZ4Codec.MaximumOutputSize(data.Length)];
@@ -30,9 +29,39 @@ public sealed class DecompressionFuzzTests
     }
 
     [Fact]
+    public void Lz4Block_decodes_linked_blocks_and_reads_nothing_before_their_history()
+    {
+        foreach (var seed in Seeds())
+        {
+            var history = CreateData(seed);
+            var start = new Random(seed).Next(history.Length);
+            byte[] data = [.. history[start..], .. history[..start]];
+            var frame = RawBatches.Lz4([.. history, .. data], Lz4Options.LinkedBlocks, history.Length);
+            var second = frame[(FrameHeaderBytes + sizeof(int) + (BitConverter.ToInt32(frame, FrameHeaderBytes) & int.MaxValue))..^sizeof(int)];
+            // A negative size marks an uncompressed block.
+            if (BitConverter.ToInt32(second) < 0)
+                continue;
+            Compare(
+                seed,
+                [.. history, .. data],
+                second[sizeof(int)..],
+                AfterHistory((input, output) => Lz4Block.Decode(input, output, history.Length)),
+                AfterHistory((input, output) => LZ4Codec.Decode(input, output[history.Length..], history))
+            );
+
+            Decoder AfterHistory(Decoder decode) =>
+                (input, output) =>
+                {
+                    history.CopyTo(output);
+                    return decode(input, output) is >= 0 and var length ? history.Length + length : -1;
+                };
+        }
+    }
+
+    [Fact]
     public void SnappyBlock_decodes_valid_blocks_and_accepts_no_more_than_the_library()
     {
-        foreach (var seed in Seeds)
+        foreach (var seed in Seeds())
         {
             var data = CreateData(seed);
             var block = Snappy.CompressToArray(data);
@@ -46,18 +75,24 @@ public sealed class DecompressionFuzzTests
     public void NativeZstd_and_its_managed_fallback_accept_the_same_frames()
     {
         using var native = NativeZstd.TryCreate();
-        using var managed = new Decompressor();
+        using var managed = new ManagedZstd();
         using var compressor = new Compressor();
         Assert.NotNull(native);
-        var decodeNative = RejectOnError((input, output) => native.TryUnwrap(input, output, out var written) ? written : -1);
-        var decodeManaged = RejectOnError((input, output) => managed.TryUnwrap(input, output, out var written) ? written : -1);
-        foreach (var seed in Seeds)
+        var decodeNative = RejectOnError((input, output) => native.Decode(input, output, out var written) == ZstdResult.Decoded ? written : -1);
+        var decodeManaged = RejectOnError((input, output) => managed.Decode(input, output, out var written) == ZstdResult.Decoded ? written : -1);
+        foreach (var seed in Seeds())
         {
             var data = CreateData(seed);
             var frame = compressor.Wrap(data).ToArray();
             Compare(seed, data, frame, decodeNative, decodeManaged);
             Compare(seed, data, frame, decodeManaged, decodeNative);
+            var stream = RawBatches.ZstdStream(data, 10 + (seed & 3));
+            Compare(seed, data, stream, Portable(native), decodeManaged);
+            Compare(seed, data, stream, Portable(managed), Portable(native));
         }
+
+        static Decoder Portable(ZstdContext context) =>
+            (input, output) => context.DecodePortable(input, output, out var written) == ZstdResult.Decoded ? written : -1;
 
         static Decoder RejectOnError(Decoder decode) =>
             (input, output) =>
@@ -78,7 +113,7 @@ public sealed class DecompressionFuzzTests
     public void Decompress_never_returns_the_previous_content_of_a_pooled_buffer(CompressionType type)
     {
         var codec = CompressionCodecs.Get(type);
-        foreach (var seed in Seeds)
+        foreach (var seed in Seeds())
         {
             using var compressed = new PooledBuffer(BufferPool.Shared, 0, MaxBytes);
             codec.Compress(CreateData(seed), compressed);
@@ -95,24 +130,72 @@ public sealed class DecompressionFuzzTests
         }
     }
 
+    [Theory]
+    [MemberData(nameof(Compression.CodecTests.Compressing), MemberType = typeof(Compression.CodecTests))]
+    public void Both_decoders_of_a_codec_stay_within_their_buffers_and_agree_on_portable_data(CompressionType type)
+    {
+        var codec = CompressionCodecs.Get(type);
+        var pool = new BufferPool(new GuardedArrayPool(), MaxBytes);
+        foreach (var seed in Seeds())
+        {
+            var (data, replay) = (CreateData(seed), $"replay with BARNABAS_FUZZ_SEED={seed}");
+            var isLinked = type == CompressionType.Lz4 && seed % 2 == 0;
+            var compressed = isLinked ? RawBatches.Lz4(data, Lz4Options.LinkedBlocks, 500) : RawBatches.Compress(type, data);
+            Assert.True(data.SequenceEqual(Decompress(compressed, isPortableOnly: !isLinked, guardsEnd: true) ?? []), replay);
+            var guardsEnd = false;
+            foreach (var input in Mutate(seed, compressed))
+            {
+                guardsEnd = !guardsEnd;
+                var decoded = Decompress(input, isPortableOnly: false, guardsEnd);
+                if (Decompress(input, isPortableOnly: true, !guardsEnd) is { } portable)
+                    Assert.True(decoded?.SequenceEqual(portable), replay);
+            }
+
+            byte[]? Decompress(byte[] input, bool isPortableOnly, bool guardsEnd)
+            {
+                using var source = GuardedMemory.CopyOf(input, guardsEnd);
+                using var output = new PooledBuffer(pool, 0, data.Length);
+                try
+                {
+                    if (!isPortableOnly)
+                        codec.Decompress(source.GetSpan(), output);
+                    return !isPortableOnly || ((IPortableDecoder)codec).TryDecompressPortable(source.GetSpan(), output) ? output.WrittenSpan.ToArray() : null;
+                }
+                catch (KafkaException)
+                {
+                    return null;
+                }
+            }
+        }
+    }
+
+    private static IEnumerable<int> Seeds([CallerMemberName] string test = "") =>
+        GuardedMemory.RecordSeeds(FuzzSeeds.From([.. Enumerable.Range(1, 300), 1053677926]), test);
+
     private static void Compare(int seed, byte[] data, byte[] block, Decoder decode, Decoder reference)
     {
         var replay = $"replay with BARNABAS_FUZZ_SEED={seed}";
-        Assert.True(data.SequenceEqual(Run(decode, block, 1) ?? []), replay);
+        Assert.True(data.SequenceEqual(Run(decode, block) ?? []), replay);
         foreach (var input in Mutate(seed, block))
         {
-            if (Run(decode, input, 1) is { } decoded)
-                Assert.True(Run(reference, input, 2)?.SequenceEqual(decoded), replay);
+            if (Run(decode, input) is { } decoded)
+                Assert.True(RunGuarded(reference, input, guardsEnd: true)?.SequenceEqual(decoded), replay);
         }
 
-        byte[]? Run(Decoder decoder, byte[] input, byte filler)
+        byte[]? Run(Decoder decoder, byte[] input)
         {
-            var guard = Enumerable.Repeat(filler, GuardBytes).ToArray();
-            byte[] source = [.. guard, .. input, .. guard];
-            var output = new FilledPool(filler).Rent(data.Length + (2 * GuardBytes)).AsSpan();
-            var length = decoder(source.AsSpan(GuardBytes, input.Length), output.Slice(GuardBytes, data.Length));
-            Assert.True(output.StartsWith(guard) && output.EndsWith(guard), replay);
-            return length < 0 ? null : output.Slice(GuardBytes, length).ToArray();
+            var result = RunGuarded(decoder, input, guardsEnd: true);
+            Assert.True((RunGuarded(decoder, input, guardsEnd: false) ?? []).SequenceEqual(result ?? []), replay);
+            return result;
+        }
+
+        byte[]? RunGuarded(Decoder decoder, byte[] input, bool guardsEnd)
+        {
+            using var source = GuardedMemory.CopyOf(input, guardsEnd);
+            using var output = new GuardedMemory(data.Length, guardsEnd);
+            output.GetSpan().Fill((byte)(guardsEnd ? 1 : 2));
+            var length = decoder(source.GetSpan(), output.GetSpan());
+            return length < 0 ? null : output.GetSpan()[..length].ToArray();
         }
     }
 

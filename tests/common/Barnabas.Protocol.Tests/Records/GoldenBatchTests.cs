@@ -38,6 +38,14 @@ public sealed class GoldenBatchTests
         SampleRecords.AssertHolds(batch, count);
     }
 
+    [Theory]
+    [MemberData(nameof(Compressed))]
+    public void Batches_written_by_Apache_Kafka_need_no_recompression(string name, CompressionType type, int count)
+    {
+        using var records = DecompressedRecords.OfProduced(new RecordBatch(SampleRecords.Golden(name + ".batch")), BufferPool.Shared);
+        Assert.Equal((type, count, true, false), (records.Batch.Compression, records.Batch.RecordCount, records.IsPortable, records.Summarize().AreAmbiguous));
+    }
+
     [Fact]
     public void An_uncompressed_batch_matches_Apache_Kafka_byte_for_byte()
     {

@@ -1,9 +1,6 @@
-using System.Buffers.Binary;
-using System.IO.Hashing;
 using System.Text;
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Tests.Support;
-using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
 
@@ -28,7 +25,7 @@ public sealed class LegacyProduceTests
         var records = (await words.FetchAsync(3)).Records!.Value;
         Assert.Equal(["3:a", "4:b", "5:c"], Records.Values(records));
         var batch = new RecordBatch(records);
-        Assert.Equal((codec, magic == 0 ? -1 : Records.Now), (batch.Compression, batch.MaxTimestamp));
+        Assert.Equal((codec, magic == 0 ? -1 : RawBatches.Timestamp), (batch.Compression, batch.MaxTimestamp));
     }
 
     [Fact]
@@ -42,48 +39,16 @@ public sealed class LegacyProduceTests
     }
 
     [Fact]
-    public void A_malformed_set_is_converted_or_rejected_with_an_error_code()
+    public void A_set_that_can_never_fit_into_the_budget_is_rejected_as_too_large()
     {
-        foreach (var seed in TestSeeds.Range(2000))
-        {
-            var random = new Random(seed);
-            var (magic, codec) = ((byte)random.Next(2), (CompressionType)random.Next(4));
-            var inner = Damage(Set(magic, CompressionType.None, "a", "b"));
-            var set = codec == CompressionType.None ? inner : Message(magic, codec, Damage(Compress(codec, inner)));
-            var error = Record.Exception(() => LegacyRecords.Convert(set, BufferPool.Shared));
-            Assert.True(error is null or KafkaException, $"Seed {seed}: {error}");
-
-            byte[] Damage(byte[] bytes)
-            {
-                bytes[random.Next(bytes.Length)] ^= (byte)(random.Next(2) * random.Next(256));
-                return random.Next(4) == 0 ? bytes[..random.Next(1, bytes.Length)] : bytes;
-            }
-        }
+        var pool = new BufferPool(System.Buffers.ArrayPool<byte>.Shared, BufferPool.DefaultMaxDecompressedBytes, maxRentedBytes: 4 << 20);
+        Assert.NotEmpty(LegacyRecords.Convert(Set(1, CompressionType.Gzip, new string('x', 1_000_000)), pool));
+        Assert.Throws<DecompressedSizeExceededException>(() => LegacyRecords.Convert(Set(1, CompressionType.Gzip, new string('x', 2_000_000)), pool));
     }
 
     private static byte[] Set(byte magic, CompressionType codec, params string[] values)
     {
-        byte[] plain = [.. values.SelectMany(value => Message(magic, CompressionType.None, Encoding.UTF8.GetBytes(value)))];
-        return codec == CompressionType.None ? plain : Message(magic, codec, Compress(codec, plain));
-    }
-
-    private static byte[] Compress(CompressionType codec, byte[] bytes)
-    {
-        using var buffer = new PooledBuffer(BufferPool.Shared, 0, 1 << 20);
-        CompressionCodecs.Get(codec).Compress(bytes, buffer);
-        return buffer.WrittenSpan.ToArray();
-    }
-
-    private static byte[] Message(byte magic, CompressionType codec, byte[] value)
-    {
-        byte[] body = [magic, (byte)codec, .. magic == 0 ? [] : BigEndian(Records.Now), .. BigEndian(-1)[4..], .. BigEndian(value.Length)[4..], .. value];
-        return [.. BigEndian(0), .. BigEndian(body.Length + 4)[4..], .. BigEndian(Crc32.HashToUInt32(body))[4..], .. body];
-    }
-
-    private static byte[] BigEndian(long number)
-    {
-        var bytes = new byte[8];
-        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
-        return bytes;
+        byte[] plain = [.. values.SelectMany(value => RawBatches.LegacyMessage(magic, CompressionType.None, Encoding.UTF8.GetBytes(value)))];
+        return codec == CompressionType.None ? plain : RawBatches.LegacyMessage(magic, codec, RawBatches.Compress(codec, plain));
     }
 }
