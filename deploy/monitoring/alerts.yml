@@ -99,6 +99,16 @@ groups:
         expr: barnabas_log_corruptions_total > 0
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} has found corrupt records since it started; its log names the partitions" }
+      - alert: KafkaSegmentsDamaged
+        expr: barnabas_log_damaged_segments > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} cannot repair {{ $value }} damaged segments; its log names the files and the reason" }
+      - alert: KafkaScrubOverdue
+        expr: barnabas_log_scrub_overdue_seconds > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} has not verified all segments in {{ $labels.logDirectory }} within the scrub interval" }
       # The tiered storage metrics exist only on brokers that have remote storage.
       - alert: KafkaRemoteUploadsStalled
         expr: barnabas_tiered_storage_upload_stall_seconds{topic!=""} > 900

@@ -12,6 +12,18 @@ public interface IDisk
     /// <exception cref="FileNotFoundException">The file does not exist and <paramref name="mode"/> requires it to.</exception>
     IDiskFile Open(string path, DiskFileMode mode);
 
+    /// <summary>
+    /// Reads part of a file from the device, without adding it to the page cache or evicting other pages. The default is for disks that cannot do that, and
+    /// performs an ordinary read.
+    /// </summary>
+    /// <returns>The number of bytes read, which is less than the buffer's length only at the end of the file.</returns>
+    /// <exception cref="FileNotFoundException">The file is absent.</exception>
+    int ReadUncached(string path, Span<byte> buffer, long position)
+    {
+        using var file = Open(path, DiskFileMode.OpenExisting);
+        return file.Read(buffer, position);
+    }
+
     /// <summary>Whether a file (not a directory) exists at the path.</summary>
     bool FileExists(string path);
 

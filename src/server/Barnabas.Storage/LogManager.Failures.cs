@@ -37,6 +37,7 @@ public sealed partial class LogManager
         try
         {
             options = options with { Redundancy = isFuture ? Redundancy.InSyncReplica : assignment?.Redundancy ?? Redundancy.None };
+            options = options with { IsRepairable = !isFuture && options.Redundancy != Redundancy.None };
             var lastEpoch = options.Redundancy == Redundancy.Followers ? ReadLastEpoch(path) : null;
             var log = UnifiedLog.Open(_services, directory.State, path, partition, topicId, config, options);
             log.CheckpointedEpoch = lastEpoch;

@@ -138,6 +138,8 @@ public sealed partial class LogManager
         }
 
         Register(log);
+        foreach (var segment in log.Segments.Where(static segment => segment.NeedsVerification))
+            log.BeginVerification(segment);
     }
 
     private bool IsPartitionDirectory(LogDirectory directory, string name, out TopicPartition partition)

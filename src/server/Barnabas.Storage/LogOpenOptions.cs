@@ -15,6 +15,9 @@ public sealed record LogOpenOptions(long RecoveryPoint = 0, long LogStartOffset 
     /// <summary>The other copies of the log.</summary>
     internal Redundancy Redundancy { get; init; }
 
+    /// <summary>Whether damage to a closed, flushed segment is left in place, to be repaired from another replica while the log is open.</summary>
+    internal bool IsRepairable { get; init; }
+
     /// <summary>
     /// The offset below which records are known to have been flushed. It can be above the recovery point if flushed records must be verified again.
     /// </summary>

@@ -69,6 +69,9 @@ public sealed class LogServices
 
     internal LogFaultCounters Faults { get; } = new();
 
+    /// <summary>The node's metadata log once it is open, which the log manager does not list.</summary>
+    internal UnifiedLog? MetadataLog { get; set; }
+
     internal long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     internal void CountBackgroundFailure() => Interlocked.Increment(ref _backgroundFailures);

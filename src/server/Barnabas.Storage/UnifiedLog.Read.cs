@@ -132,13 +132,10 @@ public sealed partial class UnifiedLog
             if (batch.IsValidCrc())
                 continue;
             var segments = Segments;
-            BeginRepair(segments[Math.Max(0, LocalLog.IndexOfFloor(segments, batch.BaseOffset))]);
+            BeginVerification(segments[Math.Max(0, LocalLog.IndexOfFloor(segments, batch.BaseOffset))]);
             throw new CorruptRecordException($"The batch at offset {batch.BaseOffset} of {TopicPartition} has an invalid checksum");
         }
     }
-
-    /// <inheritdoc cref="SegmentRepairer.Begin"/>
-    internal void BeginRepair(LogSegment segment) => new SegmentRepairer(this, _local, _services, _appendLock).Begin(segment);
 
     private FetchDataInfo? ReadSegments(long offset, long upper, int maxBytes, bool minOneMessage, bool mayBeInFile, bool avoidsCopy)
     {

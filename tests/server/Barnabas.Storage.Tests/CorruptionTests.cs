@@ -149,6 +149,22 @@ public sealed class CorruptionTests : IDisposable
     }
 
     [Fact]
+    public async Task Saved_batches_continue_a_follower_log_that_recovery_has_truncated()
+    {
+        using var fetched = Log().Read(24, 1, FetchIsolation.LogEnd, minOneMessage: true);
+        _manager.Dispose();
+        Disk.FlipBit(PathOf(20), (4 * BatchBytes) + 80);
+        Start(Redundancy.InSyncReplica);
+
+        Assert.False(await Restore());
+        Log().AppendAsFollower(fetched.Records, 3);
+        Assert.True(await Restore());
+        Assert.Equal(Range(0, 50), Log().ReadOffsets());
+
+        Task<bool> Restore() => Log().RestoreSavedBatchesAsync(batch => Log().AppendAsFollower(batch, 3), TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
     public void A_lost_page_above_the_recovery_point_truncates_the_log_without_reporting_corruption()
     {
         _manager.Dispose();
@@ -192,12 +208,10 @@ public sealed class CorruptionTests : IDisposable
         Assert.Equal(1, Faults.Corruptions);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Follower_truncates_its_log_at_a_missing_segment(bool isClean)
+    [Fact]
+    public void Follower_truncates_its_log_at_a_missing_segment_above_the_recovery_point()
     {
-        Stop(isClean);
+        _manager.Dispose();
         Disk.DeleteFile(PathOf(20));
         Start(Redundancy.InSyncReplica);
         Assert.Equal((20L, 10L * BatchBytes), (Log().LogEndOffset, SavedBytes()));
@@ -219,7 +233,7 @@ public sealed class CorruptionTests : IDisposable
     [Theory]
     [InlineData(9)]
     [InlineData(80)]
-    public void A_corrupt_closed_segment_is_reported_once_on_read_and_is_truncated_when_a_follower_restarts(int position)
+    public void A_corrupt_closed_segment_is_reported_once_on_read_and_keeps_its_valid_batches_when_a_follower_restarts(int position)
     {
         _manager.Shutdown();
         Disk.FlipBit(PathOf(20), (4 * BatchBytes) + position);
@@ -234,11 +248,11 @@ public sealed class CorruptionTests : IDisposable
         }
 
         Start(Redundancy.InSyncReplica);
-        Assert.Equal(Range(0, 24), Log().ReadOffsets());
+        Assert.Equal(Range(25, 50), Log().ReadOffsets(25));
     }
 
     [Fact]
-    public void VerifyChecksums_detects_a_corrupt_batch_after_valid_batches_and_a_restart_repairs_the_follower_log()
+    public void VerifyChecksums_detects_a_corrupt_batch_after_valid_batches_and_the_next_start_remembers_it()
     {
         RestartWithOffset24Corrupt();
         using (var intact = Log().Read(0, int.MaxValue, FetchIsolation.LogEnd, minOneMessage: true))
@@ -246,7 +260,7 @@ public sealed class CorruptionTests : IDisposable
         using (var damaged = Log().Read(20, int.MaxValue, FetchIsolation.LogEnd, minOneMessage: true))
             Assert.Contains("offset 24", Assert.Throws<CorruptRecordException>(() => Log().VerifyChecksums(damaged.Records)).Message, StringComparison.Ordinal);
 
-        AssertReportedAndRepaired();
+        AssertReportedBeforeAndAfterRestart();
     }
 
     [Fact]
@@ -274,7 +288,7 @@ public sealed class CorruptionTests : IDisposable
 
         Assert.Equal(24, follower.LogEndOffset);
         Assert.Equal(ErrorCode.CorruptMessage, Assert.Throws<KafkaException>(() => Log().ReadOffsets(follower.LogEndOffset)).ErrorCode);
-        AssertReportedAndRepaired();
+        AssertReportedBeforeAndAfterRestart();
     }
 
     [Fact]
@@ -351,12 +365,13 @@ public sealed class CorruptionTests : IDisposable
         Start();
     }
 
-    private void AssertReportedAndRepaired()
+    private void AssertReportedBeforeAndAfterRestart()
     {
         Assert.Equal(1, Faults.Corruptions);
         _manager.Shutdown();
         Start(Redundancy.InSyncReplica);
-        Assert.Equal(Range(0, 24), Log().ReadOffsets());
+        Assert.Equal(24, Assert.Single(Assert.Single(Faults.Damaged.List()).Ranges).FromOffset);
+        Assert.Equal((50L, 0L), (Log().LogEndOffset, SavedBytes()));
     }
 
     private void Stop(bool isClean)

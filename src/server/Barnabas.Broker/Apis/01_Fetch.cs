@@ -179,13 +179,14 @@ internal sealed class FetchApi(
     }
 
     /// <summary>
-    /// Whether the client may fetch the partition: followers need CLUSTER_ACTION and other clients need READ. An unknown topic id passes this check, so that
-    /// the fetch reports an unknown topic instead of an authorization error.
+    /// Whether the client may fetch the partition: followers need CLUSTER_ACTION, other clients need READ, and a repair needs either. An unknown topic id
+    /// passes this check, so that the fetch reports an unknown topic instead of an authorization error.
     /// </summary>
     private static bool IsAuthorized(RequestContext context, MetadataImage image, FetchTarget target, FetchingClient client) =>
         client.IsReplica
             ? context.IsClusterAuthorized(AclOperation.ClusterAction)
             : MetadataCache.ResolveName(image, target.Topic, target.TopicId) is not { } topic
+                || client.IsRepair && context.Probe(AclOperation.ClusterAction, ResourceType.Cluster, AclBinding.ClusterName)
                 || context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic);
 
     private FetchResponse Respond(RequestContext context, MetadataImage image, FetchContext fetch, ReadPass pass, FetchingClient client)

@@ -10,9 +10,15 @@ namespace Barnabas.Broker.Fetching;
 /// <param name="Rack">The consumer's rack; null if the client does not support fetching from followers.</param>
 internal readonly record struct FetchingClient(FetchIsolation Isolation, int ReplicaId = -1, long BrokerEpoch = -1, string? Rack = null)
 {
+    /// <summary>The replica id with which one replica reads from another that need not be the leader.</summary>
+    public const int DebuggingReplicaId = -2;
+
     private const short FirstVersionWithRack = 11;
 
     public bool IsReplica => ReplicaId >= 0;
+
+    /// <summary>Whether a broker reads as a consumer does, to repair its replica.</summary>
+    public bool IsRepair { get; private init; }
 
     public static FetchingClient Of(FetchRequest request, short version)
     {
@@ -22,6 +28,9 @@ internal readonly record struct FetchingClient(FetchIsolation Isolation, int Rep
             : new FetchingClient(
                 request.IsolationLevel == 1 ? FetchIsolation.TransactionCommitted : FetchIsolation.HighWatermark,
                 Rack: version >= FirstVersionWithRack ? request.RackId : null
-            );
+            )
+            {
+                IsRepair = replicaId == DebuggingReplicaId,
+            };
     }
 }

@@ -66,13 +66,14 @@ internal sealed class BrokerStartup(
         await WaitUntilListedInMetadataAsync(controllerRegistration);
         coordinators.Start();
         StartInternalTopicReplication();
+        var scrubbing = StartScrubbingAndRepair(brokers);
         EnableGracefulShutdown(epoch, lifecycle);
         return new BrokerServer
         {
             Replicas = services.Replicas,
             Listeners = listeners,
             Coordinators = coordinators.Monitor,
-            Metrics = CreateMetrics(services, listeners),
+            Metrics = CreateMetrics(services, listeners, scrubbing),
             SharePartitions = services.SharePartitions,
             Transactions = services.Transactions,
             Failed = FirstFailureAsync(lifecycle),
@@ -264,6 +265,16 @@ internal sealed class BrokerStartup(
         shutdown.Add(internalTopics.DisposeAsync);
     }
 
+    private LogScrubbing StartScrubbingAndRepair(BrokerNetwork brokers)
+    {
+        var repairer = new ReplicaRepairer(Config.NodeId, core.Services.Faults.Damaged, brokers, core.Metadata, Time, core.Services.Logger);
+        repairer.Start();
+        shutdown.Add(repairer.DisposeAsync);
+        var scrubbing = new LogScrubbing(core);
+        shutdown.Add(scrubbing);
+        return scrubbing;
+    }
+
     // Must be the last step, so that leadership moves away before any component stops.
     private void EnableGracefulShutdown(BrokerEpoch epoch, BrokerLifecycle lifecycle)
     {
@@ -282,12 +293,12 @@ internal sealed class BrokerStartup(
             await Task.Delay(FencingPropagationDelay, Time);
     }
 
-    private NodeMetrics CreateMetrics(BrokerServices services, ListenerSet listeners)
+    private NodeMetrics CreateMetrics(BrokerServices services, ListenerSet listeners, LogScrubbing scrubbing)
     {
         var coordinators = new CoordinatorMetrics(services.Groups, services.Transactions, services.ShareCoordinator);
         var groups = new GroupMetrics(services.Groups, services.EndOffsets, core.Metadata, Config.GetInt("barnabas.metrics.max.group.series"), Time);
         var broker = new BrokerMetrics(services.Replicas, services.FetchSessions, groups, services.ClientTelemetry, coordinators);
-        return new NodeMetrics(core, listeners, broker);
+        return new NodeMetrics(core, listeners, scrubbing, broker);
     }
 
     private async Task<Exception> FirstFailureAsync(BrokerLifecycle lifecycle) => await await Task.WhenAny(core.Failed, lifecycle.Failed);

@@ -154,7 +154,9 @@ public sealed class ControllerNode : IAsyncDisposable
         shutdown.Add(core.StartMembership().DisposeAsync);
         registration.Start();
         shutdown.Add(async () => await registration.StopAsync());
-        var metrics = new NodeMetrics(core, listeners, broker: null);
+        var scrubbing = new LogScrubbing(core);
+        shutdown.Add(scrubbing);
+        var metrics = new NodeMetrics(core, listeners, scrubbing, broker: null);
         health.MarkServing(core, metrics, replicas: null);
         return new ControllerNode(core, listeners.ControllerEndpoints, metrics, health, shutdown, FirstAsync(core.Failed, check.Failed));
 

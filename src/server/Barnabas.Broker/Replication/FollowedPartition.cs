@@ -20,8 +20,11 @@ internal sealed class FollowedPartition(Partition partition)
 
     public long FailedAt { get; set; }
 
-    /// <summary>The latest attempt to restore the replica's state from remote storage. The partition is not fetched until it ends.</summary>
+    /// <summary>The latest attempt to restore the replica's state from remote storage or saved batches. The partition is not fetched until it ends.</summary>
     public Task Restore { get; set; } = Task.CompletedTask;
+
+    /// <summary>The last offset at which the leader's log was corrupt and the saved batches were searched.</summary>
+    public long? SavedBatchesSearchedAt { get; set; }
 
     /// <summary>
     /// Whether the log must be truncated to its high watermark, because it has uncommitted records but no leader epochs. Without epochs, the leader cannot

@@ -332,6 +332,33 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         {
             _needsFullFetch |= data.ErrorCode == ErrorCode.None;
             OnFailed(target.Followed, e);
+            if (e is KafkaException { ErrorCode: ErrorCode.CorruptMessage } && target.Followed.SavedBatchesSearchedAt != target.Offset)
+                (target.Followed.SavedBatchesSearchedAt, target.Followed.Restore) = (target.Offset, RestoreSavedBatchesAsync(target));
+        }
+    }
+
+    /// <summary>Continues the log with batches that recovery removed from it, because the leader's copy is corrupt. The leader is then repaired from it.</summary>
+    private async Task RestoreSavedBatchesAsync(ReplicaFetchTarget target)
+    {
+        var partition = target.Partition;
+        try
+        {
+            if (await partition.Log.RestoreSavedBatchesAsync(AppendSaved, _stopping.Token))
+                ReplicationLogMessages.SavedBatchesRestored(_context.Logger, partition.TopicPartition, target.Offset, _leaderId);
+        }
+        catch (Exception e)
+        {
+            if (!_stopping.IsCancellationRequested)
+                ReplicationLogMessages.PartitionFetchFailed(_context.Logger, partition.TopicPartition, _leaderId, e);
+        }
+
+        void AppendSaved(ReadOnlyMemory<byte> batch)
+        {
+            lock (target.Followed.Gate)
+            {
+                if (!target.Followed.IsRevoked)
+                    partition.AppendAsFollower(batch, target.LeaderEpoch, highWatermark: -1, logStartOffset: -1);
+            }
         }
     }
 

@@ -32,8 +32,8 @@ internal sealed partial class ReplicaManager
     }
 
     /// <summary>
-    /// Takes a leader replica offline because a coordinator cannot load its corrupt log. Does nothing unless another in-sync replica can take over. The log is
-    /// repaired when the broker restarts.
+    /// Takes a leader replica offline because a coordinator cannot load its corrupt log. Does nothing unless another in-sync replica can take over. The replica
+    /// is opened again once its segments have been repaired.
     /// </summary>
     public void SuspendCorrupt(Partition partition)
     {
@@ -46,7 +46,7 @@ internal sealed partial class ReplicaManager
             )
                 return;
             ReplicationLogMessages.ReplicaCorrupt(logger, partition.TopicPartition);
-            TakeOffline(partition.TopicPartition, new(partition.TopicId, OfflineCause.Corrupt));
+            TakeOffline(partition.TopicPartition, new(partition.TopicId, OfflineCause.Corrupt, context.NowMs + RetryIntervalMs));
         }
     }
 

@@ -169,7 +169,7 @@ internal sealed partial class ReplicaManager(
         if (_offline.IsEmpty)
             return;
         var hasSpace = logs.LiveDirectories.Any(directory => !directory.State.IsFull);
-        foreach (var (partition, offline) in _offline.Where(entry => entry.Value.IsDue(context.NowMs, hasSpace)).ToList())
+        foreach (var (partition, offline) in _offline.Where(entry => entry.Value.IsDue(context.NowMs, hasSpace, logs.GetLog(entry.Key))).ToList())
         {
             _offline[partition] = offline with { Cause = OfflineCause.StorageError };
             if (image.Topics.Find(partition.Topic) is { } topic && topic.Partition(partition.Partition) is { } registration)

@@ -52,9 +52,16 @@ internal static partial class ReplicationLogMessages
         3511,
         LogLevel.Error,
         "Took the replica of {Partition} offline, because its coordinator cannot load the corrupt log. Another in-sync replica takes over. "
-            + "Restart this broker to repair the replica."
+            + "The replica returns once it has been repaired."
     )]
     public static partial void ReplicaCorrupt(ILogger logger, TopicPartition partition);
+
+    [LoggerMessage(
+        3846,
+        LogLevel.Warning,
+        "The batch at offset {Offset} of {Partition} is corrupt on leader {LeaderId}. Continued the log from its .damaged files."
+    )]
+    public static partial void SavedBatchesRestored(ILogger logger, TopicPartition partition, long offset, int leaderId);
 
     [LoggerMessage(
         3504,

@@ -5,8 +5,9 @@ namespace Barnabas.Broker.Telemetry;
 /// <summary>Collects all metrics of a node on demand.</summary>
 /// <param name="core">The node.</param>
 /// <param name="listeners">The node's listeners.</param>
+/// <param name="scrubbing">The node's scrubbers.</param>
 /// <param name="broker">The broker metrics; null on a controller-only node.</param>
-internal sealed class NodeMetrics(NodeCore core, ListenerSet listeners, BrokerMetrics? broker)
+internal sealed class NodeMetrics(NodeCore core, ListenerSet listeners, LogScrubbing scrubbing, BrokerMetrics? broker)
 {
     private readonly ProcessMetrics _process = new(core.Environment.Time);
 
@@ -18,6 +19,7 @@ internal sealed class NodeMetrics(NodeCore core, ListenerSet listeners, BrokerMe
             .. core.RequestMetrics.Read(),
             .. broker?.Read() ?? [],
             .. LogDirectories(),
+            .. scrubbing.ReadMetrics(),
             .. Controller(),
             .. QuorumMetrics.Read(core.Quorum.Raft, core.RaftTraffic),
             .. Network(),

@@ -82,7 +82,8 @@ internal sealed class UnifiedRaftLog : IRaftLog
                 Redundancy = redundancy,
             };
             var partition = new TopicPartition(LogFileNames.ClusterMetadataTopic, 0);
-            return new UnifiedRaftLog(UnifiedLog.Open(services, logDirectory, directory, partition, TopicId, logConfig, options), committed);
+            services.MetadataLog = UnifiedLog.Open(services, logDirectory, directory, partition, TopicId, logConfig, options);
+            return new UnifiedRaftLog(services.MetadataLog, committed);
         }
     }
 

@@ -13,10 +13,7 @@ internal sealed record RecoveryMarker(long FlushedOffset, long LogStartOffset)
     /// <summary>The name of the marker file that indicates that recovery of flushed segments has started but has not completed successfully.</summary>
     public const string RecoveryRequired = "recovery-required";
 
-    /// <summary>
-    /// The name of the marker file that indicates that a read found corruption. Startup verifies the log only if a repair is possible. Until then, the log
-    /// continues to serve its valid batches.
-    /// </summary>
+    /// <summary>The name of the <see cref="CorruptionMarker"/>.</summary>
     public const string CorruptionDetected = "corruption-detected";
 
     /// <summary>The name of the marker file that an operator creates to make recovery remove the damaged bytes and keep every valid batch.</summary>

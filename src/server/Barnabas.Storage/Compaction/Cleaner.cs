@@ -200,7 +200,7 @@ internal sealed class Cleaner(
         cleaned.FinishCleaned(group[^1].LastModifiedMs);
         yield return null;
         _output = null;
-        _log.ReplaceSegments(group, cleaned);
+        _log.ReplaceSegments(group, [cleaned], savesSources: false);
         yield return null;
     }
 
@@ -244,7 +244,7 @@ internal sealed class Cleaner(
 
         CorruptRecordException Corrupt(string message)
         {
-            _log.BeginRepair(segment);
+            _log.BeginVerification(segment);
             return new CorruptRecordException(message);
         }
     }

@@ -52,6 +52,12 @@ internal sealed class MonitoredDisk : IDisk, IDisposable
         return DirectoryOf(path) is { } directory ? new MonitoredFile(file, directory) : file;
     }
 
+    public int ReadUncached(string path, Span<byte> buffer, long position)
+    {
+        using var operation = DirectoryOf(path)?.Begin();
+        return _disk.ReadUncached(path, buffer, position);
+    }
+
     public bool FileExists(string path) => Run(path, () => _disk.FileExists(path));
 
     public bool DirectoryExists(string path) => Run(path, () => _disk.DirectoryExists(path));

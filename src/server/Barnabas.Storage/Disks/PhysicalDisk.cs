@@ -16,6 +16,14 @@ public sealed class PhysicalDisk : IDisk
         new PhysicalDiskFile(path, mode, FileDescriptors.Shared, IsReadOnly ? FileAccess.Read : FileAccess.ReadWrite);
 
     /// <inheritdoc/>
+    /// <remarks>Bypasses the page cache only on Linux.</remarks>
+    public int ReadUncached(string path, Span<byte> buffer, long position)
+    {
+        using var file = new PhysicalDiskFile(path, DiskFileMode.OpenExisting, FileDescriptors.Shared, FileAccess.Read);
+        return file.ReadUncached(buffer, position);
+    }
+
+    /// <inheritdoc/>
     public bool FileExists(string path) => File.Exists(path);
 
     /// <inheritdoc/>

@@ -70,6 +70,15 @@ internal sealed class PhysicalDiskFile : IDiskFile
         return total;
     }
 
+    /// <summary>Reads without the page cache where possible. The file must not be used for anything else afterwards.</summary>
+    public int ReadUncached(Span<byte> buffer, long position)
+    {
+        if (!OperatingSystem.IsLinux())
+            return Read(buffer, position);
+        using var lease = Use();
+        return UncachedReads.Read(lease.Handle, buffer, position);
+    }
+
     public void WillNeed(long position, long length)
     {
         using var lease = Use();

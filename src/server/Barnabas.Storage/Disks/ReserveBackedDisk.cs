@@ -23,6 +23,8 @@ internal sealed class ReserveBackedDisk(IDisk disk, string logDirectoryName) : I
         return new BackedFile(this, file!);
     }
 
+    public int ReadUncached(string path, Span<byte> buffer, long position) => disk.ReadUncached(path, buffer, position);
+
     public bool FileExists(string path) => disk.FileExists(path);
 
     public bool DirectoryExists(string path) => disk.DirectoryExists(path);

@@ -75,20 +75,24 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         return new LoadedLog(partition, id, [.. _segments], _epochs, _producers, start, end, recoveryPoint, recovery.FoundOffsetGaps, hadSegments);
     }
 
-    /// <summary>Verifies the whole log if an earlier process found it corrupt or an operator has asked for a repair.</summary>
+    /// <summary>
+    /// Verifies the whole log if an earlier recovery was not completed or an operator has asked for a repair. Segments that an earlier process found damaged are
+    /// verified once the log is open.
+    /// </summary>
     private void ReadMarkers()
     {
         if (_segments.Count == 0 || _options.IsMetadataLog)
             return;
         var skips = _disk.FileExists(PathOf(RecoveryMarker.SkipCorruptBatches));
         var required = RecoveryMarker.Read(_disk, PathOf(RecoveryMarker.RecoveryRequired));
-        var detected = _options.Redundancy == Redundancy.InSyncReplica ? RecoveryMarker.Read(_disk, PathOf(RecoveryMarker.CorruptionDetected)) : null;
-        if (!skips && required is null && detected is null)
+        foreach (var offset in skips ? [] : CorruptionMarker.Read(_disk, directory))
+            _segments[Math.Max(0, LocalLog.IndexOfFloor([.. _segments], offset))].NeedsVerification = true;
+        if (!skips && required is null)
             return;
         _verifiesAll = true;
         _options = _options with
         {
-            DurableOffset = Math.Max(_options.DurableOffset, Math.Max(required?.FlushedOffset ?? 0, detected?.FlushedOffset ?? 0)),
+            DurableOffset = Math.Max(_options.DurableOffset, required?.FlushedOffset ?? 0),
             LogStartOffset = Math.Max(_options.LogStartOffset, required?.LogStartOffset ?? 0),
             IsEndKnown = required is not null,
             SkipsCorruptBatches = skips,
@@ -263,7 +267,16 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
 
         try
         {
-            if (CheckTail(segment, isLast: next is null) is not { } end)
+            var tail = CheckTail(segment, isLast: next is null);
+            // Truncating the log would discard later batches, of which the other replicas may have no intact copy.
+            if (next is not null && _options.IsRepairable)
+            {
+                segment.LacksRecords = tail is not { Offset: var last } || last < next.BaseOffset && recovery.IsGapUnexplained(index, last);
+                segment.NeedsVerification |= segment.LacksRecords;
+                return next.BaseOffset;
+            }
+
+            if (tail is not { } end)
                 return null;
             if (next is not null)
                 return end.Offset < next.BaseOffset && recovery.IsSegmentMissing(index, end.Offset) ? null : end.Offset;

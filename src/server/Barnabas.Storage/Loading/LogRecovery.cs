@@ -71,7 +71,7 @@ internal sealed class LogRecovery(
     /// </summary>
     public bool IsSegmentMissing(int index, long end)
     {
-        if (IsCompacted(end) || segments.Skip(index - 1).Take(4).Any(static s => s.Size == 0 || s.HasOffsetGaps()))
+        if (!IsGapUnexplained(index, end) || segments.Skip(index - 1).Take(4).Any(static s => s.Size == 0))
             return false;
         if (options.Redundancy == Redundancy.InSyncReplica)
             return true;
@@ -86,6 +86,9 @@ internal sealed class LogRecovery(
         );
         return false;
     }
+
+    /// <summary>Whether nothing suggests that compaction has left the offset gap after a segment.</summary>
+    public bool IsGapUnexplained(int index, long end) => !IsCompacted(end) && !segments.Skip(index - 1).Take(4).Any(static s => s.HasOffsetGaps());
 
     private bool WasFlushed(long offset) => options.HadCleanShutdown || offset < options.DurableOffset;
 
@@ -182,7 +185,7 @@ internal sealed class LogRecovery(
 
     private void Save(LogSegment segment, int from, int to)
     {
-        var path = SavedPath(segment, from);
+        var path = SegmentDamage.UnusedPath(_disk, segment, from);
         Copy(segment, path, [(from, to)]);
         RecoveryLogMessages.Saved(services.Logger, partition, path);
     }
@@ -191,23 +194,13 @@ internal sealed class LogRecovery(
     {
         if (segment.Size > 0)
         {
-            var path = SavedPath(segment, 0);
+            var path = SegmentDamage.UnusedPath(_disk, segment, 0);
             _disk.Rename(segment.LogPath, path);
             RecoveryLogMessages.Saved(services.Logger, partition, path);
         }
 
         segment.Delete();
         _disk.FlushDirectory(directory);
-    }
-
-    private string SavedPath(LogSegment segment, int position)
-    {
-        for (var number = 0; ; number++)
-        {
-            var path = FormattableString.Invariant($"{segment.LogPath}.{position}-{number}{LogFileNames.DamagedSuffix}");
-            if (!_disk.FileExists(path))
-                return path;
-        }
     }
 
     private void Copy(LogSegment source, string path, ReadOnlySpan<(int From, int To)> ranges)

@@ -97,7 +97,12 @@ internal static class TemporaryFiles
 
         // A source that reappeared after a crash would overlap the output.
         disk.FlushDirectory(directory);
-        foreach (var (name, _) in swaps)
-            disk.Rename(Path.Combine(directory, name), Path.Combine(directory, name[..^LogFileNames.SwapSuffix.Length]));
+        foreach (var segment in swaps.GroupBy(static swap => swap.Offset))
+        {
+            foreach (var (name, _) in segment)
+                disk.Rename(Path.Combine(directory, name), Path.Combine(directory, name[..^LogFileNames.SwapSuffix.Length]));
+            // After another crash, an output that is in place between two that are not would be deleted.
+            disk.FlushDirectory(directory);
+        }
     }
 }

@@ -30,7 +30,7 @@ internal sealed partial class LogSegment
     {
         var end = Size;
         if (FindBatch(offset, end, endOffset) is not { } found)
-            return null;
+            return LacksRecords && offset < endOffset && endOffset != long.MaxValue ? throw NoBatchAt(end) : null;
         if (found.Offset >= upperOffset)
             return new SegmentRead(found.Offset, found.Position, [], 0, 0, offset, false);
         var bytesToRead = Math.Min(maxBytes, end - found.Position);

@@ -73,6 +73,17 @@ internal sealed partial class LogSegment
         Offsets.Flush();
     }
 
+    /// <summary>Replaces the entries of a closed segment's time index. Concurrent reads are safe, as for the offset index.</summary>
+    public void ReplaceTimeIndex(List<TimestampOffset> entries, TimestampOffset largest)
+    {
+        _maxTimestamp = largest;
+        Times.Reset();
+        foreach (var entry in entries.Append(largest))
+            Times.MaybeAppend(entry.Timestamp, entry.Offset);
+        Times.BecomeInactive();
+        Times.Flush();
+    }
+
     /// <summary>
     /// Durably rebuilds both indexes from the batch headers. The offset index is renamed into place last, so that after a crash it is missing and both indexes
     /// are rebuilt again.
@@ -101,6 +112,7 @@ internal sealed partial class LogSegment
     public int TruncateTo(long offset, LogConfig config)
     {
         var end = Size;
+        LacksRecords = false;
         var location = FindBatch(offset, end);
         if (location is null)
             return 0;

@@ -6,19 +6,27 @@ namespace Barnabas.Storage.Segments;
 /// <content>Read-only checks of the batches and the offset index.</content>
 internal sealed partial class LogSegment
 {
-    private int _isRepairing;
+    private int _isSuspected;
 
     /// <summary>Whether a lookup found an offset index entry that does not match the file.</summary>
     public bool HasInvalidIndexEntry { get; private set; }
 
-    /// <summary>Claims the segment for a repair; false if one is in progress or has already found corruption.</summary>
-    public bool TryBeginRepair() => Interlocked.Exchange(ref _isRepairing, 1) == 0;
+    /// <summary>Whether the loader has found damage, or a record of it, and the segment has not been verified since.</summary>
+    public bool NeedsVerification { get; set; }
 
-    /// <summary>Allows another repair.</summary>
-    public void EndRepair()
+    /// <summary>Whether the loader has found that the batches end early. A read of the missing offsets then fails, instead of skipping them.</summary>
+    public bool LacksRecords { get; set; }
+
+    /// <summary>Whether the segment is being verified after a failed read, or is known to be damaged.</summary>
+    public bool IsSuspected => Volatile.Read(ref _isSuspected) == 1;
+
+    /// <summary>Sets <see cref="IsSuspected"/>; false if it was already set.</summary>
+    public bool TrySuspect() => Interlocked.Exchange(ref _isSuspected, 1) == 0;
+
+    public void ClearSuspicion()
     {
         HasInvalidIndexEntry = false;
-        Volatile.Write(ref _isRepairing, 0);
+        Volatile.Write(ref _isSuspected, 0);
     }
 
     /// <summary>
@@ -125,36 +133,23 @@ internal sealed partial class LogSegment
     }
 
     /// <summary>The end offset and epoch of the last valid batch at or after a position, or null.</summary>
-    public OffsetAndEpoch? FindLastValidBatch(int position, long minOffset) => Verify(position, minOffset, int.MaxValue).LastValid;
-
-    /// <summary>Reads all batches from a position, continuing after damaged ones, and computes their offset index.</summary>
-    public SegmentVerification Verify(int start, long minOffset, int indexIntervalBytes, long endOffset = long.MaxValue)
+    public OffsetAndEpoch? FindLastValidBatch(int start, long minOffset)
     {
-        List<OffsetPosition> index = [];
-        OffsetPosition? firstDamage = null;
         OffsetAndEpoch? last = null;
-        var (size, next, indexed) = (Size, minOffset, start);
+        var (size, next) = (Size, minOffset);
         for (int? position = start; position is { } valid; )
         {
             using var scanner = new BatchScanner(LogFile(), valid, size);
-            while (scanner.MoveNext() && IsInOrder(scanner.Header, (int)scanner.NextPosition, next, endOffset) && scanner.IsCrcValid())
+            while (scanner.MoveNext() && IsInOrder(scanner.Header, (int)scanner.NextPosition, next, long.MaxValue) && scanner.IsCrcValid())
             {
-                var header = scanner.Header;
-                // A read of the first batch after the damage must not have to cross it.
-                var followsDamage = valid == position && firstDamage is not null;
-                if ((followsDamage || valid - indexed > indexIntervalBytes) && Offsets.CanAppendOffset(header.LastOffset))
-                    index.Add(new OffsetPosition(followsDamage ? header.BaseOffset : header.LastOffset, indexed = valid));
-                (next, valid) = (header.NextOffset, (int)scanner.NextPosition);
-                last = new OffsetAndEpoch(next, header.PartitionLeaderEpoch);
+                (next, valid) = (scanner.Header.NextOffset, (int)scanner.NextPosition);
+                last = new OffsetAndEpoch(next, scanner.Header.PartitionLeaderEpoch);
             }
 
-            if (valid == size)
-                break;
-            firstDamage ??= new OffsetPosition(next, valid);
-            position = SegmentDamage.FindValidBatch(this, valid, size, next);
+            position = valid == size ? null : SegmentDamage.FindValidBatch(this, valid, size, next);
         }
 
-        return new SegmentVerification(index, firstDamage, last);
+        return last;
     }
 
     // Older versions of Apache Kafka index the last offset of a whole fetch at the position of its first batch.
@@ -171,9 +166,3 @@ internal sealed partial class LogSegment
         return header.BaseOffset >= BaseOffset && header.BaseOffset <= entry.Offset;
     }
 }
-
-/// <summary>Result of reading a whole segment.</summary>
-/// <param name="Index">The offset index entries of the valid batches.</param>
-/// <param name="FirstDamage">The offset and position of the first damaged batch, or null.</param>
-/// <param name="LastValid">The end offset and epoch of the last valid batch, or null.</param>
-internal sealed record SegmentVerification(List<OffsetPosition> Index, OffsetPosition? FirstDamage, OffsetAndEpoch? LastValid);

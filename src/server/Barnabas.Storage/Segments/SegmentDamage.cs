@@ -64,6 +64,17 @@ internal sealed record SegmentDamage(int Position, int End, bool IsBlank, int? N
         return null;
     }
 
+    /// <summary>Returns a new name for a file that keeps the bytes of a segment from a position.</summary>
+    public static string UnusedPath(IDisk disk, LogSegment segment, int position)
+    {
+        for (var number = 0; ; number++)
+        {
+            var path = FormattableString.Invariant($"{segment.LogPath}.{position}-{number}{LogFileNames.DamagedSuffix}");
+            if (!disk.FileExists(path))
+                return path;
+        }
+    }
+
     private static (int End, bool IsBlank) FindEnd(LogSegment segment, int position, int maxZeroBytes)
     {
         var window = new byte[Math.Min(WindowBytes, segment.Size - position)];

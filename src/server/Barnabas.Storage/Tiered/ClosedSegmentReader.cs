@@ -32,7 +32,7 @@ internal sealed class ClosedSegmentReader(UnifiedLog log, LocalLog local, LogSer
         }
         catch (InvalidDataException)
         {
-            log.BeginRepair(segment);
+            log.BeginVerification(segment);
             throw;
         }
 

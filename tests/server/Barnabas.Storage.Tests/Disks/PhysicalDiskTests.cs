@@ -26,6 +26,40 @@ public sealed class PhysicalDiskTests : DiskContract, IDisposable
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void ReadUncached_returns_any_range_and_leaves_the_page_cache_unchanged(bool isDirect)
+    {
+        if (!OperatingSystem.IsLinux())
+        {
+            Assert.Skip("Only Linux bypasses the page cache.");
+            return;
+        }
+
+        // A hole is not cached until it is read.
+        var (path, page) = (Path.Combine(Root, "segment"), Environment.SystemPageSize);
+        var content = new byte[(1024 * page) + 100];
+        new Random(1).NextBytes(content.AsSpan(0, 2 * page));
+        using var handle = File.OpenHandle(path, FileMode.Create, FileAccess.ReadWrite, FileShare.ReadWrite);
+        RandomAccess.Write(handle, content.AsSpan(0, 2 * page), 0);
+        RandomAccess.SetLength(handle, content.Length);
+        RandomAccess.FlushToDisk(handle);
+        var before = UncachedReads.ResidencyOf(handle, 0, 1025);
+
+        foreach (var (position, length) in new[] { (0, content.Length + 7), (13, 5000), (content.Length - 10, 100), (content.Length + page, 10) })
+        {
+            var buffer = new byte[length];
+            var read = isDirect ? Disk.ReadUncached(path, buffer, position) : UncachedReads.ReadAndEvict(handle, buffer, position);
+            Assert.Equal(content.Skip(position).Take(length), buffer[..read]);
+        }
+
+        var after = UncachedReads.ResidencyOf(handle, 0, 1025);
+        Assert.Equal(before[..2], after[..2]);
+        // The kernel can briefly keep a page that it was asked to evict.
+        Assert.InRange(after.Count(static residency => (residency & 1) != 0), 0, isDirect ? 2 : 64);
+    }
+
     [Fact]
     public async Task TryLock_fails_if_another_process_holds_a_Java_style_lock()
     {

@@ -24,8 +24,12 @@ public sealed class AlertTests
         (RestartWithoutLeaderRebalance, ["KafkaLeaderImbalance"]),
         (FillDisk, ["KafkaLogDirectoryFull"]),
         (FailDiskDuringMove, ["KafkaLogDirectoryFailed", "KafkaReplicasOffline", "KafkaReplicaMoveFailed", "KafkaPartitionsWithoutLeader"]),
-        (ReplicateCorruptLog, ["KafkaReplicationFailed", "KafkaLogCorruption"]),
-        (CorruptOffsetsLog, ["KafkaCoordinatorPartitionsFailed", "KafkaLogCorruption", "KafkaPartitionsUncleanable", "KafkaLogMaintenanceFailing"]),
+        (ReplicateCorruptLog, ["KafkaReplicationFailed", "KafkaLogCorruption", "KafkaSegmentsDamaged"]),
+        (
+            CorruptOffsetsLog,
+            ["KafkaCoordinatorPartitionsFailed", "KafkaLogCorruption", "KafkaSegmentsDamaged", "KafkaPartitionsUncleanable", "KafkaLogMaintenanceFailing"]
+        ),
+        (ThrottleScrubbing, ["KafkaScrubOverdue"]),
         (StallCompaction, ["KafkaLogCleanerStalled"]),
         (BreakRemoteStorage, ["KafkaRemoteUploadsStalled", "KafkaRemoteReadsFailing", "KafkaRemoteDeletesFailing"]),
         (RestartWithoutRemoteLogMetadata, ["KafkaRemoteMetadataNotLoaded", "KafkaPartitionsWithoutLeader", "KafkaQuorumDegraded"]),
@@ -237,6 +241,16 @@ public sealed class AlertTests
         var cluster = WithDirtyOffsetsLog("log.cleaner.backoff.ms=90000");
         CorruptFirstBatch(cluster, Offsets);
         cluster.Observe(13);
+        return cluster;
+    }
+
+    private static MonitoredCluster ThrottleScrubbing()
+    {
+        var cluster = new MonitoredCluster(1, "barnabas.log.scrub.interval.ms=60000", "barnabas.log.scrub.max.bytes.per.second=1");
+        cluster.Scenario.Create("words", [1]);
+        cluster.Scenario.Produce("words", 1);
+        cluster.Scenario.Replica(1, "words")!.Log.Roll();
+        cluster.Observe(14);
         return cluster;
     }
 

@@ -11,7 +11,7 @@ public sealed class CorruptCoordinatorTests
     private static readonly TopicPartition Words = new("words", 0);
 
     [Fact]
-    public void A_coordinator_with_a_corrupt_log_hands_over_to_an_intact_replica_and_is_repaired_by_a_restart()
+    public void A_coordinator_with_a_corrupt_log_hands_over_to_an_intact_replica_and_is_repaired_without_a_restart()
     {
         var scenario = new ReplicationScenario(3, "offsets.topic.num.partitions=1", "log.index.interval.bytes=1");
         scenario.Create("words", [1]);
@@ -35,12 +35,7 @@ public sealed class CorruptCoordinatorTests
                 Assert.Equal(10, groups["group"].Value[Words]!.Offset);
             })
         );
-        scenario.ConfigureTopic(Offsets, "segment.bytes=2000000");
-        scenario.Advance(5);
-        Assert.DoesNotContain(node.Id, scenario.Registration(Offsets).Isr);
-        scenario.Stop(node);
-        node.Start();
-        scenario.Await(() => scenario.Registration(Offsets).Isr.Length == 3);
+        scenario.Await(() => scenario.Registration(Offsets).Isr.Length == 3, seconds: 60);
         Assert.NotEqual(bytes[70], node.Disk.ReadAllBytes(SegmentPath)[70]);
     }
 }

@@ -1,0 +1,242 @@
+using Barnabas.Storage.Checkpoints;
+using Barnabas.Storage.Indexes;
+using Barnabas.Storage.Segments;
+
+namespace Barnabas.Storage.Scrubbing;
+
+/// <summary>
+/// Verifies one segment for the scrubber, or because a read or the loader suspects it. Rebuilds damaged indexes, and reports damaged batches to
+/// <see cref="DamagedSegments"/>. It reads without a lock, and discards its result if the log was truncated or the segment has left it. Single-use.
+/// </summary>
+internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogServices services, Lock appendLock, LogSegment segment)
+{
+    public const int WindowBytes = 256 * 1024;
+
+    private const string Remedy =
+        "Reads of these offsets fail with CORRUPT_MESSAGE; the other batches are served. The broker repairs the segment as soon as another replica has an "
+        + "intact copy. If there is none, restore the file from a backup, or create the file "
+        + RecoveryMarker.SkipCorruptBatches
+        + " in its directory and restart to drop the damaged batches.";
+
+    private const string MetadataRemedy =
+        "If the quorum has other voters, restart this node to fetch the records again. The only voter cannot restart until retention has deleted this "
+        + "segment, or the file is restored from a backup.";
+
+    private readonly int _truncations = local.TruncationCount;
+
+    /// <summary>Whether the log was truncated or the segment has left it. Takes no lock.</summary>
+    public bool IsStale => !IsInLog || _truncations != local.TruncationCount;
+
+    private bool IsInLog =>
+        log.IsOpen && local.Segments is var segments && LocalLog.IndexOfFloor(segments, segment.BaseOffset) is >= 0 and var at && segments[at] == segment;
+
+    /// <summary>Verifies a suspected segment on a worker, through the page cache like the read that failed. Does nothing if it is known to be damaged.</summary>
+    public void Begin()
+    {
+        if (segment.TrySuspect())
+            local.Workers.Run(() => services.Isolate("Verification", log, () => Verify(isUncached: false)));
+    }
+
+    /// <summary>Verifies the segment without a throttle, again if the log is truncated meanwhile.</summary>
+    /// <exception cref="KafkaStorageException">The disk failed.</exception>
+    public void Verify(bool isUncached)
+    {
+        try
+        {
+            using var steps = Examine(isUncached).GetEnumerator();
+            local.OnDisk("verifying", () =>
+            {
+                while (steps.MoveNext()) { }
+            });
+        }
+        catch
+        {
+            // The next read that fails starts another verification.
+            segment.ClearSuspicion();
+            throw;
+        }
+
+        if (IsStale && IsInLog)
+            log.VerifierOf(segment).Verify(isUncached);
+    }
+
+    /// <summary>Verifies a closed segment on the disk, and yields the number of bytes after each read. Only a faulty segment is read twice.</summary>
+    /// <exception cref="IOException">The disk failed.</exception>
+    public IEnumerable<int> Scrub()
+    {
+        bool isIntact;
+        using (var file = OpenLog(segment.Size, isUncached: true))
+        using (var indexes = segment.IsFullyFlushed ? new IndexCheck(segment, local.EndOffsetOf(segment), OpenUncached) : null)
+        {
+            var scan = new SegmentScan(file, segment.Size, segment.BaseOffset, local.EndOffsetOf(segment), log.EpochForOffset);
+            var aborts = new Queue<AbortedTransaction>(indexes is null ? [] : ReadStable(segment.Transactions.All) ?? []);
+            foreach (var bytes in scan.Steps(OnBatch))
+                yield return bytes;
+            if (scan.IsOldFormat || IsStale)
+                yield break;
+            isIntact = scan.Damage.Count == 0 && indexes?.IsValid != false && !segment.IsSuspected;
+            if (scan.Damage.Count == 0 && indexes is not null)
+                CheckTransactionIndex(unmatched: aborts.Count > 0 ? aborts.Peek() : null);
+
+            void OnBatch(ScannedBatch batch, bool followsDamage)
+            {
+                indexes?.Add(batch);
+                if (aborts.TryPeek(out var abort) && abort.LastOffset == batch.LastOffset && abort.ProducerId == batch.MarkerProducerId)
+                    aborts.Dequeue();
+            }
+        }
+
+        foreach (var bytes in isIntact ? [] : Examine(isUncached: true))
+            yield return bytes;
+    }
+
+    /// <summary>Opens the first bytes of the segment file. The file appears to end once <see cref="IsStale"/> is true.</summary>
+    public FileWindow OpenLog(int size, bool isUncached) =>
+        new(isUncached ? OpenUncached(() => segment.LogPath) : Guard((buffer, position) => segment.LogFile().Read(buffer, position)), size, WindowBytes);
+
+    private IEnumerable<int> Examine(bool isUncached)
+    {
+        int size;
+        long endOffset;
+        using (local.EnterLock())
+            (size, endOffset) = (segment.Size, Math.Min(local.EndOffsetOf(segment), log.LogEndOffset));
+        using var file = OpenLog(size, isUncached);
+        using var indexes = segment.IsFullyFlushed ? new IndexCheck(segment, local.EndOffsetOf(segment), OpenUncached) : null;
+        // Batches that are appended meanwhile get no index entries, which only lengthens the search for them.
+        var rebuilt = new IndexBuilder(segment, log.Config.IndexIntervalBytes);
+        var scan = new SegmentScan(file, size, segment.BaseOffset, endOffset, log.EpochForOffset);
+        foreach (var bytes in scan.Steps(OnBatch))
+            yield return bytes;
+        if (scan.IsOldFormat)
+            yield break;
+        if (segment.LacksRecords && scan.NextOffset < endOffset && !scan.Damage.Exists(range => range.Position + range.Length == size))
+            scan.Damage.Add(new(size, 0, scan.NextOffset, endOffset, null));
+
+        using var maintenance = log.Maintenance.Enter();
+        if (IsStale)
+            yield break;
+        if (scan.Damage.Count > 0)
+            ReportDamage(new(log, segment, size, scan.Damage, scan.HasGaps, _truncations), rebuilt);
+        else
+            ReportIntact(areIndexesValid: indexes?.IsValid != false, rebuilt, isWhole: indexes is not null);
+        log.UpdateCorruptionMarker();
+
+        void OnBatch(ScannedBatch batch, bool followsDamage)
+        {
+            indexes?.Add(batch);
+            rebuilt.Add(batch, followsDamage);
+        }
+    }
+
+    private void ReportIntact(bool areIndexesValid, IndexBuilder rebuilt, bool isWhole)
+    {
+        // A read that races with an append or a truncation can suspect an intact segment.
+        if (!areIndexesValid || segment.HasInvalidIndexEntry && !segment.IsOffsetIndexValid())
+        {
+            ReplaceIndexes(rebuilt, includesTimes: isWhole);
+            ReportIndexRebuild("an entry does not match the segment");
+        }
+
+        services.Faults.Damaged.Remove(segment);
+        (segment.NeedsVerification, segment.LacksRecords) = (false, false);
+        segment.ClearSuspicion();
+    }
+
+    private void ReportDamage(DamagedSegment damaged, IndexBuilder rebuilt)
+    {
+        segment.TrySuspect();
+        segment.NeedsVerification = false;
+        // An index that was rebuilt at startup ends at the damage, and would let retention delete the segment early.
+        ReplaceIndexes(rebuilt, includesTimes: segment.IsFullyFlushed && rebuilt.Largest.Timestamp > segment.MaxTimestamp.Timestamp);
+        var (first, last) = (damaged.Ranges[0], damaged.Ranges[^1]);
+        var remedy = log.IsMetadataLog ? MetadataRemedy : Remedy;
+        ScrubLogMessages.Damaged(
+            services.Logger,
+            segment.LogPath,
+            log.TopicPartition,
+            first.Position,
+            damaged.Ranges.Count,
+            first.FromOffset,
+            last.ToOffset - 1,
+            remedy
+        );
+        if (services.Faults.Damaged.Add(damaged))
+            services.Faults.CountCorruption();
+    }
+
+    private void ReplaceIndexes(IndexBuilder rebuilt, bool includesTimes)
+    {
+        lock (appendLock)
+        {
+            local.WriteUnlessDiskFull(() =>
+            {
+                segment.ReplaceOffsetIndex(rebuilt.Offsets, isActive: segment == local.Active);
+                if (includesTimes)
+                    segment.ReplaceTimeIndex(rebuilt.Times, rebuilt.Largest);
+            });
+        }
+    }
+
+    /// <summary>Rewrites the file if it differs from the entries in memory, and reports an entry that has no marker.</summary>
+    private void CheckTransactionIndex(AbortedTransaction? unmatched)
+    {
+        var expected = TransactionIndex.Encode(ReadStable(segment.Transactions.All) ?? []);
+        if (expected.Length == 0)
+            return;
+        var stored = new byte[expected.Length];
+        using var file = new FileWindow(OpenUncached(() => segment.Transactions.Path), stored.Length + 1, WindowBytes);
+        var matches = file.TryCopy(0, stored) && file.Length == stored.Length && stored.AsSpan().SequenceEqual(expected);
+        if (matches && unmatched is null)
+            return;
+        using var maintenance = log.Maintenance.Enter();
+        if (IsStale)
+            return;
+        if (unmatched is { } entry)
+        {
+            services.Faults.CountCorruption();
+            ScrubLogMessages.TransactionIndexDamaged(services.Logger, segment.Transactions.Path, entry.LastOffset, RecoveryMarker.SkipCorruptBatches);
+        }
+        else if (local.WriteUnlessDiskFull(() => services.Disk.WriteAtomically(segment.Transactions.Path, expected)))
+        {
+            ReportIndexRebuild("the transaction index has changed on the disk");
+        }
+    }
+
+    private void ReportIndexRebuild(string reason)
+    {
+        services.Faults.CountIndexRebuild();
+        StorageLogMessages.IndexRebuilt(services.Logger, log.TopicPartition, segment.LogPath, reason);
+    }
+
+    private FileReader OpenUncached(Func<string> path) => Guard((buffer, position) => services.Disk.ReadUncached(path(), buffer, position));
+
+    /// <summary>Repeats a read during which files were renamed. A missing file, or that of a stale segment, is empty.</summary>
+    private FileReader Guard(FileReader read) =>
+        (buffer, position) =>
+        {
+            while (true)
+            {
+                var version = local.BeginRead();
+                try
+                {
+                    return IsStale ? 0 : read(buffer, position);
+                }
+                catch (Exception e) when (e is IOException or ObjectDisposedException && (local.FilesChangedSince(version) || IsStale))
+                {
+                    // The next attempt uses the new name, or finds the segment stale.
+                }
+                catch (FileNotFoundException)
+                {
+                    return 0;
+                }
+            }
+        };
+
+    /// <returns>Null if the segment is stale.</returns>
+    private T? ReadStable<T>(Func<T> read)
+        where T : class
+    {
+        using var maintenance = log.Maintenance.Enter();
+        return IsStale ? null : read();
+    }
+}
