@@ -1,5 +1,6 @@
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 
 namespace Barnabas.Broker.Replication;
@@ -16,7 +17,8 @@ internal sealed partial class ReplicaManager
             partition.NextFailureLogMs = context.NowMs + FailureLogIntervalMs;
             ReplicationLogMessages.RequestFailed(logger, api, partition.TopicPartition, error);
         }
-        return ErrorCode.UnknownServerError;
+        // Clients retry this error, and memory is usually available again soon.
+        return error is OutOfMemoryException ? ErrorCode.KafkaStorageError : ErrorCode.UnknownServerError;
     }
 
     /// <summary>
@@ -64,8 +66,9 @@ internal sealed partial class ReplicaManager
         }
         else
         {
-            ReplicationLogMessages.ApplyFailed(logger, topicPartition, RetryIntervalMs / 1000, error);
-            TakeOffline(topicPartition, new(topicId, OfflineCause.Unexpected, context.NowMs + RetryIntervalMs));
+            var backoffMs = error is OutOfMemoryException ? OutOfMemoryRetryIntervalMs : RetryIntervalMs;
+            TakeOffline(topicPartition, new(topicId, OfflineCause.Unexpected, context.NowMs + backoffMs));
+            ReplicationLogMessages.ApplyFailed(logger, topicPartition, backoffMs / 1000, error);
         }
     }
 
@@ -76,6 +79,19 @@ internal sealed partial class ReplicaManager
     }
 
     private void TakeOffline(TopicPartition topicPartition, OfflineReplica offline)
+    {
+        try
+        {
+            MarkOffline(topicPartition, offline);
+        }
+        catch (OutOfMemoryException e)
+        {
+            // The replica may have stopped serving without the controller's knowledge.
+            FatalError.Exit("Failed to take a replica offline.", e);
+        }
+    }
+
+    private void MarkOffline(TopicPartition topicPartition, OfflineReplica offline)
     {
         _offline[topicPartition] = offline;
         // Whether a replica without disk space can be spared is decided by DiskFullHandler.

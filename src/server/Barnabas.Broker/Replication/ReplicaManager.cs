@@ -3,6 +3,7 @@ using Barnabas.Broker.Cache;
 using Barnabas.Broker.Configuration;
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -22,6 +23,7 @@ internal sealed partial class ReplicaManager(
 )
 {
     private const long RetryIntervalMs = 30_000;
+    private const long OutOfMemoryRetryIntervalMs = 1000;
     private const long FailureLogIntervalMs = 60_000;
 
     private readonly Lock _lock = new();
@@ -149,6 +151,7 @@ internal sealed partial class ReplicaManager(
             {
                 foreach (var deleted in topics.DeletedTopics.Values)
                     Delete(deleted);
+                FailurePoint.Reach("replica.metadata.apply");
                 CreateLogs(topics.ChangedTopics.Values, image);
                 foreach (var changed in topics.ChangedTopics.Values)
                 {
@@ -297,7 +300,7 @@ internal sealed partial class ReplicaManager(
             if (logs.GetLog(topicPartition) is not { } log || log.TopicId == topicId)
                 logs.BeginDelete(topicPartition);
         }
-        catch (Exception e) when (e is not OperationCanceledException)
+        catch (Exception e) when (e is not (OperationCanceledException or OutOfMemoryException))
         {
             ReplicationLogMessages.DeletionFailed(logger, topicPartition, e);
         }

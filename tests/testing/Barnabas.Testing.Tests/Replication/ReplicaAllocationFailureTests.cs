@@ -9,6 +9,8 @@ public sealed class ReplicaAllocationFailureTests
     private readonly ReplicationScenario _scenario = new(3);
 
     [Theory]
+    [InlineData("replica.role.change")]
+    [InlineData("replica.fetcher.assign")]
     [InlineData("replica.fetch.session")]
     [InlineData("replica.fetch.response")]
     [InlineData("replica.fetch.response", "replica.loop.log")]
@@ -61,6 +63,20 @@ public sealed class ReplicaAllocationFailureTests
 
         Assert.Empty(remaining);
         Assert.Equal(1, _scenario.Replica(2, "words")!.Log.FlushedOffset);
+    }
+
+    [Fact]
+    public void A_broker_fails_if_it_cannot_apply_a_metadata_change()
+    {
+        var id = _scenario.Cluster.Controller == 1 ? 2 : 1;
+        var node = _scenario.Cluster.Nodes[id - 1];
+        var (failed, hasExited) = (_scenario.Node(id).Failed, false);
+        node.Process.FatalErrorHandler = (_, _) => hasExited = true;
+        FailurePoint.InjectIn(node.Process, step => FailIf(step == "replica.metadata.apply"));
+
+        _ = _scenario.StartAdmin(admin => admin.CreateTopicsAsync([new Client.Admin.NewTopic { Name = "words" }]));
+
+        _scenario.Await(() => failed.IsCompleted || hasExited, seconds: 5);
     }
 
     private static void FailIf(bool condition)
