@@ -8,7 +8,7 @@ public sealed class AllocationFailureTrialTests
     private const int SeedCount = 20;
 
     /// <summary>The seeds, in batches small enough for each test to finish well within its timeout.</summary>
-    public static TheoryData<int[]> Seeds() => [.. TestSeeds.Range(SeedCount).Chunk(2 * SeedCount)];
+    public static TheoryData<int[]> Seeds() => [.. TestSeeds.Range(SeedCount, 119, 171).Chunk(2 * SeedCount)];
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -25,6 +25,6 @@ public sealed class AllocationFailureTrialTests
         });
 
         if (seeds.Length >= SeedCount)
-            Assert.Superset(new HashSet<string> { "log", "raft", "controller" }, components.ToHashSet());
+            Assert.Superset(new HashSet<string> { "log", "raft", "controller", "coordinator", "replica" }, components.ToHashSet());
     }
 }

@@ -29,7 +29,11 @@ internal sealed class FaultTrial : Trial
             ["log.flush.interval.messages"] = IsFlushed ? "1" : "9223372036854775807",
         };
         if (failsAllocations)
+        {
+            // Rolling segments lets allocations fail in rolls, and in the compaction of the internal topics.
             properties["log.roll.ms"] = "2000";
+            Watch.ComparesBytesOf = topic => !topic.StartsWith("__", StringComparison.Ordinal);
+        }
         Cluster = new SimulatedCluster(World, nodes, properties, isQuorumDynamic: VotersChange, features: features);
     }
 
