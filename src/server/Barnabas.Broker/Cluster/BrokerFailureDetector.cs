@@ -19,7 +19,7 @@ internal sealed class BrokerFailureDetector : IMetadataPublisher
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(600);
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan MaxVerificationPause = TimeSpan.FromSeconds(5);
 
     private readonly QuorumController _controller;

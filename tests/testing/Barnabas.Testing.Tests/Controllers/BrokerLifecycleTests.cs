@@ -55,7 +55,7 @@ public sealed class BrokerLifecycleTests
     }
 
     [Theory]
-    [InlineData(500, 0)]
+    [InlineData(90, 0)]
     [InlineData(1000, 1)]
     public void A_running_broker_is_fenced_only_if_its_port_keeps_refusing_the_controller(int refusalMs, int leaderEpoch)
     {
