@@ -337,7 +337,7 @@ internal sealed class ReplicaFetcher : IAsyncDisposable
         }
     }
 
-    /// <summary>Continues the log with batches that recovery removed from it, because the leader's copy is corrupt. The leader is then repaired from it.</summary>
+    /// <summary>Continues the log with batches that recovery removed from it, because the leader's copy is corrupt.</summary>
     private async Task RestoreSavedBatchesAsync(ReplicaFetchTarget target)
     {
         var partition = target.Partition;

@@ -76,8 +76,8 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     }
 
     /// <summary>
-    /// Verifies the whole log if an earlier recovery was not completed or an operator has asked for a repair. Segments that an earlier process found damaged are
-    /// verified once the log is open.
+    /// Verifies the whole log if an earlier recovery was not completed or an operator has asked for a repair. Segments that an earlier process found damaged
+    /// are verified once the log is open.
     /// </summary>
     private void ReadMarkers()
     {

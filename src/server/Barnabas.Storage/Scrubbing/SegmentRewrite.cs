@@ -32,6 +32,10 @@ internal sealed class SegmentRewrite
             throw new RepairException("the log has changed");
         _sources = replacesAll ? _log.Segments[..^1] : [damaged.Segment];
         Offsets = new(0, 0, _nextOffset = _sources[0].BaseOffset, _log.EndOffsetOf(_sources[^1]), null);
+        // Each attempt would otherwise fill the disk, and stop the other partitions.
+        var (space, bytes) = (local.OnDisk("repairing", () => services.Disk.Space(_log.LogDirectory.Path)), _sources.Sum(static source => (long)source.Size));
+        if (space.UsableBytes - bytes < 2 * DiskReserve.MarginOf(space))
+            throw new RepairException($"the disk has no space for a copy of {bytes} bytes");
         if (!_log.Maintenance.TryBeginCompaction())
             throw new RepairException("the log is being compacted");
     }

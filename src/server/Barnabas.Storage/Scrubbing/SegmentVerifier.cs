@@ -30,7 +30,7 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
     private bool IsInLog =>
         log.IsOpen && local.Segments is var segments && LocalLog.IndexOfFloor(segments, segment.BaseOffset) is >= 0 and var at && segments[at] == segment;
 
-    /// <summary>Verifies a suspected segment on a worker, through the page cache like the read that failed. Does nothing if it is known to be damaged.</summary>
+    /// <summary>Verifies a suspected segment on a worker, through the page cache like the read that failed. Skips known damage.</summary>
     public void Begin()
     {
         if (segment.TrySuspect())
@@ -69,7 +69,7 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
         using (var indexes = segment.IsFullyFlushed ? new IndexCheck(segment, local.EndOffsetOf(segment), OpenUncached) : null)
         {
             var scan = new SegmentScan(file, segment.Size, segment.BaseOffset, local.EndOffsetOf(segment), log.EpochForOffset);
-            var aborts = new Queue<AbortedTransaction>(indexes is null ? [] : ReadStable(segment.Transactions.All) ?? []);
+            var aborts = new Queue<AbortedTransaction>(indexes is null ? [] : AbortedTransactions());
             foreach (var bytes in scan.Steps(OnBatch))
                 yield return bytes;
             if (scan.IsOldFormat || IsStale)
@@ -180,7 +180,7 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
     /// <summary>Rewrites the file if it differs from the entries in memory, and reports an entry that has no marker.</summary>
     private void CheckTransactionIndex(AbortedTransaction? unmatched)
     {
-        var expected = TransactionIndex.Encode(ReadStable(segment.Transactions.All) ?? []);
+        var expected = TransactionIndex.Encode(AbortedTransactions());
         if (expected.Length == 0)
             return;
         var stored = new byte[expected.Length];
@@ -232,11 +232,10 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
             }
         };
 
-    /// <returns>Null if the segment is stale.</returns>
-    private T? ReadStable<T>(Func<T> read)
-        where T : class
+    // The lock keeps the index file in place, in case it has not been loaded yet.
+    private IReadOnlyList<AbortedTransaction> AbortedTransactions()
     {
         using var maintenance = log.Maintenance.Enter();
-        return IsStale ? null : read();
+        return IsStale ? [] : segment.Transactions.All();
     }
 }

@@ -129,6 +129,34 @@ public sealed class AuthorizationTests
         );
     }
 
+    [Theory]
+    [InlineData(AclOperation.ClusterAction, -2, ErrorCode.None)]
+    [InlineData(AclOperation.ClusterAction, -1, ErrorCode.TopicAuthorizationFailed)]
+    [InlineData(AclOperation.Describe, -2, ErrorCode.TopicAuthorizationFailed)]
+    public async Task Fetch_without_Read_succeeds_only_for_a_repair_with_ClusterAction(AclOperation granted, int replicaId, ErrorCode expected)
+    {
+        await using var broker = await Brokers.StartAsync(_log, _properties);
+        await using var client = await RawClient.ConnectAsync(broker);
+        var topic = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = "closed",
+            NumPartitions = 1,
+            ReplicationFactor = 1,
+        };
+        var id = (await client.CallAsync(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7)).Topics[0].TopicId;
+        await CreateAclAsync(client, ResourceType.Topic, "closed", AclOperation.Read, AclPermissionType.Deny);
+        await CreateAclAsync(client, ResourceType.Cluster, AclBinding.ClusterName, granted, AclPermissionType.Allow);
+
+        var request = new FetchRequest
+        {
+            ReplicaState = new() { ReplicaId = replicaId },
+            Topics = [new() { TopicId = id, Partitions = [new()] }],
+        };
+        var response = await client.CallAsync(request, 17);
+
+        Assert.Equal(expected, response.Responses[0].Partitions[0].ErrorCode);
+    }
+
     [Fact]
     public async Task Requests_that_succeed_leave_no_denial_in_the_audit_log()
     {

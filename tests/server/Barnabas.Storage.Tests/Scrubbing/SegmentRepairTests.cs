@@ -147,6 +147,19 @@ public sealed class SegmentRepairTests : IDisposable
     }
 
     [Fact]
+    public async Task A_repair_waits_for_disk_space_without_filling_the_disk()
+    {
+        _local.Disk.FlipBit(PathOf(20), 480);
+        _local.Scrub();
+        _local.Disk.IsFullAt = static _ => true;
+        await Assert.ThrowsAsync<RepairException>(() => _local.RepairAsync(_peer));
+        Assert.False(_local.Log.LogDirectory.IsFull);
+        _local.Disk.IsFullAt = null;
+        await _local.RepairAsync(_peer);
+        AssertRepaired(_local, _peer.Bytes());
+    }
+
+    [Fact]
     public async Task A_truncation_aborts_a_repair_and_removes_its_output()
     {
         _local.Disk.FlipBit(PathOf(20), 1480);

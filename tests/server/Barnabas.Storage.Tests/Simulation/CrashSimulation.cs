@@ -110,6 +110,9 @@ internal sealed class CrashSimulation : IDisposable
         var log = _manager.GetLog(partition)!;
         var model = _models[partition];
         Invariants.Check(log, model);
+        var rebuilds = _fixture.Services.Faults.IndexRebuilds;
+        Assert.All(log.Segments[..^1], segment => Assert.All(log.VerifierOf(segment).Scrub(), bytes => Assert.True(bytes > 0)));
+        Assert.Equal((0, rebuilds), (_fixture.Services.Faults.Damaged.List().Count, _fixture.Services.Faults.IndexRebuilds));
         // Reset the model to the recovered log, which is now durable.
         var left = Invariants.ReadAll(log);
         model.Batches.Clear();

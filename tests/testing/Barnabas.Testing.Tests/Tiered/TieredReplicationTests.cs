@@ -30,6 +30,21 @@ public sealed class TieredReplicationTests
     }
 
     [Fact]
+    public void Leader_repairs_a_corrupt_segment_from_its_follower_and_then_uploads_it()
+    {
+        var scenario = new TieredScenario(3);
+        scenario.CreateOffloaded([1, 2], 2);
+        using (var file = scenario.Cluster.Nodes[0].Disk.Open(scenario.Log(1).Segments[^1].LogPath, DiskFileMode.OpenExisting))
+            file.Write("corrupt"u8, 70);
+
+        scenario.Append(2);
+
+        scenario.AwaitLocalStart(3);
+        Assert.Equal(1, scenario.Metric(1, "barnabas_log_segment_repairs_total"));
+        Assert.Equal(Range(0, 4), scenario.Consume());
+    }
+
+    [Fact]
     public void Replica_that_moves_to_another_log_directory_keeps_its_remote_records()
     {
         var scenario = new TieredScenario(1, "log.dirs=/data,/data2");

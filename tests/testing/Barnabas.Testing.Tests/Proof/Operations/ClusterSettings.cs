@@ -18,6 +18,7 @@ internal static class ClusterSettings
         new("log.index.interval.bytes", "100", "4096"),
         new("log.roll.jitter.ms", "0", "200"),
         new("compression.type", "producer", "producer", "lz4", "uncompressed"),
+        new("barnabas.log.scrub.interval.ms", "0", "500", "3000"),
     ];
 
     private static readonly Setting[] Static =

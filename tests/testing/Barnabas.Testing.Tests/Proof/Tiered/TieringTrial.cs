@@ -41,6 +41,7 @@ internal sealed class TieringTrial : Trial
             ["log.initial.task.delay.ms"] = "0",
             ["log.retention.check.interval.ms"] = Random.Pick("200", "500"),
             ["log.segment.delete.delay.ms"] = Random.Pick("0", "500"),
+            ["barnabas.log.scrub.interval.ms"] = "1000",
             ["replica.fetch.backoff.ms"] = "200",
             ["auto.create.topics.enable"] = "false",
         };
