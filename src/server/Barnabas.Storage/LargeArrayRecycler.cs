@@ -29,8 +29,8 @@ internal sealed class LargeArrayRecycler : ArrayPool<byte>
                 if (array is not null)
                     return array;
             }
+            return Allocate(length);
         }
-        return GC.AllocateUninitializedArray<byte>(length);
     }
 
     public override void Return(byte[] array, bool clearArray = false)
@@ -44,5 +44,15 @@ internal sealed class LargeArrayRecycler : ArrayPool<byte>
             Array.Clear(array);
         lock (_returned)
             _returned.Add(new(array));
+    }
+
+    // Near the heap limit, the runtime can fail to allocate a large part of it although most of the heap is garbage, or free memory that is still committed.
+    private static byte[] Allocate(int length)
+    {
+        var heap = GC.GetGCMemoryInfo();
+        var (limit, used) = (heap.TotalAvailableMemoryBytes, Math.Max(heap.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false)));
+        if (length >= limit / 16 && used + length > limit / 3 * 2)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        return GC.AllocateUninitializedArray<byte>(length);
     }
 }

@@ -101,10 +101,10 @@ public sealed class BatchMemoryTests
         Assert.Equal(1, Compact(Compressed(CompressionType.Zstd, Record(0, null, [2]), Record(1, [1], new byte[3 * BudgetBytes]))).RecordCount);
 
     [Fact]
-    public void A_failed_allocation_does_not_use_up_the_budget()
+    public void A_failed_allocation_is_retriable_and_does_not_use_up_the_budget()
     {
         _arrays.IsExhausted = true;
-        Assert.Throws<InsufficientMemoryException>(() => Validate(Compressed(CompressionType.Lz4, Record(0, null, null)), Config));
+        Assert.Throws<BufferPoolExhaustedException>(() => Validate(Compressed(CompressionType.Lz4, Record(0, null, null)), Config));
         Assert.Equal(0, _pool.RentedBytes);
     }
 

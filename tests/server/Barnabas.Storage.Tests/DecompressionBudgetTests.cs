@@ -58,10 +58,12 @@ public sealed class DecompressionBudgetTests : IDisposable
         using var log = _fixture.Open(Config);
         var own = new RecordBatch(Batches.Compressed(CompressionType.Zstd, NowMs, new string('y', 3_900_000))).Records(log.Decompression).GetEnumerator();
         Assert.True(_fixture.Decompression.RentedBytes > _fixture.Decompression.MaxRentedBytes);
-        Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, Batches.Compressed(CompressionType.Zstd, NowMs, "small")));
+        var large = Batches.Compressed(CompressionType.Zstd, NowMs, new string('x', 200_000));
+        Assert.Equal(ErrorCode.RequestTimedOut, AssertRejected(log, large));
+        log.AppendAsLeader(Batches.Compressed(CompressionType.Zstd, NowMs, "small"), 1);
         own.Dispose();
         Assert.Equal(0, _fixture.Decompression.RentedBytes);
-        log.AppendAsLeader(Batches.Compressed(CompressionType.Zstd, NowMs, "small"), 1);
+        log.AppendAsLeader(large, 1);
     }
 
     private static ErrorCode AssertRejected(UnifiedLog log, Memory<byte> batch) =>

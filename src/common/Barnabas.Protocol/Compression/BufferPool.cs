@@ -52,7 +52,7 @@ public sealed class BufferPool
     public long MaxRentedBytes { get; }
 
     /// <summary>The number of bytes currently rented.</summary>
-    public long RentedBytes => Interlocked.Read(ref _budget.Bytes);
+    public long RentedBytes => Interlocked.Read(ref _budget.RefusableBytes) + Interlocked.Read(ref _budget.UnrefusedBytes);
 
     /// <summary>
     /// A view of this pool whose rentals count toward the total limit but are never rejected. Used for reads that must succeed even when incoming requests have
@@ -68,16 +68,24 @@ public sealed class BufferPool
         // Array pools round sizes up to a power of two.
         var reserved = (long)BitOperations.RoundUpToPowerOf2((uint)minimumBytes);
         var total = Count(reserved);
+        if (!_isUnrefused && !_budget.Allows(reserved, total))
+        {
+            Count(-reserved);
+            throw new BufferPoolExhaustedException(MaxRentedBytes);
+        }
         try
         {
-            if (!_isUnrefused && total > _budget.GetLimit(reserved))
-                throw new BufferPoolExhaustedException(MaxRentedBytes);
-            // Requests hold their arrays only while they compute, and can rent no more until the total is below the limit again.
-            if (total > _budget.MaxBytes)
+            // Requests hold their arrays only while they compute, and can rent no large ones until the total is below the limit again.
+            if (_isUnrefused && !_budget.IsAvailable())
                 SpinWait.SpinUntil(_budget.IsAvailable, MaxWaitMs);
             var array = _arrays.Rent(minimumBytes);
             reserved -= array.Length;
             return array;
+        }
+        catch (OutOfMemoryException) when (MaxRentedBytes != long.MaxValue)
+        {
+            // Nothing has changed yet, so the client can retry.
+            throw new BufferPoolExhaustedException(MaxRentedBytes);
         }
         finally
         {
@@ -92,26 +100,22 @@ public sealed class BufferPool
         _arrays.Return(array);
     }
 
-    private long Count(long bytes)
-    {
-        if (_isUnrefused)
-            Interlocked.Add(ref _budget.UnrefusedBytes, bytes);
-        return Interlocked.Add(ref _budget.Bytes, bytes);
-    }
+    private long Count(long bytes) => Interlocked.Add(ref _isUnrefused ? ref _budget.UnrefusedBytes : ref _budget.RefusableBytes, bytes);
 
+    /// <summary>The total limit. Its last eighth is reserved for small arrays, so that a few huge batches cannot cause ordinary ones to be rejected.</summary>
     private sealed class Budget(long maxBytes)
     {
-        public long Bytes;
+        public long RefusableBytes;
         public long UnrefusedBytes;
-
-        public long MaxBytes => maxBytes;
 
         // A buffer that grows to this size also holds its previous array, of half the size, and both must fit into the limit for large arrays.
         public long LargestBufferBytes { get; } = 1L << BitOperations.Log2((ulong)(maxBytes / 12 * 7));
 
-        // The last eighth is reserved for small arrays, so that a few huge batches cannot cause ordinary ones to be rejected.
-        public long GetLimit(long arrayBytes) => arrayBytes <= maxBytes / 32 ? maxBytes : maxBytes - (maxBytes / 8);
+        private long ReservedBytes => maxBytes / 8;
 
-        public bool IsAvailable() => Interlocked.Read(ref Bytes) <= Math.Max(maxBytes, Interlocked.Read(ref UnrefusedBytes));
+        public bool Allows(long arrayBytes, long refusableBytes) =>
+            arrayBytes <= ReservedBytes / 4 ? refusableBytes <= maxBytes : refusableBytes + Interlocked.Read(ref UnrefusedBytes) <= maxBytes - ReservedBytes;
+
+        public bool IsAvailable() => Interlocked.Read(ref RefusableBytes) <= Math.Max(ReservedBytes, maxBytes - Interlocked.Read(ref UnrefusedBytes));
     }
 }

@@ -36,7 +36,8 @@ internal static class Varint
         if (TryReadShort(input, ref position, out value))
             return true;
         var (raw, length) = ReadUnsigned(input, position, MaxInt32Bytes);
-        overflows |= raw > uint.MaxValue;
+        if (raw > uint.MaxValue)
+            overflows = true;
         value = (int)((uint)raw >> 1) ^ -(int)(raw & 1);
         position += length;
         return length > 0;

@@ -190,13 +190,16 @@ internal sealed partial class ProduceApi(
             var transaction = verified is null ? default : TransactionOf(verified, new TopicPartition(topic, data.Index), result, context.ApiVersion);
             if (result.ErrorCode != ErrorCode.None)
                 return null;
-            if (ProducedRecords.IsLegacy(data.Records))
-                data.Records = LegacyRecords.Convert(data.Records!.Value, decompression);
-            using var permit = await admission.EnterAsync(partition!.Log, context.RequestBytes, request, data.Records!.Value.Span, context.Cancellation);
+            var records = data.Records!.Value;
+            var isLegacy = ProducedRecords.IsLegacy(records);
+            using var permit = await admission.EnterAsync(partition!.Log, context.RequestBytes, request, isLegacy ? [] : records.Span, context.Cancellation);
+            // The converted batch can be far larger than the request, so it is neither kept in the request nor held during a wait.
+            if (isLegacy)
+                records = LegacyRecords.Convert(records, decompression);
             var minInSync = request.Acks == -1 ? MinInSyncReplicas.Of(image, topic, config.Current) : 0;
             // The handler owns the frame until the response is written, so the offset and epoch are assigned in place.
-            var info = partition.Append(MemoryMarshal.AsMemory(data.Records!.Value), -1, AppendOrigin.Client, minInSync, transaction);
-            if (ProducedRecords.FindTimestampInSeconds(data.Records.Value.Span) is { } seconds && partition.Log.Config is { Delete: true, RetentionMs: >= 0 })
+            var info = partition.Append(MemoryMarshal.AsMemory(records), -1, AppendOrigin.Client, minInSync, transaction);
+            if (ProducedRecords.FindTimestampInSeconds(records.Span) is { } seconds && partition.Log.Config is { Delete: true, RetentionMs: >= 0 })
                 rejectedRequests.AddTimestampInSeconds(context, topic, seconds);
             result.BaseOffset = info.FirstOffset;
             result.LogAppendTimeMs = info.LogAppendTimeMs;
