@@ -48,13 +48,21 @@ public sealed class BatchMemoryTests
         Assert.Equal(Record(0, [1], [2], ManyHeaders()), Decompress(stored));
     }
 
-    [Fact]
-    public void A_zstd_level_is_lowered_only_if_its_tables_do_not_fit()
+    [Theory]
+    [InlineData(22, 120_000)]
+    [InlineData(22, 15_000_000)]
+    [InlineData(6, 3_000_000)]
+    [InlineData(12, 250_000)]
+    public void The_tables_of_a_high_zstd_level_are_rented_within_the_budget(int level, int valueBytes)
     {
-        Assert.Equal(22, ZstdCodec.LimitLevel(22, 1 << 20, 128 << 20));
-        Assert.Equal(22, ZstdCodec.LimitLevel(22, 100_000, 8 << 20));
-        Assert.InRange(ZstdCodec.LimitLevel(22, 16 << 20, 8 << 20), 4, 9);
-        Assert.Equal(-5, ZstdCodec.LimitLevel(-5, 16 << 20, 1));
+        const int Budget = 32 << 20;
+        var pool = new BufferPool(_arrays, BufferPool.DefaultMaxDecompressedBytes, Budget);
+        var record = Record(0, null, new byte[valueBytes]);
+        var config = Config with { CompressionType = CompressionType.Zstd, CompressionLevel = level, MaxMessageBytes = valueBytes + 1000 };
+        var stored = LogValidator.Validate(Batch(record, 1, CompressionType.None), new("t", 0), config, AppendOrigin.Client, Timestamp, pool);
+        Assert.True(record.AsSpan().SequenceEqual(Decompress(new(stored.Records))));
+        Assert.InRange(_arrays.PeakBytes, 4 << 20, Budget);
+        Assert.Equal(0, pool.RentedBytes);
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using Barnabas.Protocol.Records;
 using ZstdSharp;
-using ZstdSharp.Unsafe;
 
 namespace Barnabas.Protocol.Compression;
 
@@ -15,19 +14,13 @@ internal sealed class ZstdCodec(int level) : ICompressionCodec, IPortableDecoder
 
     public CompressionType Type => CompressionType.Zstd;
 
-    /// <summary>Lowers a level above the default until the compressor's native tables fit. At level 22, they are many times larger than the input.</summary>
-    public static int LimitLevel(int level, int sourceBytes, int maxTableBytes)
-    {
-        var lowest = CompressionTypes.DefaultLevel(CompressionType.Zstd);
-        while (level > lowest && Methods.ZSTD_estimateCCtxSize_usingCParams(Methods.ZSTD_getCParams(level, (ulong)sourceBytes, 0)) > (nuint)maxTableBytes)
-            level--;
-        return level;
-    }
+    /// <summary>Reserves the worst case for the compressed data, or as much as the destination's limit allows.</summary>
+    public static Span<byte> GetOutput(int sourceBytes, PooledBuffer destination) =>
+        destination.GetSpan(Math.Min(Compressor.GetCompressBound(sourceBytes), destination.LimitBytes - destination.WrittenBytes));
 
     public void Compress(ReadOnlySpan<byte> source, PooledBuffer destination)
     {
-        var output = destination.GetSpan(Math.Min(Compressor.GetCompressBound(source.Length), destination.LimitBytes - destination.WrittenBytes));
-        if (!ThreadContexts.Compressor(level).TryWrap(source, output, out var written))
+        if (!ThreadContexts.Compressor(level).TryWrap(source, GetOutput(source.Length, destination), out var written))
             throw new DecompressedSizeExceededException(destination.LimitBytes);
         destination.Advance(written);
     }

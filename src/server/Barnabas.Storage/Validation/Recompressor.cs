@@ -55,9 +55,7 @@ internal static class Recompressor
         if (target == CompressionType.Zstd && records.Length > ZstdContext.MaxPortableContentBytes)
             target = CompressionType.Gzip;
         var level = (target == config.CompressionType ? config.CompressionLevel : null) ?? CompressionTypes.DefaultLevel(target);
-        if (target == CompressionType.Zstd)
-            level = ZstdCodec.LimitLevel(level, records.Length, pool.GetMaxBufferBytes(buffers: 2));
-        var codec = CompressionCodecs.Create(target, level);
+        var codec = target == CompressionType.Zstd ? new PooledZstdCodec(level, pool) : CompressionCodecs.Create(target, level);
         var rebuilt = BatchRewriter.TryBuild(header, records, codec, original.SizeInBytes, config.MaxMessageBytes, pool);
         // Independent blocks compress less than linked ones. The producer's batch was within the limit, and gzip usually keeps it there.
         if (rebuilt is null && target == original.Compression && target is CompressionType.Lz4 or CompressionType.Snappy)
