@@ -4,13 +4,18 @@ namespace Barnabas.Protocol;
 
 public sealed partial class MessageWriter
 {
-    /// <summary>Writes a string.</summary>
+    private const int TruncatedMessageLength = 4096;
+
+    /// <summary>Writes a string. An error message that is too long is truncated.</summary>
     /// <exception cref="MessageEncodingException">The string is null, or longer than 32767 bytes.</exception>
     public void WriteString(bool flexible, string? value, string field)
     {
         if (value is null)
             throw MessageEncodingException.ForNull(field);
         var length = Encoding.UTF8.GetByteCount(value);
+        // An error message can quote a request's strings, and must still reach the client.
+        if (length > short.MaxValue && field.EndsWith("ErrorMessage", StringComparison.OrdinalIgnoreCase))
+            length = Encoding.UTF8.GetByteCount(value = value[..TruncatedMessageLength] + "...");
         if (length > short.MaxValue)
             throw MessageEncodingException.ForLongString(field, length);
         if (flexible)

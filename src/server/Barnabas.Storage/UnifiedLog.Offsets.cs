@@ -66,6 +66,15 @@ public sealed partial class UnifiedLog
     /// <summary>Records the start offset of a leader epoch. A new leader calls this with its log end offset.</summary>
     public void AssignEpochStartOffset(int leaderEpoch, long startOffset) => _epochs.Assign(leaderEpoch, startOffset);
 
+    /// <summary>The approximate number of producers known to the log.</summary>
+    internal int ProducerCount => _producers.Count;
+
+    internal bool HasProducer(long producerId)
+    {
+        using (_local.EnterLock())
+            return _producers.Find(producerId) is not null;
+    }
+
     /// <summary>The producers known to the log.</summary>
     public IReadOnlyList<ActiveProducer> ActiveProducers()
     {

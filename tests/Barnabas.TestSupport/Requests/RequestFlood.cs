@@ -6,7 +6,7 @@ namespace Barnabas.Tests.Support.Requests;
 
 /// <summary>
 /// Sends the <see cref="InflatedRequest"/>s of every API that a listener advertises, at its oldest and newest version. Each request starts at the maximum size
-/// and is halved while the node rejects it, so that the node also handles one that is close to its limit.
+/// and shrinks while the node rejects it, so that the node also handles one that is close to its limit.
 /// </summary>
 /// <param name="brokerPort">The port on which another client must still be served.</param>
 /// <param name="maxRequestBytes">The size of the first attempt.</param>
@@ -53,7 +53,7 @@ public sealed class RequestFlood(int brokerPort, int maxRequestBytes, int longSt
     {
         var count = Math.Max(1, (maxRequestBytes - request.Encode(1).Length) / (request.ElementBytes + 1));
         // Skips the large counts, which would only repeat the first rejection.
-        for (; count > 0; count = Math.Min(count / 2, maxRequestBytes / 24))
+        for (; count > 0; count = Math.Min(count * 2 / 3, maxRequestBytes / 8))
         {
             var (frame, isAccepted) = (request.Encode(count), false);
             await Observe($"{request} x{count}", async () => isAccepted = await ExchangeAsync(port, frame));

@@ -33,6 +33,8 @@ public sealed class SmallHeapTests
         };
 
         Assert.NotEmpty(await flood.RunAsync(onController ? node.Port + 1 : node.Port));
+        Assert.DoesNotContain(node.Output, line => line.Contains("Unexpected error", StringComparison.Ordinal));
+        Assert.InRange(node.Output.Sum(line => (long)line.Length), 0, 20_000_000);
     }
 
     [Fact]
@@ -131,7 +133,7 @@ public sealed class SmallHeapTests
             PermissionType = 1,
         };
         Assert.Equal(created, (await client.CallAsync(all, 3)).Resources.Count);
-        AssertNoExhaustion(node, "DescribeAcls");
+        cluster.AssertNoCrash();
     }
 
     private static async Task<ClusterNode> StartAsync(Cluster cluster)

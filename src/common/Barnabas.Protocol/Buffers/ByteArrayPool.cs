@@ -19,8 +19,7 @@ public sealed class ByteArrayPool : ArrayPool<byte>
     public static ByteArrayPool Instance { get; } = new();
 
     /// <inheritdoc/>
-    public override byte[] Rent(int minimumLength) =>
-        minimumLength > LargestSharedBytes ? Volatile.Read(ref _large).Rent(minimumLength) : Shared.Rent(minimumLength);
+    public override byte[] Rent(int minimumLength) => minimumLength > LargestSharedBytes ? RentLarge(minimumLength) : Shared.Rent(minimumLength);
 
     /// <inheritdoc/>
     public override void Return(byte[] array, bool clearArray = false)
@@ -34,6 +33,21 @@ public sealed class ByteArrayPool : ArrayPool<byte>
 
     /// <summary>Releases all idle large arrays to the garbage collector.</summary>
     public void Trim() => Volatile.Write(ref _large, NewLarge());
+
+    // Under a heap limit, a large allocation can fail although almost half of the heap is free, because the collector keeps that memory for small objects.
+    private byte[] RentLarge(int minimumLength)
+    {
+        try
+        {
+            return Volatile.Read(ref _large).Rent(minimumLength);
+        }
+        catch (OutOfMemoryException)
+        {
+            Trim();
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            return Volatile.Read(ref _large).Rent(minimumLength);
+        }
+    }
 
     private static LargeArrayPool NewLarge() => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, Environment.ProcessorCount);
 }

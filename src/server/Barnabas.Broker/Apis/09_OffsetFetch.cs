@@ -23,13 +23,7 @@ internal sealed class OffsetFetchApi(MetadataCache metadata, GroupCoordinatorSer
         if (context.ApiVersion < FirstBatchedVersion)
             return ToSingle(await FetchAsync(context, SingleGroup(request), request.RequireStable));
 
-        var pending = new List<Task<OffsetFetchResponse.OffsetFetchResponseGroup>>(request.Groups.Count);
-        foreach (var group in request.Groups)
-            pending.Add(FetchAsync(context, group, request.RequireStable));
-        var response = new OffsetFetchResponse();
-        foreach (var group in pending)
-            response.Groups.Add(await group);
-        return response;
+        return new() { Groups = await FanOut.SelectAsync(request.Groups, group => FetchAsync(context, group, request.RequireStable)) };
     }
 
     protected override OffsetFetchResponse ErrorResponse(RequestContext context, OffsetFetchRequest request, KafkaException error) =>

@@ -11,7 +11,20 @@ namespace Barnabas.Broker.Apis;
 internal sealed class WriteTxnMarkersApi(TransactionMarkerAppender markers)
     : ApiHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(ApiKey.WriteTxnMarkers)
 {
+    private const int BytesPerAppend = 2560;
+    private const int UncountedAppends = 100;
+
     public override short LowestVersion => 1;
+
+    // The appends of a marker run concurrently. Those of an ordinary transaction are not counted, so that it never waits for memory.
+    internal override long EstimateExtraBytes(IRequest request)
+    {
+        var appends = ((WriteTxnMarkersRequest)request)
+            .Markers.Select(marker => marker.Topics.Sum(topic => topic.PartitionIndexes.Count))
+            .DefaultIfEmpty()
+            .Max();
+        return Math.Max(0L, appends - UncountedAppends) * BytesPerAppend;
+    }
 
     protected override async ValueTask<WriteTxnMarkersResponse?> HandleAsync(RequestContext context, WriteTxnMarkersRequest request)
     {

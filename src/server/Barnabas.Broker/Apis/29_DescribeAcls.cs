@@ -32,19 +32,33 @@ internal sealed class DescribeAclsApi(MetadataCache metadata, StandardAuthorizer
         );
         if (filter.IsPatternUnknown || filter.IsEntryUnknown)
             throw new KafkaException(ErrorCode.InvalidRequest, "The AclBindingFilter must not contain UNKNOWN elements.");
-        var response = new DescribeAclsResponse();
-        var resources = metadata
-            .Image.Acls.ByBinding.Keys.Where(filter.Matches)
-            .GroupBy(binding => (binding.ResourceType, binding.ResourceName, binding.PatternType));
-        foreach (var resource in resources)
+        List<AclBinding> matching = [.. metadata.Image.Acls.ByBinding.Keys.Where(filter.Matches)];
+        matching.Sort(CompareResources);
+        var resources = matching.Where((binding, index) => index == 0 || CompareResources(matching[index - 1], binding) != 0).Count();
+        return new(new DescribeAclsResponse { StreamedResources = new(resources, Describe(matching)) });
+    }
+
+    protected override DescribeAclsResponse ErrorResponse(RequestContext context, DescribeAclsRequest request, KafkaException error) =>
+        new() { ErrorCode = error.ErrorCode, ErrorMessage = error.Message };
+
+    private static int CompareResources(AclBinding left, AclBinding right) =>
+        left.ResourceType != right.ResourceType ? left.ResourceType - right.ResourceType
+        : left.PatternType != right.PatternType ? left.PatternType - right.PatternType
+        : string.CompareOrdinal(left.ResourceName, right.ResourceName);
+
+    private static IEnumerable<DescribeAclsResponse.DescribeAclsResource> Describe(List<AclBinding> sorted)
+    {
+        for (var next = 0; next < sorted.Count; )
         {
+            var first = sorted[next];
             var described = new DescribeAclsResponse.DescribeAclsResource
             {
-                ResourceType = (sbyte)resource.Key.ResourceType,
-                ResourceName = resource.Key.ResourceName,
-                PatternType = (sbyte)resource.Key.PatternType,
+                ResourceType = (sbyte)first.ResourceType,
+                ResourceName = first.ResourceName,
+                PatternType = (sbyte)first.PatternType,
             };
-            foreach (var binding in resource)
+            for (; next < sorted.Count && sorted[next] is var binding && CompareResources(first, binding) == 0; next++)
+            {
                 described.Acls.Add(
                     new()
                     {
@@ -54,14 +68,8 @@ internal sealed class DescribeAclsApi(MetadataCache metadata, StandardAuthorizer
                         PermissionType = (sbyte)binding.PermissionType,
                     }
                 );
-            response.Resources.Add(described);
-            context.Memory.CountResults(2 + described.Acls.Count);
-            if (context.Memory.IsShort)
-                break;
+            }
+            yield return described;
         }
-        return new(response);
     }
-
-    protected override DescribeAclsResponse ErrorResponse(RequestContext context, DescribeAclsRequest request, KafkaException error) =>
-        new() { ErrorCode = error.ErrorCode, ErrorMessage = error.Message };
 }

@@ -12,7 +12,7 @@ internal sealed class DeleteGroupsApi(GroupCoordinatorService groups, IShareGrou
     : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>(ApiKey.DeleteGroups)
 {
     protected override async ValueTask<DeleteGroupsResponse?> HandleAsync(RequestContext context, DeleteGroupsRequest request) =>
-        new() { Results = [.. await Task.WhenAll(request.GroupsNames.Distinct().Select(groupId => DeleteAsync(context, groupId)))] };
+        new() { Results = await FanOut.SelectAsync(request.GroupsNames.Distinct(), groupId => DeleteAsync(context, groupId)) };
 
     protected override DeleteGroupsResponse ErrorResponse(RequestContext context, DeleteGroupsRequest request, KafkaException error) =>
         new()

@@ -16,7 +16,7 @@ internal sealed class DescribeTransactionsApi(TransactionCoordinatorService tran
     internal override bool IsReadOnly => true;
 
     protected override async ValueTask<DescribeTransactionsResponse?> HandleAsync(RequestContext context, DescribeTransactionsRequest request) =>
-        new() { TransactionStates = [.. await Task.WhenAll(request.TransactionalIds.Select(id => DescribeAsync(context, id)))] };
+        new() { TransactionStates = await FanOut.SelectAsync(request.TransactionalIds, id => DescribeAsync(context, id)) };
 
     protected override DescribeTransactionsResponse ErrorResponse(RequestContext context, DescribeTransactionsRequest request, KafkaException error) =>
         new()

@@ -36,7 +36,7 @@ internal sealed class DescribeShareGroupOffsetsApi(
         new()
         {
             Groups = protocols.ServesShareGroups
-                ? [.. await Task.WhenAll(request.Groups.Select(group => DescribeAsync(context, group)))]
+                ? await FanOut.SelectAsync(request.Groups, group => DescribeAsync(context, group))
                 : request.Groups.ConvertAll(group => new Group { GroupId = group.GroupId, ErrorCode = ErrorCode.UnsupportedVersion }),
         };
 

@@ -26,7 +26,7 @@ internal abstract class GroupDescribeHandler<TRequest, TResponse, TGroup>(ApiKey
     {
         var wantsOperations = WantsOperations(request);
         return IsServed
-            ? Respond([.. await Task.WhenAll(GroupIdsOf(request).Select(groupId => DescribeAsync(context, groupId, wantsOperations)))])
+            ? Respond(await FanOut.SelectAsync(GroupIdsOf(request), groupId => DescribeAsync(context, groupId, wantsOperations)))
             : Respond(GroupIdsOf(request).ConvertAll(groupId => ErrorGroup(groupId, ErrorCode.UnsupportedVersion, null)));
     }
 

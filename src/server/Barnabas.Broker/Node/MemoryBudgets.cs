@@ -29,6 +29,8 @@ internal readonly record struct MemoryBudgets(long AvailableBytes)
     /// <summary>Applies separately to the fetch sessions of consumers, those of followers, and share sessions.</summary>
     public long Sessions => AvailableBytes / 16;
 
+    public long ProducerState => AvailableBytes / 4;
+
     public long Requests(BrokerConfig config) =>
         config.GetLong("queued.max.request.bytes") is var bytes and > 0 ? bytes : Math.Min(512 * MiB, AvailableBytes / 8);
 

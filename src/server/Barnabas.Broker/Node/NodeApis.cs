@@ -73,8 +73,9 @@ internal static class NodeApis
             new ReplicationQuota(ThrottleSides.Leader, core.DynamicConfig, time),
             FetchReader.IsRackAware(config, core.Logger)
         );
+        var producers = new ProducerLimit(() => core.Logs.Logs, core.Environment.RequestBudgets.ProducerState, time);
         // A request's buffer can be twice its size, so one directory holds half of the memory at most.
-        var admission = new AppendAdmission(config.LogDirs.Count > 1 ? MemoryBudgets.OfProcess.Requests(config) / 4 : long.MaxValue, time);
+        var admission = new AppendAdmission(config.LogDirs.Count > 1 ? MemoryBudgets.OfProcess.Requests(config) / 4 : long.MaxValue, producers, time);
         var apis = CreateShared(core);
         apis.Add(
             new MetadataApi(core.Identity, metadata, broker.AutoTopicCreation),

@@ -45,8 +45,8 @@ internal sealed record NodeEnvironment(
     /// <summary>Opens a store that is not a directory of <see cref="Disk"/>. If it is unset or returns null, only such a directory can be used.</summary>
     public Func<Tiering.RemoteStorageOptions, Barnabas.Tiering.Stores.IRemoteStore?>? OpenRemoteStore { get; init; }
 
-    /// <summary>The limits for the memory that is built from requests.</summary>
-    public HandlerMemoryLimits HandlerMemory { get; init; } = MemoryBudgets.OfProcess.Handlers;
+    /// <summary>The source of the limits for the objects and the producer state that are built from requests.</summary>
+    public MemoryBudgets RequestBudgets { get; init; } = MemoryBudgets.OfProcess;
 
     /// <summary>Creates a separate random number generator for one component.</summary>
     public Random NewRandom() => new(Random.Next());
@@ -96,7 +96,7 @@ internal sealed class NodeCore
             ? new StandardAuthorizer(rules, environment.Loggers.CreateLogger("kafka.authorizer.logger"))
             : null;
         LogLevels = new RuntimeLoggerManager(config.NodeId, (redacting?.Inner ?? environment.Loggers) as ILoggerLevels ?? new FixedLevels(), Logger);
-        HandlerMemory = new HandlerMemory(environment.HandlerMemory, environment.Time, NetworkLogger);
+        HandlerMemory = new HandlerMemory(environment.RequestBudgets.Handlers, environment.Time, NetworkLogger);
         RequestMetrics = new RequestMetrics(environment.Time);
         RaftTraffic = network.RaftTraffic;
         Tracing = RequestTracing.Create(config, Metadata);

@@ -1,6 +1,8 @@
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+using Barnabas.Protocol.Records;
 using Barnabas.Storage;
 using Barnabas.Transport.Server;
 
@@ -12,25 +14,47 @@ namespace Barnabas.Broker.Replication;
 /// immediately, unless they have a longer timeout. This continues until the backlog has shrunk. Thread-safe.
 /// </summary>
 /// <param name="maxBytes">The limit for each directory.</param>
+/// <param name="producers">The limit for new producers, which is checked inside the gate.</param>
 /// <param name="time">The clock.</param>
-internal sealed class AppendAdmission(long maxBytes, TimeProvider time)
+internal sealed class AppendAdmission(long maxBytes, ProducerLimit producers, TimeProvider time)
 {
     private const int MaxExcessWaitMs = 1000;
 
     private readonly ConcurrentDictionary<LogDirectoryState, Backlog> _backlogs = new();
 
     /// <summary>Enters the append gate of a log. A request with acks=0 is never rejected, because its producer would not retry.</summary>
-    /// <exception cref="KafkaException">REQUEST_TIMED_OUT, or KAFKA_STORAGE_ERROR if the directory goes offline.</exception>
+    /// <exception cref="KafkaException">REQUEST_TIMED_OUT, POLICY_VIOLATION for a new producer, or KAFKA_STORAGE_ERROR if the directory goes offline.</exception>
     public ValueTask<IoGate.Permit> EnterAsync(
         UnifiedLog log,
         int requestBytes,
         ProduceRequest request,
         ReadOnlySpan<byte> batch,
         CancellationToken cancellationToken
-    ) =>
-        requestBytes <= RequestMemory.LargestExemptBytes || request.Acks == 0 || maxBytes == long.MaxValue
-            ? log.AppendGate.EnterAsync(cancellationToken)
-            : EnterCountedAsync(log, requestBytes, MaxWaitMs(request, batch), cancellationToken);
+    )
+    {
+        var entering =
+            requestBytes <= RequestMemory.LargestExemptBytes || request.Acks == 0 || maxBytes == long.MaxValue
+                ? log.AppendGate.EnterAsync(cancellationToken)
+                : EnterCountedAsync(log, requestBytes, MaxWaitMs(request, batch), cancellationToken);
+        return producers.AppliesTo(log, batch)
+            ? CheckProducerAsync(entering, log, BinaryPrimitives.ReadInt64BigEndian(batch[RecordBatchLayout.ProducerIdOffset..]))
+            : entering;
+    }
+
+    private async ValueTask<IoGate.Permit> CheckProducerAsync(ValueTask<IoGate.Permit> entering, UnifiedLog log, long producerId)
+    {
+        var permit = await entering;
+        try
+        {
+            producers.Check(log, producerId);
+            return permit;
+        }
+        catch
+        {
+            permit.Dispose();
+            throw;
+        }
+    }
 
     // A retry reorders the batches of a producer that is not idempotent, so its request is rejected only when it would time out anyway.
     private static int MaxWaitMs(ProduceRequest request, ReadOnlySpan<byte> batch) =>

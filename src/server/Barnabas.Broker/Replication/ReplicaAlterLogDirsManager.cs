@@ -5,6 +5,7 @@ using Barnabas.Broker.Quotas;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
+using Barnabas.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Broker.Replication;
@@ -32,6 +33,7 @@ internal sealed class ReplicaAlterLogDirsManager(
     private static readonly TimeSpan AssignmentPollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _lock = new();
+    private readonly LogLimiter<(TopicPartition, string)> _rejections = new(time, maxPerMinute: 20);
     private readonly ConcurrentDictionary<Partition, Move> _moves = new();
     private readonly ByteRateLimiter _limiter = new(
         new QuotaWindow(
@@ -53,7 +55,8 @@ internal sealed class ReplicaAlterLogDirsManager(
         }
         catch (KafkaException e)
         {
-            BrokerLogMessages.MoveRefused(logger, topicPartition, path, e);
+            if (_rejections.TryAcquire((topicPartition, path)))
+                BrokerLogMessages.MoveRefused(logger, topicPartition, path, e);
             return e.ErrorCode;
         }
     }

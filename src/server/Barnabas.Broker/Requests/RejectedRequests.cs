@@ -74,6 +74,7 @@ internal sealed class RejectedRequests(TimeProvider time, ILogger logger)
                 "Correct the producer's clock or timestamp unit, or raise message.timestamp.after.max.ms or before.max.ms of the topic.",
             ErrorCode.InvalidRecord or ErrorCode.CorruptMessage => "Correct the records, or upgrade the client library.",
             ErrorCode.InvalidTopicException => "Clients cannot write to an internal topic.",
+            ErrorCode.PolicyViolation => "Reuse producers, lower producer.id.expiration.ms, or give the broker more memory.",
             ErrorCode.InvalidRequiredAcks => "Set acks to 0, 1 or all.",
             ErrorCode.UnsupportedCompressionType => "Set another compression.type, or upgrade the client library.",
             ErrorCode.KafkaStorageError => "Check the broker's disks with barnabas cluster health.",

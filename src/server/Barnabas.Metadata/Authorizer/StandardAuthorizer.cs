@@ -34,7 +34,7 @@ public sealed class StandardAuthorizer
     /// <summary>Whether the ACLs have been loaded.</summary>
     public bool IsLoaded => _acls is not null;
 
-    /// <summary>Replaces the ACLs with those of an image, atomically and in constant time.</summary>
+    /// <summary>Replaces the ACLs with those of an image, atomically. Takes constant time if the image is derived from one that was applied before.</summary>
     public void Apply(AclsImage acls)
     {
         ArgumentNullException.ThrowIfNull(acls);

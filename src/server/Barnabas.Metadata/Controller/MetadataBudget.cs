@@ -14,7 +14,7 @@ internal sealed class MetadataBudget(ControllerState state)
     internal const int ReplicaBytes = 6 * 1024;
 
     private const int RecordBytes = 320;
-    private const int AclBytes = 800;
+    private const int AclBytes = 850;
 
     // The controller and the metadata loader each hold a UTF-16 copy.
     private const int BytesPerCharacter = 4;

@@ -9,16 +9,17 @@ namespace Barnabas.Metadata.Image;
 /// <summary>The ACLs, indexed by id, by binding and for authorization. Immutable.</summary>
 public sealed class AclsImage
 {
-    internal AclsImage(ImmutableDictionary<Uuid, AccessControlEntryRecord> entries, ImmutableDictionary<AclBinding, Uuid> byBinding, AclIndex index)
+    private AclIndex? _index;
+
+    internal AclsImage(ImmutableDictionary<Uuid, AccessControlEntryRecord> entries, ImmutableDictionary<AclBinding, Uuid> byBinding, AclIndex? index)
     {
         Entries = entries;
         ByBinding = byBinding;
-        Index = index;
+        _index = index;
     }
 
     /// <summary>The image without entries.</summary>
-    public static AclsImage Empty { get; } =
-        new(ImmutableDictionary<Uuid, AccessControlEntryRecord>.Empty, ImmutableDictionary<AclBinding, Uuid>.Empty, AclIndex.Empty);
+    public static AclsImage Empty { get; } = new(ImmutableDictionary<Uuid, AccessControlEntryRecord>.Empty, ImmutableDictionary<AclBinding, Uuid>.Empty, null);
 
     /// <summary>The ACL records by id. They must not be modified.</summary>
     public ImmutableDictionary<Uuid, AccessControlEntryRecord> Entries { get; }
@@ -26,8 +27,12 @@ public sealed class AclsImage
     /// <summary>The ACL ids by binding.</summary>
     public ImmutableDictionary<AclBinding, Uuid> ByBinding { get; }
 
-    /// <summary>The keys of <see cref="ByBinding"/>, indexed for authorization.</summary>
-    internal AclIndex Index { get; }
+    /// <summary>
+    /// The keys of <see cref="ByBinding"/>, indexed for authorization. Built on first use, and then updated with each change, so that the controller's own image
+    /// does not hold an index.
+    /// </summary>
+    internal AclIndex Index =>
+        ByBinding.IsEmpty ? AclIndex.Empty : _index ??= ByBinding.OrderBy(acl => acl.Value).Aggregate(AclIndex.Empty, (index, acl) => index.Add(acl.Key));
 
     internal static AccessControlEntryRecord Record(Uuid id, AclBinding binding) =>
         new()
@@ -45,7 +50,7 @@ public sealed class AclsImage
     internal AclsImage Replay(AccessControlEntryRecord record)
     {
         var binding = Binding(record);
-        return new(Entries.SetItem(record.Id, record), ByBinding.SetItem(binding, record.Id), ByBinding.ContainsKey(binding) ? Index : Index.Add(binding));
+        return new(Entries.SetItem(record.Id, record), ByBinding.SetItem(binding, record.Id), ByBinding.ContainsKey(binding) ? _index : _index?.Add(binding));
     }
 
     internal AclsImage Replay(RemoveAccessControlEntryRecord record)
@@ -53,7 +58,7 @@ public sealed class AclsImage
         if (!Entries.TryGetValue(record.Id, out var entry))
             return this;
         var binding = Binding(entry);
-        return new(Entries.Remove(record.Id), ByBinding.Remove(binding), ByBinding.ContainsKey(binding) ? Index.Remove(binding) : Index);
+        return new(Entries.Remove(record.Id), ByBinding.Remove(binding), ByBinding.ContainsKey(binding) ? _index?.Remove(binding) : _index);
     }
 
     internal void Write(ImageWriter writer)

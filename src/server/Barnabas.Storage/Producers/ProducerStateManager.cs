@@ -32,6 +32,9 @@ internal sealed partial class ProducerStateManager
 
     public ProducerSnapshots Snapshots => _snapshots;
 
+    /// <summary>The number of producers. It can be read without the log's lock, and is then approximate.</summary>
+    public int Count => _producers?.Count ?? 0;
+
     public IEnumerable<ProducerStateEntry> Producers => _producers is null ? [] : _producers.Values;
 
     /// <summary>The first offset of the earliest transaction that is open or whose marker is above the high watermark, or -1 if there is none.</summary>

@@ -164,6 +164,18 @@ public sealed class HandlerMemoryTests
     }
 
     [Fact]
+    public async Task An_error_message_that_is_too_long_for_its_field_is_truncated()
+    {
+        await using var node = await SmallHeapNode.StartAsync(96 * MiB);
+        using var client = new WireClient(node.Port);
+
+        var response = await client.CallAsync(new DescribeUserScramCredentialsRequest { Users = [new() { Name = new('a', short.MaxValue) }] }, 0);
+
+        Assert.Equal(ErrorCode.ResourceNotFound, response.Results[0].ErrorCode);
+        Assert.EndsWith("aaa...", response.Results[0].ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_record_errors_of_a_produce_response_are_limited()
     {
         await using var node = await SmallHeapNode.StartAsync(96 * MiB);

@@ -13,7 +13,7 @@ public sealed class RequestFloodTests
     private const int HeapBytes = 1024 * 1024;
 
     // Includes garbage, such as an exception per element, the first use of a component, and the client's copy of the response.
-    private const long MaxAllocatedBytes = 12 * HeapBytes;
+    private const long MaxAllocatedBytes = 24 * HeapBytes;
 
     [Theory]
     [InlineData(false, ApiKey.DescribeConfigs)]

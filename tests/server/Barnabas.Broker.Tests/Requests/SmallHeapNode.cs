@@ -32,7 +32,7 @@ internal sealed class SmallHeapNode(BrokerNode node, int port, RecordingLogger l
         };
         var environment = new NodeEnvironment(new SocketTransport(), new MemoryDisk(time), time, new(1), new WarningsOnly(log))
         {
-            HandlerMemory = new MemoryBudgets(heapBytes).Handlers,
+            RequestBudgets = new(heapBytes),
         };
         return new(await BrokerNode.StartInAsync(BrokerConfig.Create(config), environment, TestContext.Current.CancellationToken), port, log);
     }
