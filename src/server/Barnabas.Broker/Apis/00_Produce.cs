@@ -230,6 +230,8 @@ internal sealed partial class ProduceApi(
         // Apache Kafka sends only the first sentence, which has neither size.
         if (result.ErrorCode == ErrorCode.MessageTooLarge)
             result.ErrorMessage = $"{ErrorCodes.Message(result.ErrorCode)} {cause}";
+        else if (result.ErrorCode == ErrorCode.PolicyViolation)
+            result.ErrorMessage = cause;
         if (cause is not null)
             rejectedRequests.AddWrite(context, topic, result.ErrorCode, cause);
         return null;

@@ -17,6 +17,19 @@ internal sealed class AlterShareGroupOffsetsApi(GroupProtocols protocols, GroupC
         if (!protocols.ServesShareGroups)
             throw new KafkaException(ErrorCode.UnsupportedVersion);
         context.RequireGroup(AclOperation.Read, request.GroupId);
+        // The coordinator expects one entry for each topic.
+        request.Topics =
+        [
+            .. request.Topics.GroupBy(
+                topic => topic.TopicName,
+                (name, same) =>
+                    new AlterShareGroupOffsetsRequest.AlterShareGroupOffsetsRequestTopic
+                    {
+                        TopicName = name,
+                        Partitions = [.. same.SelectMany(topic => topic.Partitions)],
+                    }
+            ),
+        ];
         var unauthorized = request.Topics.FindAll(topic => !context.IsAuthorized(AclOperation.Read, ResourceType.Topic, topic.TopicName));
         request.Topics.RemoveAll(unauthorized.ToHashSet().Contains);
         var (response, initialize) = await groups.WriteAsync(request.GroupId, shard => shard.Share.AlterOffsets(request));

@@ -17,11 +17,10 @@ internal sealed record HandlerMemoryLimits(long SharedBytes, long MaxRequestByte
 /// </summary>
 internal sealed class HandlerMemory(HandlerMemoryLimits limits, TimeProvider time, ILogger logger)
 {
-    internal static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
-    internal static readonly TimeSpan MaxSendTime = TimeSpan.FromSeconds(3);
-
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxSendTime = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan MaxHandlingTime = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
 
     // A handler that is blocked, or a response that was lost to a failed allocation, must not hold the budget indefinitely.
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromSeconds(30);
