@@ -1,13 +1,15 @@
+using System.Globalization;
+
 namespace Barnabas.Operations.Tests;
 
-/// <summary>Upgrades a node that ran the installation in BARNABAS_PREVIOUS_RELEASE with Kafka's tiered storage keys, which had no effect there.</summary>
+/// <summary>Upgrades a node with a tiered topic from the installation in BARNABAS_PREVIOUS_RELEASE, and rolls it back.</summary>
 public sealed class TieringUpgradeTests
 {
     private const int Records = 4000;
 
     [Fact]
     [LongScenario]
-    public async Task Tiering_starts_only_after_the_Barnabas_key_is_set()
+    public async Task Each_release_reads_the_remote_segments_of_the_other()
     {
         var home = Environment.GetEnvironmentVariable("BARNABAS_PREVIOUS_RELEASE");
         Assert.SkipWhen(string.IsNullOrEmpty(home), "BARNABAS_PREVIOUS_RELEASE is not set.");
@@ -20,34 +22,27 @@ public sealed class TieringUpgradeTests
             "log.retention.check.interval.ms=100",
             "log.initial.task.delay.ms=100"
         );
-        var (remote, firstSegment) = (Path.Combine(folder.Path, "remote"), Path.Combine(folder.LogDirectory, "t-0", "00000000000000000000.log"));
-        await File.AppendAllLinesAsync(folder.Properties, [$"rsm.config.dir={remote}"]);
-        await using (var previous = await ServerProcess.StartAsync(new(home!), folder))
+        await File.AppendAllLinesAsync(folder.Properties, [$"rsm.config.dir={Path.Combine(folder.Path, "remote")}"]);
+        string[] configs = ["remote.storage.enable=true", "local.retention.ms=1", "segment.bytes=1048576"];
+        var total = 0;
+        foreach (var distribution in (Distribution[])[new(home!), Distribution.Barnabas, new(home!)])
         {
-            string[] configs = ["remote.storage.enable=true", "local.retention.ms=1", "segment.bytes=1048576"];
-            await RunAsync("kafka-topics", ["--create", .. configs.SelectMany(config => new[] { "--config", config })]);
+            await using var node = await ServerProcess.StartAsync(distribution, folder);
+            await RunAsync("kafka-topics", ["--create", "--if-not-exists", .. configs.SelectMany(config => new[] { "--config", config })]);
             await RunAsync("kafka-producer-perf-test", "--num-records", $"{Records}", "--record-size", "1000", "--throughput", "-1");
-            await previous.StopAsync();
+            await Wait.UntilAsync("new records are only remote", () => Task.FromResult(FirstLocalOffset() > total), () => folder.LogTail());
+            total += Records;
+            var consumed = await RunAsync("kafka-console-consumer", "--partition", "0", "--offset", "earliest", "--max-messages", $"{total}");
+            Assert.Equal(total, consumed.Lines.Length);
+            await node.StopAsync();
         }
 
-        await using (var upgraded = await ServerProcess.StartAsync(Distribution.Barnabas, folder))
-        {
-            await ConsumeAllAsync();
-            await upgraded.StopAsync();
-        }
-        Assert.Contains("set barnabas.tiered.storage=rsm.config", await File.ReadAllTextAsync(folder.Log), StringComparison.Ordinal);
-        Assert.True(File.Exists(firstSegment) && !Directory.Exists(remote));
-
-        await File.AppendAllLinesAsync(folder.Properties, ["barnabas.tiered.storage=rsm.config"]);
-        await using var tiering = await ServerProcess.StartAsync(Distribution.Barnabas, folder);
-        await Wait.UntilAsync("the first segment is deleted", () => Task.FromResult(!File.Exists(firstSegment)), () => folder.LogTail());
-        await ConsumeAllAsync();
-
-        async Task ConsumeAllAsync() =>
-            Assert.Equal(
-                Records,
-                (await RunAsync("kafka-console-consumer", "--partition", "0", "--offset", "earliest", "--max-messages", $"{Records}")).Lines.Length
-            );
+        long FirstLocalOffset() =>
+            Directory
+                .GetFiles(Path.Combine(folder.LogDirectory, "t-0"), "*.log")
+                .Select(path => long.Parse(Path.GetFileNameWithoutExtension(path), CultureInfo.InvariantCulture))
+                .DefaultIfEmpty()
+                .Min();
 
         async Task<CommandResult> RunAsync(string tool, params string[] arguments) =>
             (await Distribution.Barnabas.RunAsync(tool, ["--bootstrap-server", $"localhost:{folder.Port}", "--topic", "t", .. arguments])).EnsureSuccess();
