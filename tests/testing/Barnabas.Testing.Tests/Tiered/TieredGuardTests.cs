@@ -270,7 +270,9 @@ public sealed class TieredGuardTests
     // Removes the first records of the metadata topic, as its retention does under an Apache Kafka controller.
     private static void LoseMetadata(TieredScenario scenario, int records)
     {
-        scenario.Cluster.Nodes[0].Process.Do(() => scenario.Replica(1, Metadata)!.Log.MaybeIncrementLogStartOffset(records));
+        scenario.Await(
+            scenario.Cluster.Nodes[0].Process.RunAsync(() => Task.FromResult(scenario.Replica(1, Metadata)!.Log.MaybeIncrementLogStartOffset(records)))
+        );
         scenario.Restart(1);
     }
 
