@@ -38,6 +38,15 @@ public sealed partial class UnifiedLog
             ? new(data)
             : ReadFromDiskAsync(offset, maxBytes, isolation, minOneMessage, cancellationToken);
 
+    /// <summary>Reads at least one batch into memory, and waits for the disk as <see cref="ReadAsync"/> does.</summary>
+    internal async ValueTask<FetchDataInfo> ReadCopyAsync(long offset, int maxBytes, FetchIsolation isolation, CancellationToken cancellationToken)
+    {
+        if (TryRead(offset, maxBytes, isolation, minOneMessage: true, mayBeInFile: false, mayBlock: false) is { } cached)
+            return cached;
+        using var permit = await _readGate.EnterAsync(cancellationToken);
+        return Read(offset, maxBytes, isolation, minOneMessage: true);
+    }
+
     private async ValueTask<FetchDataInfo> ReadFromDiskAsync(
         long offset,
         int maxBytes,
