@@ -5,6 +5,9 @@ namespace Barnabas.Broker.Sharing;
 
 internal sealed partial class SharePartitionState
 {
+    // A compressed batch can have a million records, and each change of the acknowledge type costs a range. More would not fit into one write of the state.
+    private const int MaxRanges = 65_536;
+
     /// <summary>Applies a member's acknowledgements. The change must be committed after it is persisted.</summary>
     /// <returns>The change to persist, or null if there is none.</returns>
     /// <exception cref="KafkaException">INVALID_RECORD_STATE or INVALID_REQUEST. All changes except lock renewals are rolled back.</exception>
@@ -99,6 +102,8 @@ internal sealed partial class SharePartitionState
             while (from <= last)
             {
                 var to = EndOfType(batch, from, last);
+                if (to < last && _records.All.Count >= MaxRanges)
+                    throw new KafkaException(ErrorCode.InvalidRequest, $"The acknowledge types split the acquired records into more than {MaxRanges} ranges.");
                 Acknowledge(id, memberId, _records.Slice(from, to)[0], batch.TypeAt(from), settings, nowMs);
                 from = to + 1;
             }

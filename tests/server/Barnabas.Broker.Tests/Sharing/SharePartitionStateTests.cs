@@ -237,6 +237,17 @@ public sealed class SharePartitionStateTests
         Assert.True(_state.CanAcquire(settings));
     }
 
+    [Fact]
+    public void Alternating_acknowledge_types_cannot_create_a_range_for_each_record_of_a_huge_batch()
+    {
+        const int count = 100_000;
+        Acquire("a", 0, count);
+        var types = Enumerable.Range(0, count).Select(static i => i % 2 == 0 ? AcknowledgementBatch.Accept : AcknowledgementBatch.ReleaseType).ToArray();
+        Assert.Equal(ErrorCode.InvalidRequest, Assert.Throws<KafkaException>(() => Acknowledge("a", 0, count - 1, types)).ErrorCode);
+        Acknowledge("a", 0, count - 1, AcknowledgementBatch.Accept);
+        Assert.Equal(count, _state.StartOffset);
+    }
+
     private List<AcquiredRange> Acquire(string member, long baseOffset, int count, ShareAcquisition? request = null) =>
         _state.Acquire(member, request ?? Plenty, _state.NextFetchOffset, At(baseOffset, count), Settings, _nowMs);
 
