@@ -58,6 +58,79 @@ public sealed class MetadataRecoveryTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData(1, 5)]
+    [InlineData(1, 9)]
+    [InlineData(3, 9)]
+    [InlineData(1, 10)]
+    [InlineData(1, EndOffset)]
+    public void Corrupt_byte_below_a_snapshot_loses_no_later_record(int voters, long snapshot)
+    {
+        Snapshot(snapshot);
+        var (files, intact) = (ReadFiles(), _disk.ReadAllBytes(Segment));
+        // The last byte of the base offset, the length, the magic and a record, in the first and the last batches below the snapshot.
+        foreach (var position in new[] { 1, snapshot - 1 }.SelectMany(offset => new[] { 7, 11, 16, 65 }.Select(at => PositionOf(intact, offset) + at)))
+        {
+            foreach (var bit in (byte[])[1, 8])
+            {
+                byte[] damaged = [.. intact];
+                damaged[position] ^= bit;
+                RestoreFiles(files);
+                _disk.WriteAtomically(Segment, damaged);
+                AssertStartsAt(snapshot, intact, voters);
+                Assert.Equal(damaged, _disk.ReadAllBytes(Segment + ".0-0.damaged"));
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(6)]
+    [InlineData(7)]
+    public void Removal_of_damaged_segments_below_a_snapshot_resumes_after_a_crash_at_any_step(long snapshot)
+    {
+        Snapshot(snapshot);
+        var intact = _disk.ReadAllBytes(Segment);
+        _disk.EndProcess();
+        foreach (var (from, to) in ((long, long)[])[(0, 2), (2, 6), (6, 9), (9, EndOffset)])
+            _disk.WriteAtomically(SegmentAt(from), intact.AsSpan(PositionOf(intact, from)..PositionOf(intact, to)));
+        // Without the committed offset, zeros look like a write that a power failure has lost.
+        _disk.WriteAtomically(SegmentAt(2), new byte[100]);
+        _disk.DeleteFile($"{LogDirectory}/{CommittedOffsetFile.FileName}");
+        _disk.FlushDirectory("/");
+        var files = ReadFiles();
+        for (var (step, crashed) = (1, true); crashed; step++)
+        {
+            RestoreFiles(files);
+            _disk.CrashAtOperation = _disk.OperationCount + step;
+            crashed = Record.Exception(() => Start(voters: 1, run: false)) is not null;
+            Assert.True(!crashed || _disk.OperationCount >= _disk.CrashAtOperation);
+            _disk.Crash();
+            AssertStartsAt(snapshot, intact, voters: 1);
+        }
+    }
+
+    [Fact]
+    public void Corrupt_snapshot_does_not_replace_damaged_records()
+    {
+        _disk.WriteAtomically(Snapshot(8), "");
+        DamageValue();
+        var damaged = _disk.ReadAllBytes(Segment);
+        Assert.Contains("No intact snapshot", Assert.Throws<InvalidDataException>(() => Start(voters: 1)).Message);
+        Assert.Equal(damaged, _disk.ReadAllBytes(Segment));
+    }
+
+    [Fact]
+    public void Error_for_damage_on_both_sides_of_a_snapshot_names_the_damage_after_it()
+    {
+        Snapshot(7);
+        DamageValue();
+        var bytes = _disk.ReadAllBytes(Segment);
+        bytes[PositionOf(bytes, 9) + 65] ^= 1;
+        _disk.WriteAtomically(Segment, bytes);
+        var message = Assert.Throws<InvalidDataException>(() => Start(voters: 1)).Message;
+        Assert.Contains($"{SegmentAt(7)} is corrupt at position {PositionOf(bytes, 9) - PositionOf(bytes, 7)}", message);
+    }
+
     [Fact]
     public void Corruption_is_detected_in_a_log_written_by_an_earlier_version()
     {
@@ -203,6 +276,41 @@ public sealed class MetadataRecoveryTests : IDisposable
         var response = driver.VoteAsync(request, null);
         driver.Loop.RunPending();
         return (await response).Topics[0].Partitions[0].VoteGranted;
+    }
+
+    private static string SegmentAt(long offset) => $"{LogDirectory}/{LogFileNames.ForOffset(offset, LogFileNames.LogSuffix)}";
+
+    // Each batch has one record.
+    private static int PositionOf(byte[] log, long offset)
+    {
+        var position = 0;
+        for (var i = 0; i < offset; i++)
+            position += 12 + System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(log.AsSpan(position + 8));
+        return position;
+    }
+
+    private Dictionary<string, byte[]> ReadFiles() =>
+        _disk.List(LogDirectory).Select(entry => $"{LogDirectory}/{entry.Name}").ToDictionary(path => path, _disk.ReadAllBytes);
+
+    private void RestoreFiles(Dictionary<string, byte[]> files)
+    {
+        _disk.EndProcess();
+        _disk.DeleteDirectory(LogDirectory);
+        _disk.CreateDurableDirectory(LogDirectory);
+        foreach (var (path, bytes) in files)
+            _disk.WriteAtomically(path, bytes);
+    }
+
+    private void AssertStartsAt(long offset, byte[] intact, int voters)
+    {
+        var driver = Start(voters, run: false);
+        Assert.False(driver.IsMissingRecords);
+        var segments = ReadFiles().Where(file => file.Key.EndsWith(".log", StringComparison.Ordinal)).ToList();
+        Assert.Equal(SegmentAt(offset), segments[0].Key);
+        Assert.Equal(intact[PositionOf(intact, offset)..PositionOf(intact, EndOffset)], segments.SelectMany(file => file.Value));
+        driver.Start();
+        driver.Loop.RunPending();
+        Assert.Equal(voters == 1 ? EndOffset + 1 : null, driver.HighWatermark);
     }
 
     private void DamageValue()

@@ -41,4 +41,15 @@ internal static partial class RaftRecoveryLogMessages
             + "from this copy (docs/recovery.md). Otherwise, you can delete the copy"
     )]
     internal static partial void LogCopied(ILogger logger, string path);
+
+    [LoggerMessage(
+        3568,
+        LogLevel.Error,
+        "The metadata log {Damage}. The snapshot {Snapshot} has those records, so the log now starts at offset {Start}. "
+            + "Renamed the earlier segments to *.damaged files, which you can delete. Check the disk."
+    )]
+    internal static partial void DamagedPrefixRemoved(ILogger logger, string damage, string snapshot, long start);
+
+    [LoggerMessage(3569, LogLevel.Warning, "Failed to read a snapshot that could replace the damaged part of the metadata log: {Reason}")]
+    internal static partial void SnapshotUnusable(ILogger logger, string reason);
 }

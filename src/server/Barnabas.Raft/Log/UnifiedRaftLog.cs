@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Raft.Snapshots;
 using Barnabas.Storage;
 using Barnabas.Storage.Loading;
 
@@ -29,7 +30,10 @@ internal sealed class UnifiedRaftLog : IRaftLog
 
     public long SizeInBytes => _log.SizeInBytes;
 
-    /// <summary>Opens or creates the log. A torn write is truncated; a corrupt log is truncated only if other nodes can supply the records.</summary>
+    /// <summary>
+    /// Opens or creates the log. A torn write is truncated, and damage below a snapshot is removed. Any other corrupt log is truncated only if other nodes can
+    /// supply the records.
+    /// </summary>
     /// <param name="services">Services shared by all logs.</param>
     /// <param name="logDirectory">The state of the log directory.</param>
     /// <param name="directory">The directory of the metadata log.</param>
@@ -53,7 +57,7 @@ internal sealed class UnifiedRaftLog : IRaftLog
         {
             try
             {
-                return OpenWith(Redundancy.None);
+                return OpenWithoutLoss();
             }
             catch (InvalidDataException e) when (e.InnerException is CorruptLogException corrupt)
             {
@@ -72,13 +76,28 @@ internal sealed class UnifiedRaftLog : IRaftLog
             throw;
         }
 
+        UnifiedRaftLog OpenWithoutLoss()
+        {
+            try
+            {
+                return OpenWith(Redundancy.None);
+            }
+            catch (InvalidDataException e) when (e.InnerException is CorruptLogException corrupt)
+            {
+                if (!new DamagedLogPrefix(services, directory, logConfig).TryRemove(corrupt))
+                    throw;
+                return OpenWith(Redundancy.None);
+            }
+        }
+
         // Always verified from its beginning, since the log is small.
         UnifiedRaftLog OpenWith(Redundancy redundancy)
         {
             var options = new LogOpenOptions
             {
                 IsMetadataLog = true,
-                DurableOffset = committed.End.Offset,
+                // A hole below a snapshot must not end the log, even if the committed offset is outdated or missing.
+                DurableOffset = Math.Max(committed.End.Offset, SnapshotFiles.List(services.Disk, directory).Keys.LastOrDefault().Offset),
                 Redundancy = redundancy,
             };
             var partition = new TopicPartition(LogFileNames.ClusterMetadataTopic, 0);
@@ -88,9 +107,9 @@ internal sealed class UnifiedRaftLog : IRaftLog
     }
 
     private static string Describe(CorruptLogException corrupt, string committedPath) =>
-        $"The metadata log {corrupt.Message}. Starting without the remaining records would lose topics, so the log was left unchanged. "
-        + "Restore the file from a backup or from another node. To accept the loss instead, copy the directory, truncate the file to "
-        + $"{corrupt.Position} bytes, and delete the later segments and {committedPath}.";
+        $"The metadata log {corrupt.Message}. No intact snapshot covers all of the damage, so starting could lose topics. "
+        + "Restore the file, or a snapshot that ends after the damage, from a backup or from another node. To accept the loss instead, copy the directory, "
+        + $"truncate the file to {corrupt.Position} bytes, and delete the later segments and {committedPath}. Keep the .checkpoint files.";
 
     public void Append(Memory<byte> batches, int epoch) => _log.AppendAsLeader(batches, epoch, AppendOrigin.RaftLeader);
 
