@@ -102,6 +102,17 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
         }
     }
 
+    /// <summary>Replaces all entries atomically and durably.</summary>
+    public void Replace(IReadOnlyList<AbortedTransaction> entries)
+    {
+        lock (_lock)
+        {
+            List<AbortedTransaction> copy = [.. entries];
+            disk.WriteAtomically(Path, Encode(copy));
+            (_entries, _written) = (copy, copy.Count);
+        }
+    }
+
     public void Reset()
     {
         lock (_lock)

@@ -3,6 +3,7 @@ using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Producers;
+using Barnabas.Storage.Scrubbing;
 using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage.Loading;
@@ -17,7 +18,9 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     private readonly List<LogSegment> _segments = [];
     private LeaderEpochFileCache _epochs = null!;
     private ProducerStateManager _producers = null!;
+    private TransactionIndexBuilder? _transactions;
     private LogOpenOptions _options = options;
+    private LogSegment? _reading;
     private bool _epochsLost;
     private bool _verifiesAll;
     private bool _isRepair;
@@ -249,7 +252,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         return recovery.Run(first, _epochs);
     }
 
-    /// <summary>Checks the indexes and the last batches of a flushed segment, and rebuilds an unusable offset or time index.</summary>
+    /// <summary>Checks the indexes and the last batches of a flushed segment, and rebuilds all its indexes if the offset or time index is unusable.</summary>
     /// <returns>The end offset of the segment, or null if it has to be recovered.</returns>
     private long? CheckFlushed(int index, LogRecovery recovery)
     {
@@ -267,7 +270,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
 
         try
         {
-            var tail = CheckTail(segment, isLast: next is null);
+            var tail = CheckTail(index, isLast: next is null);
             // Truncating the log would discard later batches, of which the other replicas may have no intact copy.
             if (next is not null && _options.IsRepairable)
             {
@@ -295,8 +298,9 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         }
     }
 
-    private OffsetAndEpoch? CheckTail(LogSegment segment, bool isLast)
+    private OffsetAndEpoch? CheckTail(int index, bool isLast)
     {
+        var segment = _segments[index];
         var reason = "its last entry does not lead to the end of the segment";
         try
         {
@@ -317,8 +321,32 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         }
 
         ReportIndexRebuild(segment, reason);
+        // This comes first, so that after a crash the unusable index causes another attempt.
+        RebuildTransactionIndex(index);
         segment.RebuildIndexes(config);
         return segment.CheckTail(verifyChecksums: isLast);
+    }
+
+    // A missing transaction index looks like that of a segment without aborts, so it is not trusted once another index is lost.
+    private void RebuildTransactionIndex(int index)
+    {
+        if (_options.IsMetadataLog)
+            return;
+        _transactions ??= new([.. _segments], config.Compact, OpenLog, _producers.Snapshots.TryRead);
+        var stored = _segments[index].Transactions.All();
+        foreach (var _ in _transactions.Steps(index, stored))
+            services.Stopping.ThrowIfCancellationRequested();
+        _reading?.ReleaseFile();
+        if (!stored.SequenceEqual(_transactions.Entries))
+            _segments[index].Transactions.Replace(_transactions.Entries);
+    }
+
+    // Keeps one segment file open at a time.
+    private FileWindow OpenLog(LogSegment segment)
+    {
+        _reading?.ReleaseFile();
+        _reading = segment;
+        return new((buffer, position) => segment.LogFile().Read(buffer, position), segment.Size, SegmentVerifier.WindowBytes);
     }
 
     private void ReportIndexRebuild(LogSegment segment, string reason)

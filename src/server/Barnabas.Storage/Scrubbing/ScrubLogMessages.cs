@@ -16,9 +16,10 @@ internal static partial class ScrubLogMessages
     [LoggerMessage(
         3841,
         LogLevel.Error,
-        "Transaction index {Path} is corrupt: there is no marker at offset {Offset}. To rebuild it, create the file {Marker} in its directory and restart."
+        "Transaction index {Path} is corrupt: the entry for offset {Offset} is missing or wrong, so "
+            + "read_committed consumers may have received aborted records. {Remedy}"
     )]
-    public static partial void TransactionIndexDamaged(ILogger logger, string path, long offset, string marker);
+    public static partial void TransactionIndexDamaged(ILogger logger, string path, long offset, string remedy);
 
     [LoggerMessage(
         3842,

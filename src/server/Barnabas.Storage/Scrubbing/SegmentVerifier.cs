@@ -1,5 +1,6 @@
 using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Indexes;
+using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage.Scrubbing;
@@ -60,32 +61,40 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
             log.VerifierOf(segment).Verify(isUncached);
     }
 
-    /// <summary>Verifies a closed segment on the disk, and yields the number of bytes after each read. Only a faulty segment is read twice.</summary>
+    /// <summary>Verifies a closed segment on the disk, and yields the number of bytes after each read. Only a suspect segment is read twice.</summary>
     /// <exception cref="IOException">The disk failed.</exception>
     public IEnumerable<int> Scrub()
     {
         bool isIntact;
+        TransactionIndexCheck? transactions;
         using (var file = OpenLog(segment.Size, isUncached: true))
         using (var indexes = segment.IsFullyFlushed ? new IndexCheck(segment, local.EndOffsetOf(segment), OpenUncached) : null)
         {
             var scan = new SegmentScan(file, segment.Size, segment.BaseOffset, local.EndOffsetOf(segment), log.EpochForOffset);
-            var aborts = new Queue<AbortedTransaction>(indexes is null ? [] : AbortedTransactions());
+            transactions = indexes is null ? null : new(file, AbortedTransactions(), [], segment.BaseOffset);
             foreach (var bytes in scan.Steps(OnBatch))
                 yield return bytes;
             if (scan.IsOldFormat || IsStale)
                 yield break;
             isIntact = scan.Damage.Count == 0 && indexes?.IsValid != false && !segment.IsSuspected;
-            if (scan.Damage.Count == 0 && indexes is not null)
-                CheckTransactionIndex(unmatched: aborts.Count > 0 ? aborts.Peek() : null);
+            if (scan.Damage.Count > 0)
+                transactions = null;
 
             void OnBatch(ScannedBatch batch, bool followsDamage)
             {
                 indexes?.Add(batch);
-                if (aborts.TryPeek(out var abort) && abort.LastOffset == batch.LastOffset && abort.ProducerId == batch.MarkerProducerId)
-                    aborts.Dequeue();
+                transactions?.Add(batch);
             }
         }
 
+        if (transactions is { FaultOffset: not null } or { HasUnindexedMarker: true })
+        {
+            foreach (var bytes in RebuildTransactionIndex(transactions.FaultOffset))
+                yield return bytes;
+        }
+
+        if (transactions is not null)
+            CheckTransactionIndexFile();
         foreach (var bytes in isIntact ? [] : Examine(isUncached: true))
             yield return bytes;
     }
@@ -177,29 +186,60 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
         }
     }
 
-    /// <summary>Rewrites the file if it differs from the entries in memory, and reports an entry that has no marker.</summary>
-    private void CheckTransactionIndex(AbortedTransaction? unmatched)
+    /// <summary>Checks the entries against this and earlier segments, and replaces them if one is missing or wrong.</summary>
+    /// <param name="knownFault">The offset of a fault that this segment alone proves.</param>
+    private IEnumerable<int> RebuildTransactionIndex(long? knownFault)
+    {
+        var segments = local.Segments;
+        var index = Array.IndexOf(segments, segment);
+        if (index < 0)
+            yield break;
+        var sources = new List<SegmentVerifier>();
+        var builder = new TransactionIndexBuilder(segments, log.Config.Compact, Open, ReadSnapshot);
+        foreach (var bytes in builder.Steps(index, AbortedTransactions()))
+            yield return bytes;
+        if ((builder.IsExact ? builder.FaultOffset : knownFault) is not { } offset)
+            yield break;
+        using var maintenance = log.Maintenance.Enter();
+        if (IsStale || sources.Exists(static source => source.IsStale))
+            yield break;
+        var isRebuilt = builder.IsExact && local.WriteUnlessDiskFull(() => segment.Transactions.Replace(builder.Entries));
+        var remedy =
+            isRebuilt ? "It was rebuilt from the log."
+            : builder.IsExact ? "A later scan rebuilds it, once the disk has free space."
+            : "A later scan rebuilds it, once the damaged segments before it are repaired.";
+        services.Faults.CountCorruption();
+        if (isRebuilt)
+            services.Faults.CountIndexRebuild();
+        ScrubLogMessages.TransactionIndexDamaged(services.Logger, segment.Transactions.Path, offset, remedy);
+
+        FileWindow Open(LogSegment source)
+        {
+            sources.Add(log.VerifierOf(source));
+            return sources[^1].OpenLog(source.Size, isUncached: true);
+        }
+    }
+
+    // The lock keeps the directory in place.
+    private List<ProducerStateEntry>? ReadSnapshot(long offset)
+    {
+        using var maintenance = log.Maintenance.Enter();
+        return IsStale ? null : new ProducerSnapshots(services.Disk, segment.Directory, []).TryRead(offset);
+    }
+
+    /// <summary>Rewrites the file if it differs from the entries in memory.</summary>
+    private void CheckTransactionIndexFile()
     {
         var expected = TransactionIndex.Encode(AbortedTransactions());
         if (expected.Length == 0)
             return;
         var stored = new byte[expected.Length];
         using var file = new FileWindow(OpenUncached(() => segment.Transactions.Path), stored.Length + 1, WindowBytes);
-        var matches = file.TryCopy(0, stored) && file.Length == stored.Length && stored.AsSpan().SequenceEqual(expected);
-        if (matches && unmatched is null)
+        if (file.TryCopy(0, stored) && file.Length == stored.Length && stored.AsSpan().SequenceEqual(expected))
             return;
         using var maintenance = log.Maintenance.Enter();
-        if (IsStale)
-            return;
-        if (unmatched is { } entry)
-        {
-            services.Faults.CountCorruption();
-            ScrubLogMessages.TransactionIndexDamaged(services.Logger, segment.Transactions.Path, entry.LastOffset, RecoveryMarker.SkipCorruptBatches);
-        }
-        else if (local.WriteUnlessDiskFull(() => services.Disk.WriteAtomically(segment.Transactions.Path, expected)))
-        {
+        if (!IsStale && local.WriteUnlessDiskFull(() => services.Disk.WriteAtomically(segment.Transactions.Path, expected)))
             ReportIndexRebuild("the transaction index has changed on the disk");
-        }
     }
 
     private void ReportIndexRebuild(string reason)
