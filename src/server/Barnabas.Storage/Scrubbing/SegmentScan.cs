@@ -4,7 +4,16 @@ using Barnabas.Storage.Segments;
 namespace Barnabas.Storage.Scrubbing;
 
 /// <summary>The position and header fields of a batch in a segment file.</summary>
-internal readonly record struct ScannedBatch(int Position, int Size, long BaseOffset, long LastOffset, int Epoch, long MaxTimestamp, long MarkerProducerId, long TransactionalProducerId);
+internal readonly record struct ScannedBatch(
+    int Position,
+    int Size,
+    long BaseOffset,
+    long LastOffset,
+    int Epoch,
+    long MaxTimestamp,
+    long MarkerProducerId,
+    long TransactionalProducerId
+);
 
 /// <summary>Bytes of a segment file that hold no valid batch, and the offsets between the valid batches around them.</summary>
 /// <param name="Position">The first invalid byte.</param>
@@ -108,7 +117,16 @@ internal sealed class SegmentScan(FileWindow file, int size, long baseOffset, lo
         var header = new BatchHeader(bytes);
         var marker = header.IsControl ? header.ProducerId : -1;
         var transactional = header.IsTransactional ? header.ProducerId : -1;
-        batch = new(position, header.SizeInBytes, header.BaseOffset, header.LastOffset, header.PartitionLeaderEpoch, header.MaxTimestamp, marker, transactional);
+        batch = new(
+            position,
+            header.SizeInBytes,
+            header.BaseOffset,
+            header.LastOffset,
+            header.PartitionLeaderEpoch,
+            header.MaxTimestamp,
+            marker,
+            transactional
+        );
         (crc, isSparse) = (header.Crc, header.LeavesGapAfter(header.BaseOffset));
         return header.IsWellFormed(size - position) && header.BaseOffset >= NextOffset && header.BaseOffset < endOffset - header.LastOffsetDelta;
     }
