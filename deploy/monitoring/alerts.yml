@@ -81,6 +81,10 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} failed to load {{ $value }} coordinator partitions" }
+      - alert: KafkaMemoryLimitReached
+        expr: sum without (error) (increase(kafka_network_requestmetrics_errors_total{error="POLICY_VIOLATION"}[15m]) > 0 or (kafka_network_requestmetrics_errors_total{error="POLICY_VIOLATION"} > 0 unless kafka_network_requestmetrics_errors_total{error="POLICY_VIOLATION"} offset 15m))
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.instance }} rejects {{ $labels.request }} requests that add groups, producers or metadata" }
       - alert: KafkaPartitionsUncleanable
         expr: kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 10m

@@ -142,6 +142,7 @@ internal static class Hints
         (["Access to the path", "is denied"], "Run as the owner of this path, or change its owner with chown. A node's data is in log.dirs."),
         (["max.request.size"], "Raise the producer's limit with --command-property max.request.size=BYTES, and max.message.bytes of the topic."),
         (["larger than the max message size"], RecordTooLarge),
+        (["bytes when decompressed"], "Lower the producer's batch.size. Up to 128 MiB, more memory or barnabas.decompression.max.bytes also raises the limit."),
         (["NOT_ENOUGH_REPLICAS"], NotEnoughReplicas),
         (["fewer in-sync replicas than required"], NotEnoughReplicas),
         (

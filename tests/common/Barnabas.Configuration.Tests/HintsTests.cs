@@ -9,5 +9,6 @@ public sealed class HintsTests
     [InlineData("Error processing message, terminating: Invalid topics: [a,b]", "--include")]
     [InlineData("Error processing message, terminating: Invalid topics: [a ]", "249 characters")]
     [InlineData("Invalid cluster.id in: /b/meta.properties. Expected x as in /a, but read y", "right disks")]
+    [InlineData("The batch is larger than 16777216 bytes when decompressed.", "batch.size")]
     public void Similar_errors_get_their_own_hints(string message, string expected) => Assert.Contains(expected, Hints.For(message), StringComparison.Ordinal);
 }

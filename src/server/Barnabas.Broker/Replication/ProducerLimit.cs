@@ -21,6 +21,8 @@ internal sealed class ProducerLimit(Func<IEnumerable<UnifiedLog>> logs, long max
     private long? _countedAt;
     private long _count;
 
+    private bool IsCountDue => _countedAt is not { } countedAt || time.GetElapsedTime(countedAt) >= CountInterval;
+
     /// <summary>Whether a batch must be passed to <see cref="Check"/>.</summary>
     public bool AppliesTo(UnifiedLog log, ReadOnlySpan<byte> batch) => log.ProducerCount >= _uncheckedPerLog && ProducedRecords.IsIdempotent(batch);
 
@@ -30,9 +32,12 @@ internal sealed class ProducerLimit(Func<IEnumerable<UnifiedLog>> logs, long max
     {
         if (log.HasProducer(producerId))
             return;
+        // The periodic expiration runs only every ten minutes, so lowering producer.id.expiration.ms would not help at once.
+        if (Volatile.Read(ref _count) * BytesPerProducer > maxBytes && IsCountDue)
+            log.RemoveExpiredProducers();
         lock (_lock)
         {
-            if (_countedAt is not { } countedAt || time.GetElapsedTime(countedAt) >= CountInterval)
+            if (IsCountDue)
                 (_count, _countedAt) = (logs().Sum(other => (long)other.ProducerCount), time.GetTimestamp());
             if (++_count * BytesPerProducer <= maxBytes)
                 return;

@@ -3,10 +3,10 @@ namespace Barnabas.Coordination.Memory;
 /// <summary>The priority of a request for memory. Each kind has a reserve that the previous kinds cannot use.</summary>
 internal enum GrowthKind
 {
-    /// <summary>A new group, transactional ID or share partition, or the first offset of a group's partition.</summary>
+    /// <summary>A new group, transactional ID or share partition.</summary>
     New,
 
-    /// <summary>More members, assignments or metadata for state that exists.</summary>
+    /// <summary>More members, assignments, offsets or metadata for state that exists.</summary>
     Existing,
 
     /// <summary>State that shrinks and grows in ordinary use, such as the members of a group that restarts.</summary>

@@ -197,7 +197,14 @@ internal sealed class MySqlServer(bool isMariaDb) : DatabaseServer
     // A commit is written to the logs but not synced, so it survives a kill of the process.
     // A starting server deletes all temporary tables in its tmpdir, so servers must not share one.
     private string[] ServerOptions =>
-        ["--no-defaults", $"--user={Environment.UserName}", $"--datadir={PathOf("data")}", $"--tmpdir={PathOf(".")}", "--innodb-flush-log-at-trx-commit=2", "--sync-binlog=0"];
+        [
+            "--no-defaults",
+            $"--user={Environment.UserName}",
+            $"--datadir={PathOf("data")}",
+            $"--tmpdir={PathOf(".")}",
+            "--innodb-flush-log-at-trx-commit=2",
+            "--sync-binlog=0",
+        ];
 
     public override Task<CommandResult> RunAsync(string? database, string statements) =>
         Command.RunAsync(

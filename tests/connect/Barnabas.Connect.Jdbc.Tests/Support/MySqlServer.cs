@@ -35,7 +35,8 @@ public sealed class MySqlServer : IAsyncDisposable
 
     // A commit is written to the log but not synced, so it survives a kill of the process.
     // A starting server deletes all temporary tables in its tmpdir, so servers must not share one.
-    private string[] ServerOptions => ["--no-defaults", $"--user={Environment.UserName}", $"--datadir={PathOf("data")}", $"--tmpdir={PathOf(".")}", "--innodb-flush-log-at-trx-commit=2"];
+    private string[] ServerOptions =>
+        ["--no-defaults", $"--user={Environment.UserName}", $"--datadir={PathOf("data")}", $"--tmpdir={PathOf(".")}", "--innodb-flush-log-at-trx-commit=2"];
 
     internal string PathOf(string name) => Path.Combine(_directory, name);
 

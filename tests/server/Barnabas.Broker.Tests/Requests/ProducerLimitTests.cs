@@ -1,6 +1,7 @@
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Tests.Support;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
 using Barnabas.Tests.Support.Requests;
 
 namespace Barnabas.Broker.Tests.Requests;
@@ -21,6 +22,15 @@ public sealed class ProducerLimitTests
         Assert.Equal(ErrorCode.None, await ProduceAsync(0, Records.Batch("not idempotent")));
         Assert.Equal(ErrorCode.None, await ProduceAsync(1, Records.Idempotent(1000, 0, 0, "other partition")));
         Assert.Contains(node.Log.Warnings, line => line.Contains("limit of 1000 producer IDs", StringComparison.Ordinal));
+
+        var expiration = new IncrementalAlterConfigsRequest.AlterConfigsResource
+        {
+            ResourceType = 4,
+            ResourceName = "",
+            Configs = [new() { Name = "producer.id.expiration.ms", Value = "1" }],
+        };
+        Assert.Equal(ErrorCode.None, (await client.CallAsync(new IncrementalAlterConfigsRequest { Resources = [expiration] }, 1)).Responses[0].ErrorCode);
+        await Wait.UntilAsync(async () => await ProduceAsync(0, Records.Idempotent(1000, 0, 0, "new")) == ErrorCode.None);
 
         async Task<ErrorCode> ProduceAsync(int partition, byte[] batch)
         {

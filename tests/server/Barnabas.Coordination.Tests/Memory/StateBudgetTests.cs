@@ -53,11 +53,20 @@ public sealed class StateBudgetTests : IDisposable
     }
 
     [Fact]
-    public void At_the_limit_a_commit_fails_only_for_new_partitions()
+    public void A_stored_group_commits_the_first_offset_of_a_partition_at_the_limit()
     {
         _state.Commit("stored", [0], "");
         Fill(index => _state.Add(StateKind.Offsets, $"id-{index}"));
-        Fill(_ => _state.Add(StateKind.PendingOffsets, "id-0"));
+
+        Assert.Equal([ErrorCode.None, ErrorCode.None], _state.Commit("stored", [0, 1], new string('x', 4_000)));
+    }
+
+    [Fact]
+    public void Once_the_first_reserve_is_used_a_commit_fails_only_for_new_partitions()
+    {
+        _state.Commit("stored", [0], "");
+        Fill(index => _state.Add(StateKind.Offsets, $"id-{index}"));
+        Fill(partition => _state.Commit("id-0", [partition], "")[0]);
 
         Assert.Equal([ErrorCode.None, ErrorCode.PolicyViolation], _state.Commit("stored", [0, 1], "a timestamp"));
         Assert.Equal([ErrorCode.PolicyViolation], _state.Commit("stored", [0], new string('x', 4_000)));

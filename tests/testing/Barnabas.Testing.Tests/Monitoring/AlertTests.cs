@@ -29,6 +29,7 @@ public sealed class AlertTests
             CorruptOffsetsLog,
             ["KafkaCoordinatorPartitionsFailed", "KafkaLogCorruption", "KafkaSegmentsDamaged", "KafkaPartitionsUncleanable", "KafkaLogMaintenanceFailing"]
         ),
+        (ExceedGroupStateLimit, ["KafkaMemoryLimitReached"]),
         (ThrottleScrubbing, ["KafkaScrubOverdue"]),
         (StallCompaction, ["KafkaLogCleanerStalled"]),
         (BreakRemoteStorage, ["KafkaRemoteUploadsStalled", "KafkaRemoteReadsFailing", "KafkaRemoteDeletesFailing"]),
@@ -124,6 +125,23 @@ public sealed class AlertTests
 
     private static string[] QueriesOf(IEnumerable<JsonNode?> panels) =>
         [.. panels.SelectMany(panel => panel!["targets"]!.AsArray()).Select(target => (string)target!["expr"]!)];
+
+    private static MonitoredCluster ExceedGroupStateLimit()
+    {
+        var cluster = new MonitoredCluster(1, "barnabas.coordinator.state.max.bytes=1048576");
+        cluster.Scenario.Create("words", [1]);
+        cluster.Observe(1);
+        var offsets = new Dictionary<TopicPartition, OffsetAndMetadata> { [new("words", 0)] = new(0) };
+        cluster.Scenario.Await(
+            cluster.Scenario.StartAdmin(async admin =>
+            {
+                for (var group = 0; group < 40; group++)
+                    await admin.AlterGroupOffsetsAsync($"{group}".PadLeft(20_000, 'g'), offsets);
+            })
+        );
+        cluster.Observe(2);
+        return cluster;
+    }
 
     private static MonitoredCluster LoseQuorum()
     {

@@ -64,8 +64,9 @@ internal sealed partial class OffsetManager
 
         private GrowthKind KindOf(OffsetAndMetadata? stored, string topic, int partition, string? metadata)
         {
+            // A group that has been admitted has no offset for a partition until that partition gets its first record.
             if (stored is null)
-                return GrowthKind.New;
+                return GrowthKind.Existing;
             var hasLongerMetadata = metadata?.Length > Math.Max(stored.Metadata.Length, ShortMetadataLength);
             return hasLongerMetadata || (isTransactional && offsets.HasPending(groupId, topic, partition)) ? GrowthKind.Existing : GrowthKind.Returning;
         }
