@@ -27,7 +27,9 @@ public ref partial struct MessageReader
     /// <summary>Bytes left.</summary>
     public readonly int Remaining => _span.Length - _position;
 
-    /// <summary>Receives a memory estimate before objects are allocated, and may throw <see cref="MemoryLimitException"/>. Null disables the estimate.</summary>
+    /// <summary>
+    /// Receives a memory estimate before objects are allocated, and may throw <see cref="MemoryLimitException"/>. Null disables the estimate.
+    /// </summary>
     internal MemoryMeter? Meter { get; init; }
 
     /// <summary>Reads a byte that is 0 for false, anything else for true.</summary>

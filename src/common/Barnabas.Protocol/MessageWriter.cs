@@ -54,7 +54,9 @@ public sealed partial class MessageWriter : IDisposable
     /// <summary>Counts the error codes that are written, at any depth of a message. Null disables counting.</summary>
     internal ErrorCounts? ErrorCounts { get; set; }
 
-    /// <summary>Counts the memory by which the writer grows. A write throws <see cref="MemoryLimitException"/> if it is rejected. Null disables counting.</summary>
+    /// <summary>
+    /// Counts the memory by which the writer grows. A write throws <see cref="MemoryLimitException"/> if it is rejected. Null disables counting.
+    /// </summary>
     internal MemoryMeter? Meter { get; set; }
 
     /// <summary>The size of the buffer that <see cref="Reset"/> keeps.</summary>

@@ -29,7 +29,9 @@ internal static class TemporaryDirectories
         (FindTopLevel(directory) is { } top && (top == Resolve(directory) || !Path.Exists(top)))
         || (ContainerHost.OfImage() is not null && Directory.Exists(directory) && new DriveInfo(directory).DriveFormat == "tmpfs");
 
-    /// <summary>Returns the entry of a temporary directory that contains a resolved path. Returns null if there is none, or if a volume is mounted in it.</summary>
+    /// <summary>
+    /// Returns the entry of a temporary directory that contains a resolved path. Returns null if there is none, or if a volume is mounted in it.
+    /// </summary>
     internal static string? FindTopLevel(string path, IEnumerable<string> roots, string[] mounted)
     {
         foreach (var root in roots)

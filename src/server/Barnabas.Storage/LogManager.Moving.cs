@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Barnabas.Protocol;
+using Barnabas.Storage.Checkpoints;
 
 namespace Barnabas.Storage;
 
@@ -97,7 +98,7 @@ public sealed partial class LogManager
                 }
 
                 future.Flush();
-                CopyOrigin(log, future);
+                LogOriginFile.Copy(_services.Disk, log, future);
             }
 
             void Replace()

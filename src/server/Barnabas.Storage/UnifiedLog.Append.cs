@@ -53,7 +53,7 @@ public sealed partial class UnifiedLog
         {
             EnsureUsable();
             EnsureNotFenced(leaderEpoch);
-            if (origin == AppendOrigin.Client && FindDuplicate(new BatchHeader(bytes)) is { } duplicate)
+            if (origin == AppendOrigin.Client && DuplicateSearch.Find(_local, _producers, new BatchHeader(bytes), LocalLogStartOffset) is { } duplicate)
                 return Duplicate(duplicate);
             RecordBatchMutator.SetBaseOffset(bytes, LogEndOffset);
             RecordBatchMutator.SetPartitionLeaderEpoch(bytes, leaderEpoch);
@@ -68,7 +68,7 @@ public sealed partial class UnifiedLog
     private LogAppendInfo AppendAssigned(ReadOnlyMemory<byte> records, AppendOrigin origin, int leaderEpoch)
     {
         LogDirectory.EnsureOnline();
-        var valid = CheckAssigned(records.Span, origin, leaderEpoch);
+        var valid = AssignedBatches.Check(records.Span, TopicPartition, origin, leaderEpoch);
         var nowMs = _services.NowMs;
         if (
             origin == AppendOrigin.Replication
@@ -105,44 +105,6 @@ public sealed partial class UnifiedLog
                 ErrorCode.NotLeaderOrFollower,
                 $"Leader epoch {leaderEpoch} of {TopicPartition} is stale; the current epoch is {_fencedBefore}"
             );
-    }
-
-    /// <summary>Returns the length of the leading batches that are complete, valid and in offset order.</summary>
-    private int CheckAssigned(ReadOnlySpan<byte> bytes, AppendOrigin origin, int leaderEpoch)
-    {
-        var at = 0;
-        var last = -1L;
-        while (bytes.Length - at >= BatchHeader.Size)
-        {
-            var header = new BatchHeader(bytes[at..]);
-            var size = header.SizeInBytes;
-            if (size < BatchHeader.Size || header.Magic != RecordBatchLayout.CurrentMagic || header.LastOffsetDelta < 0)
-                throw new CorruptRecordException($"Record batch at byte {at} of the append to {TopicPartition} is malformed");
-            if (size > bytes.Length - at)
-                break;
-            // A fetch may end with a partial batch, which the next fetch returns in full.
-            if (!BatchScanner.IsCrcValid(bytes.Slice(at, size)))
-            {
-                // The next fetch then starts at the corrupt batch, which makes the leader verify it.
-                if (at > 0 && origin == AppendOrigin.Replication)
-                    break;
-                throw new CorruptRecordException($"Record is corrupt (stored crc = {header.Crc}) in topic partition {TopicPartition}.");
-            }
-            if (origin == AppendOrigin.RaftLeader && header.PartitionLeaderEpoch != leaderEpoch)
-                throw new InvalidRecordException("Append from Raft leader did not set the batch epoch correctly");
-            // The batch is from a newer leader epoch than this replica knows, so the replica may have to truncate first.
-            if (origin == AppendOrigin.Replication && leaderEpoch >= 0 && header.PartitionLeaderEpoch > leaderEpoch)
-                break;
-            if (header.BaseOffset <= last)
-                throw new KafkaException(
-                    ErrorCode.CorruptMessage,
-                    $"Out of order offsets found in append to {TopicPartition}: {header.BaseOffset} after {last}"
-                );
-            last = header.LastOffset;
-            at += size;
-        }
-
-        return at;
     }
 
     private LogAppendInfo Write(
@@ -287,30 +249,6 @@ public sealed partial class UnifiedLog
         if (completed.IsAborted)
             segment.Transactions.Append(completed.ToIndexEntry(_producers.LastStableOffset(completed)));
         _producers.CompleteTransaction(completed);
-    }
-
-    private BatchMetadata? FindDuplicate(BatchHeader batch)
-    {
-        if (!batch.HasProducerId || _producers.Find(batch.ProducerId) is not { } producer)
-            return null;
-        return producer.FindDuplicate(batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence)
-            ?? (producer.MayBeUncachedDuplicate(batch.ProducerEpoch, batch.BaseSequence) ? FindInLog(batch, producer.FirstDataOffset) : null);
-    }
-
-    private BatchMetadata? FindInLog(BatchHeader batch, long before)
-    {
-        try
-        {
-            return DuplicateSearch.Find(Segments, batch, LocalLogStartOffset, before);
-        }
-        catch (InvalidDataException e)
-        {
-            throw new KafkaException(ErrorCode.CorruptMessage, $"Found a corrupt batch in {TopicPartition} while searching for a duplicate: {e.Message}", e);
-        }
-        catch (IOException e)
-        {
-            throw _local.Failed("reading", e);
-        }
     }
 
     private LogAppendInfo Duplicate(BatchMetadata batch) =>

@@ -1,4 +1,5 @@
 using Barnabas.Storage.Segments;
+using Barnabas.Storage.Validation;
 
 namespace Barnabas.Storage;
 
@@ -42,7 +43,7 @@ public sealed partial class UnifiedLog
         LogAppendInfo? total = null;
         while (true)
         {
-            var length = LengthForOneSegment(records.Span, config.SegmentBytes, out var hasGap);
+            var length = AssignedBatches.LengthForOneSegment(records.Span, LogEndOffset, config.SegmentBytes, out var hasGap);
             if (hasGap && !_flusher.HasOffsetGaps)
                 _local.OnDisk("flushing", _flusher.FlushBeforeFirstOffsetGap);
             var info = Write(records[..length], origin, config, nowMs, -1, default);
@@ -59,26 +60,5 @@ public sealed partial class UnifiedLog
             if (records.IsEmpty)
                 return total.Value;
         }
-    }
-
-    /// <summary>
-    /// Returns the total size in bytes of the leading batches that fit into one segment. The first batch is included regardless of its size, because the leader
-    /// has already accepted it.
-    /// </summary>
-    private int LengthForOneSegment(ReadOnlySpan<byte> bytes, int segmentBytes, out bool hasGap)
-    {
-        hasGap = false;
-        var (length, next) = (0, LogEndOffset);
-        while (length < bytes.Length)
-        {
-            var header = new BatchHeader(bytes[length..]);
-            if (length > 0 && (header.SizeInBytes > segmentBytes - length || header.LastOffset - LogEndOffset > int.MaxValue))
-                break;
-            hasGap |= header.LeavesGapAfter(next);
-            next = header.NextOffset;
-            length += header.SizeInBytes;
-        }
-
-        return length;
     }
 }

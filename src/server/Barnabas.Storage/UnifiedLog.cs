@@ -11,7 +11,8 @@ namespace Barnabas.Storage;
 /// <summary>
 /// One partition's log: segments, indexes, leader epochs, producer state. Appends, truncation, retention and
 /// producer state are serialized by the append lock (docs/threading.md); reads take no lock. Once its
-/// log directory fails, every call throws <see cref="KafkaStorageException"/>. After any exception, a change is complete or undone, or the directory is offline.
+/// log directory fails, every call throws <see cref="KafkaStorageException"/>. After any exception, a change is complete or undone, or the directory is
+/// offline.
 /// </summary>
 public sealed partial class UnifiedLog : IDisposable
 {

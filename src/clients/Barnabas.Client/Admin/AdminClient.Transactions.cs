@@ -226,4 +226,24 @@ public sealed partial class AdminClient
             state.TransactionStartTimeMs < 0 ? null : state.TransactionStartTimeMs,
             [.. state.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Topic, partition)))]
         );
+
+    /// <summary>
+    /// Reads a transactional ID, or the share partition of a group for topic ID zero, to find out whether its coordinator serves. The state need not exist.
+    /// The outcome is REQUEST_TIMED_OUT if the coordinator does not serve, and otherwise its response.
+    /// </summary>
+    internal Task<IReadOnlyDictionary<string, Outcome<Done>>> ProbeCoordinatorsAsync(
+        CoordinatorKind kind,
+        IReadOnlyCollection<string> ids,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        var call = new KeyedCall<string, Done>("probeCoordinators", ids);
+        return RunAsync(
+            call,
+            timeout,
+            (open, token) => Task.WhenAll(open.Select(id => CoordinatorProbe.RunAsync(_cluster, call, kind, id, token))),
+            cancellationToken
+        );
+    }
 }

@@ -46,7 +46,7 @@ internal sealed class CoordinatorReader(AdminClient admin, TimeSpan timeout)
         for (var number = 0; missing.Count > 0 && number < partitions.Count * 100; number++)
         {
             var id = $"{Prefix}{number}";
-            if (missing.Remove(JavaHash.PartitionFor(AdminClient.ProbeKeyOf(kind, id), partitions.Count), out var partition))
+            if (missing.Remove(JavaHash.PartitionFor(CoordinatorProbe.KeyOf(kind, id), partitions.Count), out var partition))
                 ids.Add(id, partition);
         }
         return ids;

@@ -1,7 +1,8 @@
-// DescribeGroups, versions 0-6 (authorized operations from 3, GROUP_ID_NOT_FOUND from 6; before, a missing group is Dead).
 using Barnabas.Coordination.Groups;
+using Barnabas.Coordination.Groups.Classic;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Messages;
+// DescribeGroups, versions 0-6 (authorized operations from 3, GROUP_ID_NOT_FOUND from 6; before, a missing group is Dead).
 using Group = Barnabas.Protocol.Messages.DescribeGroupsResponse.DescribedGroup;
 
 namespace Barnabas.Broker.Apis;
@@ -13,7 +14,8 @@ internal sealed class DescribeGroupsApi(GroupCoordinatorService groups)
 
     protected override bool WantsOperations(DescribeGroupsRequest request) => request.IncludeAuthorizedOperations;
 
-    protected override Group Describe(GroupCoordinatorShard shard, string groupId, short apiVersion) => shard.Classic.Describe(groupId, apiVersion);
+    protected override Group Describe(GroupCoordinatorShard shard, string groupId, short apiVersion) =>
+        ClassicGroupDescriber.Describe(shard.Groups, groupId, apiVersion);
 
     protected override int MemberCountOf(Group group) => group.Members.Count;
 

@@ -23,7 +23,9 @@ internal sealed class AppendAdmission(long maxBytes, ProducerLimit producers, Ti
     private readonly ConcurrentDictionary<LogDirectoryState, Backlog> _backlogs = new();
 
     /// <summary>Enters the append gate of a log. A request with acks=0 is never rejected, because its producer would not retry.</summary>
-    /// <exception cref="KafkaException">REQUEST_TIMED_OUT, POLICY_VIOLATION for a new producer, or KAFKA_STORAGE_ERROR if the directory goes offline.</exception>
+    /// <exception cref="KafkaException">
+    /// REQUEST_TIMED_OUT, POLICY_VIOLATION for a new producer, or KAFKA_STORAGE_ERROR if the directory goes offline.
+    /// </exception>
     public ValueTask<IoGate.Permit> EnterAsync(
         UnifiedLog log,
         int requestBytes,

@@ -37,7 +37,7 @@ internal sealed class LogOriginStore
     /// <summary>Returns the stored origin of a replica that has been opened, or null if it has none.</summary>
     public StoredOrigin? Load(Partition replica)
     {
-        var (id, path) = (replica.Id, PathOf(replica.Log));
+        var (id, path) = (replica.Id, LogOriginFile.PathOf(replica.Log));
         _files.TryRemove(id, out _);
         TryAccess(path, () =>
         {
@@ -66,7 +66,7 @@ internal sealed class LogOriginStore
                 continue;
             var needed = StoredOrigin.Of(id.TopicId, registration, _localId, state.Origin, log.LogEndOffset);
             if (needed is null ? _files.ContainsKey(id) : needed != _files.GetValueOrDefault(id))
-                changes.Add((log, () => Write(id, PathOf(log), needed)));
+                changes.Add((log, () => Write(id, LogOriginFile.PathOf(log), needed)));
         }
         _logs.ChangeDirectories(changes);
     }
@@ -86,8 +86,6 @@ internal sealed class LogOriginStore
 
     /// <summary>Discards the state of a replica that has been deleted or taken offline.</summary>
     public void Remove(Partition replica) => _files.TryRemove(replica.Id, out _);
-
-    private static string PathOf(UnifiedLog log) => Path.Combine(log.Directory, LogManager.LogOriginFileName);
 
     // Each line has a topic ID, a partition, a leader epoch and an end offset. It describes an eligible replica, unless it ends with "original".
     private void ReadLegacyFile()

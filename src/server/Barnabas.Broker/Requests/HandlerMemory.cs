@@ -12,8 +12,8 @@ internal sealed record HandlerMemoryLimits(long SharedBytes, long MaxRequestByte
 
 /// <summary>
 /// A node's budget for the memory that is built from requests, from decoding until the response is sent. Requests reserve it through their
-/// <see cref="RequestMeter"/>. One request at a time is held outside the shared amount and never waits, because requests that grow would otherwise wait for each
-/// other. While requests wait, delayed fetches respond early, and the connections of stalled requests are closed. Thread-safe.
+/// <see cref="RequestMeter"/>. One request at a time is held outside the shared amount and never waits, because requests that grow would otherwise wait for
+/// each other. While requests wait, delayed fetches respond early, and the connections of stalled requests are closed. Thread-safe.
 /// </summary>
 internal sealed class HandlerMemory(HandlerMemoryLimits limits, TimeProvider time, ILogger logger)
 {

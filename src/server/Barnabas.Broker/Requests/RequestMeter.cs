@@ -34,8 +34,8 @@ internal sealed class RequestMeter(HandlerMemory budget, ServerConnection connec
     public long LimitBytes => _bytesBeforeResponse == NoResponse ? budget.Limits.MaxRequestBytes : budget.Limits.MaxTotalBytes;
 
     /// <summary>
-    /// Counts small objects that a read-only handler has built from the node's state. Once the meter is short, the handler should build nothing more. Its response is
-    /// then discarded.
+    /// Counts small objects that a read-only handler has built from the node's state. Once the meter is short, the handler should build nothing more. Its
+    /// response is then discarded.
     /// </summary>
     public void CountResults(long count)
     {

@@ -5,8 +5,8 @@ using Barnabas.Protocol;
 namespace Barnabas.Broker.Sharing;
 
 /// <summary>
-/// A broker's share sessions: one per group member, up to group.share.max.share.sessions and a memory limit. A session is closed by a final-epoch request or a disconnect.
-/// Thread-safe.
+/// A broker's share sessions: one per group member, up to group.share.max.share.sessions and a memory limit. A session is closed by a final-epoch request or a
+/// disconnect. Thread-safe.
 /// </summary>
 internal sealed class ShareSessionCache(int maxSessions)
 {

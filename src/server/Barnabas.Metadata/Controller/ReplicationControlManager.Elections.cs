@@ -235,7 +235,7 @@ internal sealed partial class ReplicationControlManager
             return result;
         }
         var partition = topic.Partition(data.PartitionIndex);
-        result.ErrorCode = CheckAlterPartition(brokerId, partition, data, newIsr);
+        result.ErrorCode = AlterPartitionValidator.Check(state.Image.Cluster, brokerId, partition, data, newIsr);
         if (result.ErrorCode != ErrorCode.None)
             return result;
 
@@ -265,53 +265,5 @@ internal sealed partial class ReplicationControlManager
         result.LeaderRecoveryState = (sbyte)partition.LeaderRecoveryState;
         result.PartitionEpoch = partition.PartitionEpoch;
         return result;
-    }
-
-    private ErrorCode CheckAlterPartition(
-        int brokerId,
-        PartitionRegistration? partition,
-        AlterPartitionRequest.PartitionData data,
-        List<AlterPartitionRequest.BrokerState> newIsr
-    )
-    {
-        if (partition is null)
-            return ErrorCode.UnknownTopicOrPartition;
-        // A higher epoch means that a newer controller exists.
-        if (data.LeaderEpoch > partition.LeaderEpoch || data.PartitionEpoch > partition.PartitionEpoch)
-            return ErrorCode.NotController;
-        if (data.LeaderEpoch < partition.LeaderEpoch)
-            return ErrorCode.FencedLeaderEpoch;
-        var isNomination =
-            partition is { HasLeader: false, Isr: [] }
-            && partition.Replicas.Contains(brokerId)
-            && newIsr.Count == 1
-            && LeaderNomination.IsSupportedBy(state.Image.Cluster.Broker(brokerId));
-        if (brokerId != partition.Leader && !isNomination)
-            return ErrorCode.InvalidRequest;
-        if (data.PartitionEpoch < partition.PartitionEpoch)
-            return ErrorCode.InvalidUpdateVersion;
-        var ids = newIsr.ConvertAll(b => b.BrokerId);
-        if (ids.Count == 0 || ids.Distinct().Count() != ids.Count || ids.Exists(id => !partition.Replicas.Contains(id)))
-            return ErrorCode.InvalidRequest;
-        if (!ids.Contains(partition.Leader) && !isNomination)
-            return ErrorCode.InvalidRequest;
-        if (data.LeaderRecoveryState is not (0 or 1))
-            return ErrorCode.InvalidRequest;
-        var recovery = (LeaderRecoveryState)data.LeaderRecoveryState;
-        if (recovery == LeaderRecoveryState.Recovering && ids.Count > 1)
-            return ErrorCode.InvalidRequest;
-        if (recovery == LeaderRecoveryState.Recovering && partition.LeaderRecoveryState == LeaderRecoveryState.Recovered)
-        {
-            return ErrorCode.InvalidRequest;
-        }
-        foreach (var replica in newIsr)
-        {
-            var broker = state.Image.Cluster.Broker(replica.BrokerId);
-            if (broker is null || broker.Fenced || broker.InControlledShutdown)
-                return ErrorCode.IneligibleReplica;
-            if (replica.BrokerEpoch != -1 && replica.BrokerEpoch != broker.Epoch)
-                return ErrorCode.IneligibleReplica;
-        }
-        return ErrorCode.None;
     }
 }

@@ -28,8 +28,8 @@ public sealed class AclsImage
     public ImmutableDictionary<AclBinding, Uuid> ByBinding { get; }
 
     /// <summary>
-    /// The keys of <see cref="ByBinding"/>, indexed for authorization. Built on first use, and then updated with each change, so that the controller's own image
-    /// does not hold an index.
+    /// The keys of <see cref="ByBinding"/>, indexed for authorization. Built on first use, and then updated with each change, so that the controller's own
+    /// image does not hold an index.
     /// </summary>
     internal AclIndex Index =>
         ByBinding.IsEmpty ? AclIndex.Empty : _index ??= ByBinding.OrderBy(acl => acl.Value).Aggregate(AclIndex.Empty, (index, acl) => index.Add(acl.Key));

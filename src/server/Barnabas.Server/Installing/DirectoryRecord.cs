@@ -45,7 +45,9 @@ internal sealed class DirectoryRecord(NodeSettings node, bool isService, params 
         return paths.Length > 0 ? new(new("", values), ofService is not null, paths) { OutsidePath = outside } : null;
     }
 
-    /// <summary>Returns the cluster of the last start with this metadata directory. Returns null if there was none, or if the data was meant to disappear.</summary>
+    /// <summary>
+    /// Returns the cluster of the last start with this metadata directory. Returns null if there was none, or if the data was meant to disappear.
+    /// </summary>
     /// <param name="acceptsDeletion">Whether deleting the directory is a way to start over, as it is for a local development node.</param>
     public PreviousCluster? FindPreviousCluster(bool acceptsDeletion)
     {

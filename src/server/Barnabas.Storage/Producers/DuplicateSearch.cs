@@ -1,3 +1,4 @@
+using Barnabas.Protocol;
 using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage.Producers;
@@ -14,9 +15,34 @@ internal static class DuplicateSearch
     private const int MaxBatches = 20_000;
     private const long MaxBytes = 128 * 1024 * 1024;
 
-    /// <summary>Returns the stored copy of a batch in the offset range [start, end), or null if it is not found.</summary>
-    /// <exception cref="InvalidDataException">A batch is corrupt.</exception>
-    public static BatchMetadata? Find(LogSegment[] segments, BatchHeader retried, long start, long end)
+    /// <summary>Returns the stored copy of a batch, from the producer state or else from the log. Returns null if there is none.</summary>
+    /// <exception cref="KafkaException">CORRUPT_MESSAGE or KAFKA_STORAGE_ERROR.</exception>
+    public static BatchMetadata? Find(LocalLog log, ProducerStateManager producers, BatchHeader batch, long localStartOffset)
+    {
+        if (!batch.HasProducerId || producers.Find(batch.ProducerId) is not { } producer)
+            return null;
+        var cached = producer.FindDuplicate(batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence);
+        if (cached is not null || !producer.MayBeUncachedDuplicate(batch.ProducerEpoch, batch.BaseSequence))
+            return cached;
+        try
+        {
+            return Search(log.Segments, batch, localStartOffset, producer.FirstDataOffset);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new KafkaException(
+                ErrorCode.CorruptMessage,
+                $"Found a corrupt batch in {log.TopicPartition} while searching for a duplicate: {e.Message}",
+                e
+            );
+        }
+        catch (IOException e)
+        {
+            throw log.Failed("reading", e);
+        }
+    }
+
+    private static BatchMetadata? Search(LogSegment[] segments, BatchHeader retried, long start, long end)
     {
         var (batches, bytes, hasPassed) = (0, 0L, false);
         while (end > start && !hasPassed && batches < MaxBatches && bytes < MaxBytes && LocalLog.IndexOfFloor(segments, end - 1) is >= 0 and var index)

@@ -1,4 +1,5 @@
 using Barnabas.Coordination.Groups;
+using Barnabas.Coordination.Groups.Classic;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Coordination.Tests.Support;
 using Barnabas.Protocol;
@@ -61,7 +62,7 @@ public sealed class KafkaLogTests
     [Fact]
     public void Loading_a_Kafka_log_restores_the_members_of_a_stable_group()
     {
-        var group = Run(Load(), shard => shard.Classic.Describe("classic-stable", GroupClient.Version));
+        var group = Run(Load(), shard => ClassicGroupDescriber.Describe(shard.Groups, "classic-stable", GroupClient.Version));
         var member = Assert.Single(group.Members);
         Assert.Equal(("Stable", "consumer", "instance-1"), (group.GroupState, group.ProtocolType, member.GroupInstanceId));
         Assert.False(member.MemberAssignment.IsEmpty);

@@ -1,4 +1,5 @@
 using Barnabas.Coordination.Groups;
+using Barnabas.Coordination.Groups.Classic;
 using Barnabas.Coordination.Runtime;
 using Barnabas.Coordination.Tests.Support;
 using Barnabas.Protocol;
@@ -35,7 +36,7 @@ public sealed class GroupAdminTests
     public void A_stable_group_is_described_with_metadata_and_assignments()
     {
         var (memberId, _) = _shard.StableMember(instanceId: "i");
-        var group = _shard.Shard.Classic.Describe("g", GroupClient.Version);
+        var group = ClassicGroupDescriber.Describe(_shard.Shard.Groups, "g", GroupClient.Version);
         Assert.Equal(("Stable", "consumer", "range"), (group.GroupState, group.ProtocolType, group.ProtocolData));
         var member = Assert.Single(group.Members);
         Assert.Equal((memberId, "i", "client", "/127.0.0.1"), (member.MemberId, member.GroupInstanceId, member.ClientId, member.ClientHost));
@@ -47,7 +48,7 @@ public sealed class GroupAdminTests
     public void During_a_rebalance_members_are_described_without_metadata()
     {
         _shard.Join(version: 3);
-        var group = _shard.Shard.Classic.Describe("g", GroupClient.Version);
+        var group = ClassicGroupDescriber.Describe(_shard.Shard.Groups, "g", GroupClient.Version);
         Assert.Equal(("PreparingRebalance", ""), (group.GroupState, group.ProtocolData));
         Assert.True(Assert.Single(group.Members).MemberMetadata.IsEmpty);
     }
@@ -57,7 +58,7 @@ public sealed class GroupAdminTests
     [InlineData(6, ErrorCode.GroupIdNotFound, "Group g not found.")]
     public void Describing_a_missing_group_returns_Dead_and_in_version_6_also_GroupIdNotFound(short version, ErrorCode expected, string? message)
     {
-        var group = _shard.Shard.Classic.Describe("g", version);
+        var group = ClassicGroupDescriber.Describe(_shard.Shard.Groups, "g", version);
         Assert.Equal(("Dead", expected, message), (group.GroupState, group.ErrorCode, group.ErrorMessage));
     }
 
@@ -85,7 +86,7 @@ public sealed class GroupAdminTests
         Assert.Equal(ErrorCode.UnknownMemberId, _shard.Heartbeat("m", 1, groupId: "modern"));
         Assert.Equal(ErrorCode.UnknownMemberId, _shard.Sync("m", 1, groupId: "modern").Result().ErrorCode);
         Assert.Equal(ErrorCode.NonEmptyGroup, _shard.Delete("modern"));
-        Assert.Equal("Group modern is not a classic group.", _shard.Shard.Classic.Describe("modern", 6).ErrorMessage);
+        Assert.Equal("Group modern is not a classic group.", ClassicGroupDescriber.Describe(_shard.Shard.Groups, "modern", 6).ErrorMessage);
     }
 
     [Fact]

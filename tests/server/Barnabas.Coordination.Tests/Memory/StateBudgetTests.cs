@@ -68,7 +68,8 @@ public sealed class StateBudgetTests : IDisposable
         Fill(index => _state.Add(StateKind.Offsets, $"id-{index}"));
         Fill(partition => _state.Commit("id-0", [partition], "")[0]);
 
-        Assert.Equal([ErrorCode.None, ErrorCode.PolicyViolation], _state.Commit("stored", [0, 1], "a timestamp"));
+        var errors = _state.Commit("stored", Enumerable.Range(0, 10), "a timestamp");
+        Assert.Equal((ErrorCode.None, ErrorCode.PolicyViolation), (errors[0], errors[^1]));
         Assert.Equal([ErrorCode.PolicyViolation], _state.Commit("stored", [0], new string('x', 4_000)));
         Assert.Equal("a timestamp", _state.Groups.Shard.Offsets.Find("stored", "orders", 0)!.Metadata);
         Assert.Equal(ErrorCode.None, _state.Add(StateKind.PendingOffsets, "stored"));

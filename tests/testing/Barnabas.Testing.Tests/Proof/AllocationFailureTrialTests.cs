@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 
 namespace Barnabas.Testing.Tests.Proof;
 
-/// <summary>Runs <see cref="FaultTrial"/> with <see cref="AllocationFailures"/>. <c>BARNABAS_TRIAL=memory tests/simulate.sh SEEDS FIRST</c> runs any number.</summary>
+/// <summary>
+/// Runs <see cref="FaultTrial"/> with <see cref="AllocationFailures"/>. <c>BARNABAS_TRIAL=memory tests/simulate.sh SEEDS FIRST</c> runs any number.
+/// </summary>
 public sealed class AllocationFailureTrialTests
 {
     private const int SeedCount = 20;

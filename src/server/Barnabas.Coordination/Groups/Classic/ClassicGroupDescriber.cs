@@ -3,13 +3,13 @@ using Barnabas.Protocol.Messages;
 
 namespace Barnabas.Coordination.Groups.Classic;
 
-internal sealed partial class ClassicGroupProtocol
+/// <summary>Describes classic groups for DescribeGroups responses.</summary>
+internal static class ClassicGroupDescriber
 {
     /// <summary>The first version that returns GROUP_ID_NOT_FOUND. Earlier versions report a missing group as Dead (KIP-1043).</summary>
     private const short GroupIdNotFoundVersion = 6;
 
-    /// <summary>Describes a group for a DescribeGroups response.</summary>
-    public DescribeGroupsResponse.DescribedGroup Describe(string groupId, short apiVersion)
+    public static DescribeGroupsResponse.DescribedGroup Describe(GroupRegistry groups, string groupId, short apiVersion)
     {
         ClassicGroup group;
         try
