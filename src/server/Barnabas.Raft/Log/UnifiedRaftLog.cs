@@ -93,11 +93,13 @@ internal sealed class UnifiedRaftLog : IRaftLog
         // Always verified from its beginning, since the log is small.
         UnifiedRaftLog OpenWith(Redundancy redundancy)
         {
+            // The only voter flushes each append, so a hole below a snapshot is damage, even if the committed offset is outdated or missing. Other nodes can
+            // write a snapshot before they flush, and fetch the records again.
+            var snapshotOffset = hasPeers || committed.HasPeers ? 0 : SnapshotFiles.List(services.Disk, directory).Keys.LastOrDefault().Offset;
             var options = new LogOpenOptions
             {
                 IsMetadataLog = true,
-                // A hole below a snapshot must not end the log, even if the committed offset is outdated or missing.
-                DurableOffset = Math.Max(committed.End.Offset, SnapshotFiles.List(services.Disk, directory).Keys.LastOrDefault().Offset),
+                DurableOffset = Math.Max(committed.End.Offset, snapshotOffset),
                 Redundancy = redundancy,
             };
             var partition = new TopicPartition(LogFileNames.ClusterMetadataTopic, 0);

@@ -18,7 +18,7 @@ public sealed class TrialTests
     private const int MaxSeedsPerTest = 50;
 
     // Seeds that failed once, or that were the first to detect a known fault when its fix was reverted. Add every seed that fails.
-    private static readonly int[] s_regressions = [52, 58, 59, 82, 137, 143, 159, 255, 415, 517, 523, 683, 713, 12626, 17849, 62194, 63773, 64103];
+    private static readonly int[] s_regressions = [52, 58, 59, 82, 137, 143, 159, 255, 415, 517, 523, 683, 713, 12626, 17849, 62194, 63773, 64103, 70000056];
 
     /// <summary>The seeds, in batches small enough for each test to finish well within its timeout.</summary>
     public static TheoryData<int[]> Seeds() => [.. TestSeeds.SlowRange(100, s_regressions).Chunk(MaxSeedsPerTest)];
