@@ -18,6 +18,7 @@ internal sealed class GroupReaders : Actor
     private readonly ConsumerOptions _options;
     private readonly bool _isStatic;
     private string? _missing;
+    private bool _hasJoined;
 
     /// <param name="trial">The trial whose topic is consumed.</param>
     /// <param name="name">The group's id.</param>
@@ -57,6 +58,9 @@ internal sealed class GroupReaders : Actor
 
     private async Task<string?> FindProblemAsync(AdminClient admin)
     {
+        // The faults can prevent every join until the writers have finished.
+        if (!_hasJoined)
+            return "has had no member";
         var group = (await admin.DescribeConsumerGroupsAsync([Name]))[Name].Value;
         if (group.State != "Stable")
             return $"is {group.State}";
@@ -93,6 +97,7 @@ internal sealed class GroupReaders : Actor
                 {
                     var records = await consumer.PollAsync(PollTimeout);
                     var member = _isStatic ? hand.Name : $"{hand.Name} {consumer.GroupMetadata.MemberId}";
+                    _hasJoined |= consumer.Assignment.Count > 0;
                     foreach (var partition in consumer.Assignment)
                         _progress.Own(member, consumer.GroupMetadata.GenerationId, partition);
                     if (Trial.Random.Next(10) == 0)
