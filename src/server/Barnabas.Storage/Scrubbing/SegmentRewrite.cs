@@ -1,5 +1,7 @@
 using Barnabas.Protocol.Buffers;
 using Barnabas.Protocol.Records;
+using Barnabas.Storage.Indexes;
+using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage.Scrubbing;
@@ -16,9 +18,10 @@ internal sealed class SegmentRewrite
     private readonly LogSegment[] _sources;
     private readonly List<LogSegment> _outputs = [];
 
-    // The first offset of each open transaction, if the transaction index is rebuilt.
+    // The first offset of each open transaction, if all closed segments are replaced.
     private readonly Dictionary<long, long>? _openTransactions;
     private long _nextOffset;
+    private bool _hasTransactions;
 
     /// <param name="damaged">The damaged segment, which is closed.</param>
     /// <param name="local">The log's files.</param>
@@ -102,12 +105,12 @@ internal sealed class SegmentRewrite
         {
             if (_outputs.Count == 0)
                 AddOutput(_nextOffset);
-            foreach (var aborted in _openTransactions is null ? _sources[0].Transactions.All() : [])
-                _outputs[0].Transactions.Append(aborted);
             // The copy may hold values that the local log has already removed. Their tombstones must not expire before they are removed again.
             if (_openTransactions is not null)
                 _log.CleanerOffset = Math.Min(_log.CleanerOffset, Offsets.FromOffset);
         });
+        if (_openTransactions is null && _hasTransactions)
+            DeriveTransactionIndexes();
         _log.Truncated?.Invoke(_log);
         _log.Flush();
         try
@@ -161,7 +164,50 @@ internal sealed class SegmentRewrite
         _local.OnDisk("repairing", step);
     }
 
-    // A single segment is never split, because its transaction index is copied.
+    /// <summary>
+    /// Derives the transaction index of a single replacement from its batches, and those of the closed segments in which its transactions end. The stored
+    /// indexes may have been lost with the batches, or rebuilt without them.
+    /// </summary>
+    private void DeriveTransactionIndexes()
+    {
+        var (source, output) = (_sources[0], _outputs[0]);
+        LogSegment[] segments = [];
+        var lastAffected = -1;
+        Step(() =>
+        {
+            // The active segment can be affected too, and only the index of a closed segment can be replaced.
+            _log.Roll();
+            segments = Array.ConvertAll(_log.Segments, segment => segment == source ? output : segment);
+            lastAffected = Array.FindLastIndex(segments, segment => segment != output && segment.Transactions.All().Any(BeginsBeforeEnd));
+        });
+        var builder = new TransactionIndexBuilder(segments, _log.Config.Compact, Open, new ProducerSnapshots(_services.Disk, _log.Directory, []).TryRead);
+        var index = Array.IndexOf(segments, output);
+        Build(source, entries =>
+        {
+            foreach (var aborted in entries)
+                output.Transactions.Append(aborted);
+        });
+        while (++index < segments.Length - 1 && builder.IsExact && (index <= lastAffected || builder.HasOpenTransactionBefore(Offsets.ToOffset)))
+            Build(segments[index], segments[index].Transactions.Replace);
+
+        void Build(LogSegment stored, Action<IReadOnlyList<AbortedTransaction>> store)
+        {
+            IReadOnlyList<AbortedTransaction> entries = [];
+            Step(() => entries = stored.Transactions.All());
+            using var steps = builder.Steps(index, entries).GetEnumerator();
+            for (var hasMore = true; hasMore; )
+                Step(() => hasMore = steps.MoveNext());
+            if (stored == source || !entries.SequenceEqual(builder.Entries))
+                Step(() => store(builder.Entries));
+        }
+
+        bool BeginsBeforeEnd(AbortedTransaction entry) => entry.FirstOffset < Offsets.ToOffset;
+
+        static FileWindow Open(LogSegment segment) =>
+            new((buffer, position) => segment.LogFile().Read(buffer, position), segment.Size, SegmentVerifier.WindowBytes);
+    }
+
+    // A single segment is never split, so that it has one transaction index.
     private bool IsFull(BatchHeader next, int pendingBytes) =>
         _openTransactions is not null
         && _outputs[^1] is var output
@@ -191,6 +237,7 @@ internal sealed class SegmentRewrite
     private void IndexTransaction(ReadOnlyMemory<byte> batch)
     {
         var header = new BatchHeader(batch.Span);
+        _hasTransactions |= header.IsTransactional;
         if (_openTransactions is not { } open || !header.IsTransactional)
             return;
         if (!header.IsControl)

@@ -20,8 +20,8 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
         + " in its directory and restart to drop the damaged batches.";
 
     private const string MetadataRemedy =
-        "If the quorum has other voters, restart this node to fetch the records again. The only voter cannot restart until retention has deleted this "
-        + "segment, or the file is restored from a backup.";
+        "Restart this node. It removes damage that a snapshot covers, or else fetches the records from the other voters. If it is the only voter, wait for a "
+        + "later snapshot first, or restore the file from a backup.";
 
     private readonly int _truncations = local.TruncationCount;
 

@@ -32,6 +32,9 @@ internal sealed class TransactionIndexBuilder(
     /// <summary>Whether every batch was readable. Otherwise the result is a best effort, in which stored entries take precedence.</summary>
     public bool IsExact { get; private set; } = true;
 
+    /// <summary>Whether a transaction that began before an offset is still open after the segment that was built last.</summary>
+    public bool HasOpenTransactionBefore(long offset) => _open.Values.Any(firstOffset => firstOffset < offset);
+
     /// <summary>Builds a segment's entries, and yields the number of bytes after each read.</summary>
     public IEnumerable<int> Steps(int index, IReadOnlyList<AbortedTransaction> stored)
     {

@@ -225,6 +225,80 @@ public sealed class SegmentRepairTests : IDisposable
         }
     }
 
+    /// <summary>Transactions span segments. A closed segment is lost or damaged while the broker is stopped, with or without index files.</summary>
+    [Fact]
+    public async Task A_repaired_log_has_the_aborted_transactions_of_the_intact_replica()
+    {
+        foreach (var seed in TestSeeds.Range(300))
+        {
+            using var local = Transactional(seed);
+            using var peer = Transactional(seed);
+            var random = new Random(seed);
+            var segment = local.Log.Segments[random.Next(1, local.Log.SegmentCount - 1)];
+            var (path, size) = (segment.LogPath, segment.Size);
+            local.Manager.Shutdown();
+            var damage = random.Next(3);
+            if (damage == 0)
+                local.Disk.DeleteFile(path);
+            else if (damage == 1)
+                local.Disk.SetLength(path, random.Next(size));
+            else
+                local.Disk.FlipBit(path, random.Next(size));
+            string[] lostPrefixes = ["none", Path.GetFileNameWithoutExtension(path), "0"];
+            var lost = lostPrefixes[random.Next(lostPrefixes.Length)];
+            foreach (var file in local.Disk.List("/data/t-0"))
+            {
+                if (file.Name.StartsWith(lost, StringComparison.Ordinal) && file.Name.EndsWith("index", StringComparison.Ordinal))
+                    local.Disk.DeleteFile($"/data/t-0/{file.Name}");
+            }
+
+            local.Start();
+            local.Log.UpdateHighWatermark(local.Log.LogEndOffset);
+            if (local.Damage.Count == 0)
+                local.Scrub();
+            await local.RepairAsync(peer);
+
+            Assert.True(peer.Bytes().SequenceEqual(local.Bytes()), $"Seed {seed}");
+            for (var offset = 0; offset < peer.Log.LogEndOffset; offset++)
+                Assert.Equal((seed, offset, AbortedAt(peer, offset)), (seed, offset, AbortedAt(local, offset)));
+        }
+
+        static string AbortedAt(TestReplica replica, long offset) =>
+            string.Join(' ', replica.Log.AbortedTransactionsIn(offset, offset + 1).Select(static entry => (entry.ProducerId, entry.FirstOffset)));
+    }
+
+    private static TestReplica Transactional(int seed)
+    {
+        var replica = new TestReplica(StorageFixture.Small with { SegmentBytes = 500 }, seed);
+        var (log, now, random) = (replica.Log, replica.Time.NowMs, new Random(seed));
+        var (sequences, open) = (new int[3], new HashSet<int>());
+        for (var i = 0; i < 40 || open.Count > 0; i++)
+        {
+            var producer = random.Next(sequences.Length);
+            if (open.Contains(producer) && (i >= 40 || random.Next(3) == 0))
+            {
+                open.Remove(producer);
+                Append(Batches.Marker(commit: random.Next(2) == 0, producer, 0, now));
+            }
+            else if (i < 40)
+            {
+                open.Add(producer);
+                Append(Batches.Idempotent(producer, 0, sequences[producer]++, transactional: true, now, "value"));
+            }
+        }
+
+        log.UpdateHighWatermark(log.LogEndOffset);
+        log.Flush();
+        return replica;
+
+        void Append(Memory<byte> batch)
+        {
+            RecordBatchMutator.SetBaseOffset(batch.Span, log.LogEndOffset);
+            RecordBatchMutator.SetPartitionLeaderEpoch(batch.Span, 0);
+            log.AppendAsFollower(batch);
+        }
+    }
+
     private static void AssertRepaired(TestReplica replica, byte[] expected)
     {
         Assert.Equal(expected, replica.Bytes());
