@@ -87,7 +87,7 @@ public sealed class SegmentRepairTests
         scenario.Node(2).Core.Services.MetadataLog!.Roll();
         Damage(scenario, 2, offset: 0, "/data/__cluster_metadata-0/00000000000000000000.log");
 
-        scenario.Await(() => scenario.HasLogged("restart this node to fetch the records again"));
+        scenario.Await(() => scenario.HasLogged("Restart this node. It removes damage that a snapshot covers"));
 
         Assert.Equal(1, scenario.Metric(2, "barnabas_log_damaged_segments"));
     }
