@@ -113,7 +113,13 @@ internal static class RemoteRetention
     /// <item>A segment of another lineage is kept until it is below the log start offset, because another unclean election can make it valid again.</item>
     /// </list>
     /// </summary>
-    public static List<RemoteSegment> Deletable(RemotePartition remote, LocalLogState log, LogConfig config, int leaderEpoch)
+    public static List<RemoteSegment> Deletable(
+        RemotePartition remote,
+        LocalLogState log,
+        LogConfig config,
+        int leaderEpoch,
+        Func<RemoteSegment, bool>? isDamaged = null
+    )
     {
         var end = config is { Tiering: null, DeletesRemoteLogOnDisable: true } ? long.MaxValue : log.LogStartOffset;
         var unfinished = remote
@@ -126,7 +132,7 @@ internal static class RemoteRetention
         // Reads the state again: if the copy has finished meanwhile, the segment may be its own cover.
         bool IsRedundant(RemoteSegment segment) =>
             segment.LastEpoch <= leaderEpoch
-            && remote.CoveredUntil(Math.Max(segment.StartOffset, log.LogStartOffset), Lineage.Of(log), segment.NextOffset) >= segment.NextOffset
+            && remote.CoveredUntil(Math.Max(segment.StartOffset, log.LogStartOffset), Lineage.Of(log), isDamaged, segment.NextOffset) >= segment.NextOffset
             && segment.State == RemoteSegmentState.CopyStarted;
     }
 }

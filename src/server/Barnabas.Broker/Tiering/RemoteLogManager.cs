@@ -62,6 +62,7 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         {
             LocalId = core.Config.NodeId,
             LocalPartitions = () => replicas.Partitions,
+            FindPlanner = partition => Find(partition)?.Planner,
             Layout = options.CreateLayout(store),
             Segments = new(core.Metadata, new(replicas, brokers, workers, time), time, logger),
             Metadata = core.Metadata,
@@ -105,13 +106,13 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
     }
 
     /// <summary>Returns the status of a partition, or null unless it is tiered and this broker leads it or cannot find its objects.</summary>
-    public Client.Admin.TierStatus? StatusOf(Partition partition)
-    {
-        TieredReplica? replica;
-        lock (_tiered)
-            replica = _tiered.GetValueOrDefault(partition);
-        return replica?.Uploads.Observe() is { } status ? status with { AreReadsFailing = replica.HasUnrecoveredGap || Reads.AreFailing(partition) } : null;
-    }
+    public Client.Admin.TierStatus? StatusOf(Partition partition) =>
+        Find(partition) is { } replica && replica.Uploads.Observe() is { } status
+            ? status with
+            {
+                AreReadsFailing = replica.HasUnrecoveredGap || Reads.AreFailing(partition),
+            }
+            : null;
 
     /// <inheritdoc cref="RemoteStoreCheck.RunAsync"/>
     public Task CheckStoreAsync(CancellationToken cancellation) =>
@@ -142,7 +143,8 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
     public long? RemoteEndOffset(Partition partition)
     {
         var log = partition.Log;
-        var end = Context.Segments.Find(partition.Id)?.CoveredUntil(log.LocalLogStartOffset, Lineage.Of(log));
+        var planner = Find(partition)?.Planner;
+        var end = Context.Segments.Find(partition.Id)?.CoveredUntil(log.LocalLogStartOffset, Lineage.Of(log), planner is null ? null : planner.IsDamaged);
         return log.Config.Tiering is not null && end > log.LogStartOffset ? end : null;
     }
 
@@ -191,6 +193,12 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
 
     private static ByteRateLimiter FetchQuotaOf(BrokerConfig config, TimeProvider time) =>
         new(new(config.GetInt("remote.log.manager.fetch.quota.window.num"), config.GetInterval("remote.log.manager.fetch.quota.window.size.seconds")), time);
+
+    private TieredReplica? Find(Partition partition)
+    {
+        lock (_tiered)
+            return _tiered.GetValueOrDefault(partition);
+    }
 
     private void RequestScan()
     {

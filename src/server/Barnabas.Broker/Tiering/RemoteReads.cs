@@ -127,7 +127,7 @@ internal sealed class RemoteReads(TieringContext context, SegmentReader segments
             try
             {
                 if (Interlocked.Increment(ref _lookups) <= MaxCount && context.Segments.Find(partition.Id) is { } remote)
-                    return await new TieredLog(partition.Log, remote, segments).FindAsync(timestamp, ended);
+                    return await new TieredLog(partition.Log, remote, segments, context.FindPlanner(partition)).FindAsync(timestamp, ended);
             }
             catch (Exception error) when (error is IOException or InvalidDataException)
             {
@@ -173,7 +173,7 @@ internal sealed class RemoteReads(TieringContext context, SegmentReader segments
             try
             {
                 context.Traffic.Add(partition.TopicId, RemoteCounter.FetchRequests);
-                var log = new TieredLog(key.Log, remote, segments);
+                var log = new TieredLog(key.Log, remote, segments, context.FindPlanner(partition));
                 await running.RunAsync(async () => read.Data = await log.ReadAsync(key.Offset, read.ReservedBytes, key.Isolation), CancellationToken.None);
                 context.Traffic.Add(partition.TopicId, RemoteCounter.FetchBytes, read.Data!.Records.Length);
                 quota.Record(read.Data.Records.Length, rate);

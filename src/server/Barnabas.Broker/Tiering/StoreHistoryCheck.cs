@@ -29,9 +29,13 @@ internal sealed class StoreHistoryCheck(TieringContext context)
     private async Task EnsureAnyAsync(List<Partition> witnesses, CancellationToken cancellation)
     {
         // The newest segments are the least likely to have been removed by a lifecycle rule.
-        var samples = witnesses.SelectMany(SamplesOf).OrderByDescending(static segment => segment.MaxTimestamp).Take(MaxSamples).ToList();
+        var samples =
+            from replica in witnesses
+            from segment in SamplesOf(replica)
+            orderby IsDamaged(replica, segment), segment.MaxTimestamp descending
+            select segment;
         var problem = witnesses.Count == 0 ? null : $"__remote_log_metadata lists none of {witnesses[0].TopicPartition}";
-        foreach (var segment in samples)
+        foreach (var segment in samples.Take(MaxSamples))
         {
             if ((problem = (await FindMissingAsync(segment, cancellation))?.Message.TrimEnd('.')) is null)
                 break;
@@ -49,11 +53,16 @@ internal sealed class StoreHistoryCheck(TieringContext context)
         && context.Segments.Find(replica.Id) is { } remote
         && remote.DeletedEndOffset < log.LocalLogStartOffset;
 
-    // The newest and the oldest segment with records that the replica no longer has.
-    private List<RemoteSegment> SamplesOf(Partition replica) =>
-        context.Segments.Find(replica.Id)?.Readable(replica.Log.LogStartOffset, replica.Log.LocalLogStartOffset) is [_, ..] segments
-            ? [segments[^1], segments[0]]
-            : [];
+    // The newest and the oldest segment with records that the replica no longer has. Those that are known to be damaged are the last resort.
+    private List<RemoteSegment> SamplesOf(Partition replica)
+    {
+        var segments = context.Segments.Find(replica.Id)?.Readable(replica.Log.LogStartOffset, replica.Log.LocalLogStartOffset) ?? [];
+        if (context.FindPlanner(replica) is { } planner && segments.FindAll(segment => !planner.IsDamaged(segment)) is [_, ..] usable)
+            segments = usable;
+        return segments is [_, ..] ? [segments[^1], segments[0]] : [];
+    }
+
+    private bool IsDamaged(Partition replica, RemoteSegment segment) => context.FindPlanner(replica)?.IsDamaged(segment) == true;
 
     // A corrupt segment also shows that this is the right store. Its readers report it.
     private async Task<MissingObjectException?> FindMissingAsync(RemoteSegment segment, CancellationToken cancellation) =>

@@ -1,77 +1,78 @@
 using Barnabas.Broker.Replication;
 using Barnabas.Protocol.Threading;
 using Barnabas.Storage;
-using Barnabas.Storage.Tiered;
-using Barnabas.Tiering;
-using Barnabas.Tiering.Metadata;
+using Barnabas.Tiering.Planning;
 
 namespace Barnabas.Broker.Tiering;
 
 /// <summary>
-/// The periodic tasks of one replica that is tiered or still has remote segments. Each runs in a separate loop, so that retention frees the local disk
-/// even while the store hangs. None of them runs before the partition's remote log metadata is loaded.
+/// Executes the decisions of the <see cref="TierPlanner"/> for one replica that is tiered or still has remote segments. Each kind of action has a separate
+/// loop, so that retention frees the local disk even while the store hangs. Nothing is planned before the partition's remote log metadata is loaded.
 /// </summary>
 internal sealed class TieredReplica
 {
     private readonly Partition _partition;
     private readonly TieringContext _context;
     private readonly SegmentCopier _copier;
+    private readonly CopyVerifier _verifier;
     private readonly SegmentDeleter _deleter;
-    private readonly MetadataRecovery _recovery;
     private readonly LogManager _logs;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Signal _copy;
-    private readonly Signal _expire;
-    private readonly Signal _delete;
-    private readonly Signal _recover;
-    private readonly Task[] _loops;
+    private readonly ReplicaLoop _verify;
+    private readonly ReplicaLoop _upload;
+    private readonly ReplicaLoop _expire;
+    private readonly ReplicaLoop _delete;
+    private readonly ReplicaLoop _recover;
+    private readonly ReplicaLoop _list;
+    private readonly List<(ReplicaLoop Loop, Task Task)> _loops = [];
 
     public TieredReplica(Partition partition, TieringContext context, CopyLimits limits, SegmentDeleter deleter, LogManager logs)
     {
         (_partition, _context, _deleter, _logs) = (partition, context, deleter, logs);
-        _copier = new(partition, context, limits);
-        Uploads = new(partition, context, _copier);
-        (_copy, _expire, _delete, _recover) = (new(context.Time), new(context.Time), new(context.Time), new(context.Time));
-        _recovery = new(partition, context, searched: _expire);
-        _loops =
-        [
-            RepeatAsync("upload the segments of", _copy, _copier.RunOnceAsync),
-            RepeatAsync("apply the retention of", _expire, ExpireAsync),
-            RepeatAsync("delete the remote segments of", _delete, DeleteAsync),
-            RepeatAsync("recover the remote log metadata of", _recover, _recovery.RunOnceAsync),
-            RepeatAsync("verify the remote segments of", new(context.Time), new OldestCopyCheck(partition, context, lost: _copy).RunOnceAsync),
-        ];
+        (_copier, _verifier) = (new(partition, context, Planner, limits), new(partition, context, Planner));
+        _verify = new("verify the remote segments of", partition.TopicPartition, context);
+        _upload = new("upload the segments of", partition.TopicPartition, context);
+        _expire = new("apply the retention of", partition.TopicPartition, context);
+        _delete = new("delete the remote segments of", partition.TopicPartition, context);
+        _recover = new("recover the remote log metadata of", partition.TopicPartition, context);
+        _list = new("check for lost remote segments of", partition.TopicPartition, context);
+        Uploads = new(partition, context, Planner, _copier, _upload, _verify);
+        Start(_verify, VerifyAsync);
+        Start(_upload, UploadAsync);
+        Start(_expire, ExpireAsync);
+        Start(_delete, DeleteAsync);
+        Start(_recover, RecoverAsync);
+        Start(_list, ListAsync);
+
+        void Start(ReplicaLoop loop, Func<CancellationToken, Task<bool>> step) => _loops.Add((loop, loop.RunAsync(step, _stopping.Token)));
     }
 
     public Partition Partition => _partition;
 
+    public TierPlanner Planner { get; } = new();
+
     public UploadMonitor Uploads { get; }
 
-    /// <inheritdoc cref="MetadataRecovery.IsFailing"/>
-    public bool HasUnrecoveredGap => _recovery.IsFailing;
+    /// <summary>Whether repeated searches have left a gap, whose offsets cannot be read.</summary>
+    public bool HasUnrecoveredGap => _recover.IsFailing;
 
     /// <summary>The segments that the leader has yet to delete, and their size.</summary>
     public (int Segments, long Bytes) DeleteLag { get; private set; }
 
     /// <summary>Runs the tasks now, after a change of the role or the configuration.</summary>
-    public void Wake()
-    {
-        _copy.Set();
-        _expire.Set();
-        _delete.Set();
-        _recover.Set();
-    }
+    public void Wake() => _loops.ForEach(static entry => entry.Loop.Wake());
 
     /// <summary>Stops the tasks, and deletes the objects of an unfinished upload unless the broker is stopping.</summary>
     public async Task StopAsync(CancellationToken brokerStopping)
     {
         await _stopping.CancelLaterAsync();
-        foreach (var loop in _loops)
-            await loop;
+        foreach (var (_, task) in _loops)
+            await task;
         try
         {
             brokerStopping.ThrowIfCancellationRequested();
-            await _copier.AbandonAsync(brokerStopping);
+            if (_copier.Attempt is { } attempt)
+                await _copier.AbandonAsync(TierPlanner.PlanAbandonment(_context.Segments.Find(_partition.Id), attempt), brokerStopping);
         }
         catch (OperationCanceledException) when (brokerStopping.IsCancellationRequested)
         {
@@ -83,111 +84,137 @@ internal sealed class TieredReplica
         }
     }
 
-    private Task RepeatAsync(string action, Signal wake, Func<CancellationToken, Task<bool>> step)
-    {
-        return BackgroundLoop.RunAsync($"tiered storage of {_partition.TopicPartition}", LoopAsync, _context.Time, _context.Logger, _stopping.Token);
+    private Task<ReplicaView?> DescribeAsync(UnifiedLog log) => _context.Workers.RunAsync(() => Describe(log));
 
-        async Task LoopAsync()
+    /// <summary>May block on the disk. Returns null while the remote log metadata is loading.</summary>
+    private ReplicaView? Describe(UnifiedLog log)
+    {
+        var (leaderEpoch, wasLeader) = (_partition.LeaderEpoch, _partition.IsLeader);
+        var state = log.LocalTier.Describe();
+        if (_context.Segments.Find(_partition.Id) is not { } remote)
+            return null;
+        return new()
         {
-            // The loop may be started under the replica manager's lock.
-            await Task.Yield();
-            for (var failures = 0; !_stopping.IsCancellationRequested; )
-            {
-                try
-                {
-                    var hasMore = await step(_stopping.Token);
-                    failures = 0;
-                    if (!hasMore)
-                        await wake.PauseAsync(_context.TaskInterval, _stopping.Token);
-                }
-                catch (Exception error) when (TieringContext.IsExpected(error))
-                {
-                    // A single failure is usually a leader change or the deletion of the topic.
-                    if (++failures > 1)
-                        _context.ReportFailure(action, _partition.TopicPartition, error);
-                    await Task.Delay(Backoff(failures), _context.Time, _stopping.Token);
-                }
-            }
+            Log = state,
+            LogInstance = log,
+            ReleasedEndOffset = log.UploadedEndOffset,
+            Config = log.Config,
+            Remote = remote,
+            HasMetadataTopic = _context.Segments.HasTopic,
+            IsLeader = wasLeader && _partition.IsLeader,
+            LeaderEpoch = leaderEpoch,
+            NowMs = _context.NowMs,
+            Elapsed = _context.Elapsed,
+            TaskInterval = _context.TaskInterval,
+            RetentionCheckInterval = _context.Config.Current.GetInterval("log.retention.check.interval.ms"),
+        };
+    }
+
+    private async Task<bool> VerifyAsync(CancellationToken cancellation)
+    {
+        var log = _partition.Log;
+        if (await DescribeAsync(log) is not { } view || Planner.PlanVerification(view) is not { } action)
+            return false;
+        await _verifier.ExecuteAsync(action, log, view, cancellation);
+        if (action is TierAction.Verify)
+            _upload.Wake();
+        return true;
+    }
+
+    private async Task<bool> UploadAsync(CancellationToken cancellation)
+    {
+        var log = _partition.Log;
+        if ((!_partition.IsLeader && _copier.Attempt is null) || await DescribeAsync(log) is not { } view)
+            return false;
+        switch (Planner.PlanUpload(view, _copier.Attempt))
+        {
+            case TierAction.AbandonUpload abandonment:
+                await _copier.AbandonAsync(abandonment, cancellation);
+                return true;
+            case TierAction.Upload upload:
+                await _copier.UploadAsync(upload.Segment, log, view, cancellation);
+                _verify.Wake();
+                return true;
+            default:
+                return false;
         }
     }
 
-    private TimeSpan Backoff(int failures)
+    private async Task<bool> ListAsync(CancellationToken cancellation)
     {
-        var config = _context.Config.Current;
-        var max = config.GetInterval("remote.log.manager.task.retry.backoff.max.ms");
-        var backoff = ExponentialBackoff.After(
-            failures,
-            config.GetInterval("remote.log.manager.task.retry.backoff.ms"),
-            max < _context.TaskInterval ? max : _context.TaskInterval
-        );
-        lock (_context.Random)
-            return backoff * (1 - (config.GetDouble("remote.log.manager.task.retry.jitter") * _context.Random.NextDouble()));
+        if (_partition.IsLeader && await DescribeAsync(_partition.Log) is { } view && Planner.PlanListing(view) is { } listing)
+        {
+            await _verifier.ListAsync(listing, view, cancellation);
+            _verify.Wake();
+        }
+        return false;
+    }
+
+    private async Task<bool> RecoverAsync(CancellationToken cancellation)
+    {
+        if (_partition.IsLeader && await DescribeAsync(_partition.Log) is { } view && TierPlanner.PlanRecovery(view) is { Gap: var gap })
+        {
+            var hasFound = await new MetadataRecovery(_partition.Id, _context).RecoverAsync(view.Remote, gap, cancellation);
+            if (Planner.OnSearched(gap, hasFound))
+                throw new IOException(
+                    $"offsets {gap.StartOffset} to {gap.EndOffset - 1} are neither in __remote_log_metadata nor in the store. {StoreHistoryCheck.Remedy}"
+                );
+            _expire.Wake();
+        }
+        return false;
     }
 
     private async Task<bool> ExpireAsync(CancellationToken cancellation)
     {
         var log = _partition.Log;
         var before = log.LogStartOffset;
-        await _context.Workers.RunAsync(() => Expire(log));
+        var executed = await _context.Workers.RunAsync(() => Expire(log));
         if (log.LogStartOffset == before)
             return false;
         await _logs.CheckpointLogStartOffsetsAsync([log]);
         _partition.CompleteFollowerFetches();
-        _delete.Set();
-        return false;
+        _delete.Wake();
+        return executed is { IsRetention: false };
     }
 
-    private void Expire(UnifiedLog log)
+    private TierAction.AdvanceLogStartOffset? Expire(UnifiedLog log)
     {
-        if (log.Config.Tiering is null)
+        log.DropRemoteLogIfDisabled();
+        var view = Describe(log);
+        if (view is not null && TierPlanner.PlanEpochs(view) is { } restore)
         {
-            log.DropRemoteLogIfDisabled();
-            return;
+            log.LocalTier.RestoreRemoteEpochs(restore.Epochs, view.Log);
+            view = Describe(log);
         }
-        // In this order, the remote segments include those that have allowed the deletion of local ones.
-        var state = log.LocalTier.Describe();
-        if (_context.Segments.Find(_partition.Id) is not { } remote)
-            return;
-        if (RemoteRetention.MissingEpochs(remote, state) is { Count: > 0 } epochs)
-        {
-            log.LocalTier.RestoreRemoteEpochs(epochs, state);
-            state = log.LocalTier.Describe();
-        }
-        // Followers adopt the leader's log start offset.
-        if (!_partition.IsLeader)
-            return;
-        if (RemoteRetention.SkipDeleted(remote, state) is var start && start > state.LogStartOffset && !_recovery.IsPending(remote, state))
-        {
-            TieringLogMessages.OffsetsSkipped(_context.Logger, state.LogStartOffset, start - 1, _partition.TopicPartition);
-            log.AdvanceLogStartOffset(start, "the records are in neither tier", state);
-            state = log.LocalTier.Describe();
-        }
-        log.AdvanceLogStartOffset(RemoteRetention.ExpiredUntil(remote, state, log.Config, _context.NowMs), "retention across both tiers", state);
+        if (view is null || Planner.PlanLogStartOffset(view) is not { } advance)
+            return null;
+        if (!advance.IsRetention)
+            TieringLogMessages.OffsetsSkipped(_context.Logger, view.Log.LogStartOffset, advance.Offset - 1, _partition.TopicPartition);
+        log.AdvanceLogStartOffset(advance.Offset, advance.IsRetention ? "retention across both tiers" : "the records are in neither tier", view.Log);
+        return advance;
     }
 
     private async Task<bool> DeleteAsync(CancellationToken cancellation)
     {
-        var (log, leaderEpoch) = (_partition.Log, _partition.LeaderEpoch);
-        List<RemoteSegment> segments = [];
-        if (_partition.IsLeader && _context.Segments.Find(_partition.Id) is { Usage.Count: > 0 } remote)
-        {
-            // Otherwise the log would start at offsets that are about to be deleted.
-            LocalLogState state = await _context.Workers.RunAsync(() =>
+        var log = _partition.Log;
+        var view = !_partition.IsLeader
+            ? null
+            : await _context.Workers.RunAsync(() =>
             {
+                // Otherwise the log would start at offsets that are about to be deleted.
                 log.DropRemoteLogIfDisabled();
-                return log.LocalTier.Describe();
+                return Describe(log);
             });
-            var config = log.Config;
-            segments = RemoteRetention.Deletable(remote, state, config, leaderEpoch);
-            // A former leader may not know that tiered storage has been enabled again, and would delete its successor's uploads.
-            if (segments.Count > 0 && config.Tiering is null && !await IsStillDisabledAsync(cancellation))
-                segments = [];
+        var deletion = view is null ? null : Planner.PlanDeletion(view);
+        if (deletion is null || (deletion.RequiresDisabledTopic && !await IsStillDisabledAsync(cancellation)))
+        {
+            DeleteLag = default;
+            return false;
         }
 
-        DeleteLag = (segments.Count, segments.Sum(static segment => (long)segment.Size));
-        if (segments.Count > 0)
-            await _deleter.DeleteSomeAsync(_partition.Id, segments, cancellation);
-        return segments.Count > 0;
+        DeleteLag = (deletion.Segments.Count, deletion.Segments.Sum(static segment => (long)segment.Size));
+        await _deleter.DeleteSomeAsync(_partition.Id, deletion.Segments, cancellation);
+        return true;
     }
 
     private async Task<bool> IsStillDisabledAsync(CancellationToken cancellation) =>

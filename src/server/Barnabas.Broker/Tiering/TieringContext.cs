@@ -7,6 +7,7 @@ using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
 using Barnabas.Storage;
 using Barnabas.Tiering.Layouts;
+using Barnabas.Tiering.Planning;
 using Barnabas.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -22,6 +23,9 @@ internal sealed class TieringContext
     public required int LocalId { get; init; }
 
     public required Func<IEnumerable<Partition>> LocalPartitions { get; init; }
+
+    /// <summary>Returns the planner of a replica, or null if it has no tasks.</summary>
+    public required Func<Partition, TierPlanner?> FindPlanner { get; init; }
 
     public required SegmentLayout Layout { get; init; }
 
@@ -43,6 +47,12 @@ internal sealed class TieringContext
     public required ILogger Logger { get; init; }
 
     public TieringTraffic Traffic { get; } = new();
+
+    /// <summary>Limits the searches for lost objects, each of which holds the names of a partition's objects in memory.</summary>
+    public AsyncLimiter Listings { get; } = new(static () => 2);
+
+    /// <summary>A monotonic clock.</summary>
+    public TimeSpan Elapsed => Time.GetElapsedTime(0);
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 

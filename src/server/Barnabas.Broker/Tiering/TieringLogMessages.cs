@@ -62,9 +62,21 @@ internal static partial class TieringLogMessages
     [LoggerMessage(
         2411,
         LogLevel.Error,
-        "The remote segment {Segment} is not usable: {Reason}. This replica keeps its local copy. Check that all brokers have the same remote storage."
+        "The remote segment {Segment} is not usable: {Reason}. This replica keeps its local copy until the leader has uploaded it again. "
+            + "Check that all brokers have the same remote storage, and that no lifecycle rule expires or archives its objects."
     )]
     public static partial void SegmentNotVerified(ILogger logger, RemoteSegment segment, string reason);
+
+    [LoggerMessage(
+        2460,
+        LogLevel.Warning,
+        "Offsets {Offsets} of {Partition} are lost from remote storage: {Reason}. Check the location and its lifecycle rules, and restore the objects. "
+            + "Otherwise, delete all records before offset {EndOffset} with kafka-delete-records.sh."
+    )]
+    public static partial void OffsetsLost(ILogger logger, string offsets, TopicPartition partition, string reason, long endOffset);
+
+    [LoggerMessage(2461, LogLevel.Information, "The lost offsets of {Partition} have been restored or deleted.")]
+    public static partial void LossEnded(ILogger logger, TopicPartition partition);
 
     [LoggerMessage(2412, LogLevel.Information, "Deleted {Count} remote segments of {Partition}.")]
     public static partial void Deleted(ILogger logger, int count, TopicPartition partition);

@@ -2,6 +2,7 @@ using Barnabas.Broker.Replication;
 using Barnabas.Client.Admin;
 using Barnabas.Storage;
 using Barnabas.Tiering.Metadata;
+using Barnabas.Tiering.Planning;
 
 namespace Barnabas.Broker.Tiering;
 
@@ -9,7 +10,14 @@ namespace Barnabas.Broker.Tiering;
 /// Measures the upload lag of one replica, and the time for which its uploads have made no progress. Takes no lock of the log and performs no I/O, so it
 /// works while an upload or the disk hangs. Thread-safe.
 /// </summary>
-internal sealed class UploadMonitor(Partition partition, TieringContext context, SegmentCopier copier)
+internal sealed class UploadMonitor(
+    Partition partition,
+    TieringContext context,
+    TierPlanner planner,
+    SegmentCopier copier,
+    ReplicaLoop upload,
+    ReplicaLoop verify
+)
 {
     private readonly Lock _lock = new();
     private long? _waitingSince;
@@ -23,11 +31,11 @@ internal sealed class UploadMonitor(Partition partition, TieringContext context,
         {
             var status =
                 partition.IsLeader ? Measure(partition.Log)
-                : copier.LacksObjects && partition.Log.Config.Tiering is not null ? new(UploadState.ObjectsNotFound)
+                : planner.LacksObjects && partition.Log.Config.Tiering is not null ? new(UploadState.ObjectsNotFound)
                 : null;
             var (uploads, brokerBytes) = (copier.UploadCount, context.Traffic.Total(RemoteCounter.CopyBytes));
             // With a backlog, a partition can wait long for its turn while the broker uploads others.
-            var hasProgressed = uploads != _uploads || (copier.IsQueued && brokerBytes != _brokerBytes);
+            var hasProgressed = uploads != _uploads || (copier.IsQueued && !upload.HasLastRunFailed && brokerBytes != _brokerBytes);
             (_uploads, _brokerBytes) = (uploads, brokerBytes);
             if (status is null or { State: UploadState.Active or UploadState.Disabled, LagSegments: 0 })
             {
@@ -50,9 +58,9 @@ internal sealed class UploadMonitor(Partition partition, TieringContext context,
         if (context.Segments.Find(partition.Id) is not { } remote)
             return new(UploadState.Loading);
         if (log.Config.Tiering is not { IsCopyDisabled: false })
-            return new(UploadState.Disabled, remote.Usage.Bytes);
+            return new(UploadState.Disabled, planner.SumUsableBytes(remote));
         var (segments, stable) = (log.Segments, log.LastStableOffset);
-        var uploaded = remote.CoveredUntil(log.LocalLogStartOffset, Lineage.Of(log));
+        var uploaded = remote.CoveredUntil(log.LocalLogStartOffset, Lineage.Of(log), planner.IsDamaged);
         var (count, bytes) = (0, 0L);
         for (var i = 0; i + 1 < segments.Length && segments[i + 1].BaseOffset <= stable; i++)
         {
@@ -62,8 +70,8 @@ internal sealed class UploadMonitor(Partition partition, TieringContext context,
 
         var state =
             !context.Segments.HasTopic ? UploadState.NoMetadataTopic
-            : copier.IsFailing ? UploadState.Failing
+            : upload.IsFailing || (verify.IsFailing && planner.AwaitsVerification) ? UploadState.Failing
             : UploadState.Active;
-        return new(state, remote.Usage.Bytes, count, bytes);
+        return new(state, planner.SumUsableBytes(remote), count, bytes);
     }
 }

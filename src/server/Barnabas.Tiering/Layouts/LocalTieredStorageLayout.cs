@@ -46,5 +46,8 @@ internal sealed class LocalTieredStorageLayout(IRemoteStore store) : SegmentLayo
 
     protected override IEnumerable<string> KeysOf(RemoteSegment segment) => IndexSuffixes.Append(LogSuffix).Select(suffix => KeyOf(segment, suffix));
 
+    protected override IEnumerable<string> RequiredKeysOf(RemoteSegment segment) =>
+        KeysOf(segment).Where(key => segment.HasAbortedTransactions || !key.EndsWith(IndexSuffixes[(int)IndexKind.Transaction], StringComparison.Ordinal));
+
     private string KeyOf(RemoteSegment segment, string suffix) => PrefixOf(segment.Partition) + FileNameOf(segment) + suffix;
 }

@@ -72,6 +72,28 @@ internal abstract class SegmentLayout(IRemoteStore store)
         }
     }
 
+    /// <summary>Returns the segments of a partition that lack an object, from one listing per key prefix.</summary>
+    /// <exception cref="IOException">The store failed.</exception>
+    public async Task<List<RemoteSegment>> FindUnlistedAsync(IEnumerable<RemoteSegment> segments, CancellationToken cancellation)
+    {
+        Dictionary<string, HashSet<string>> listings = [];
+        List<RemoteSegment> unlisted = [];
+        foreach (var segment in segments)
+        {
+            foreach (var key in RequiredKeysOf(segment))
+            {
+                var prefix = key[..(key.LastIndexOf('/') + 1)];
+                if (!listings.TryGetValue(prefix, out var names))
+                    listings[prefix] = names = [.. await store.ListAsync(prefix, cancellation)];
+                if (names.Contains(key[prefix.Length..]))
+                    continue;
+                unlisted.Add(segment);
+                break;
+            }
+        }
+        return unlisted;
+    }
+
     /// <summary>Deletes the objects of a segment that exist.</summary>
     /// <exception cref="IOException">The store failed.</exception>
     public async Task DeleteAsync(RemoteSegment segment, CancellationToken cancellation)
@@ -82,6 +104,8 @@ internal abstract class SegmentLayout(IRemoteStore store)
 
     /// <summary>Returns all keys that a segment can have, in the order of deletion.</summary>
     protected abstract IEnumerable<string> KeysOf(RemoteSegment segment);
+
+    protected virtual IEnumerable<string> RequiredKeysOf(RemoteSegment segment) => KeysOf(segment);
 
     protected static string FileNameOf(RemoteSegment segment) => string.Create(CultureInfo.InvariantCulture, $"{segment.StartOffset:D20}-{segment.Id}");
 

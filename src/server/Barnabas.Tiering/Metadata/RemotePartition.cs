@@ -98,8 +98,8 @@ internal sealed class RemotePartition(TopicIdPartition id)
             return [.. _unreadable];
     }
 
-    /// <summary>Finds the readable segment that has a replica's record at an offset. Prefers one that is not missing, then the longest range.</summary>
-    public RemoteRange? Find(long offset, Lineage lineage)
+    /// <summary>Finds the readable segment that has a replica's record at an offset. Prefers one that is not damaged, then the longest range.</summary>
+    public RemoteRange? Find(long offset, Lineage lineage, Func<RemoteSegment, bool>? isDamaged = null)
     {
         lock (_lock)
         {
@@ -113,29 +113,28 @@ internal sealed class RemotePartition(TopicIdPartition id)
             return best;
         }
 
-        static (bool, long) Rank(RemoteRange range) => (range.Segment.IsPresent != false, range.EndOffset);
+        (bool, long) Rank(RemoteRange range) => (isDamaged?.Invoke(range.Segment) != true, range.EndOffset);
     }
 
-    /// <summary>Returns the offset up to which readable segments have a replica's records without a gap, starting at an offset.</summary>
-    public long CoveredUntil(long offset, Lineage lineage, long limit = long.MaxValue)
+    /// <summary>Returns the offset up to which undamaged segments have a replica's records without a gap, starting at an offset.</summary>
+    public long CoveredUntil(long offset, Lineage lineage, Func<RemoteSegment, bool>? isDamaged, long limit = long.MaxValue)
     {
-        while (offset < limit && Find(offset, lineage) is { Segment.IsPresent: not false } range)
+        while (offset < limit && Find(offset, lineage, isDamaged) is { } range && isDamaged?.Invoke(range.Segment) != true)
             offset = range.EndOffset;
         return offset;
     }
 
     /// <summary>Enumerates the ranges that have a replica's records in [from, to), in order and without overlap. Skips gaps.</summary>
-    public IEnumerable<RemoteRange> Ranges(long from, long to, Lineage lineage)
+    public IEnumerable<RemoteRange> Ranges(long from, long to, Lineage lineage, Func<RemoteSegment, bool>? isDamaged = null)
     {
         while (from < to)
         {
-            if (Find(from, lineage) is { } range)
+            if (Find(from, lineage, isDamaged) is { } range)
             {
-                yield return range with
-                {
-                    EndOffset = Math.Min(range.EndOffset, to),
-                };
-                from = range.EndOffset;
+                // Another segment may have the rest of a damaged one.
+                var end = isDamaged?.Invoke(range.Segment) == true ? Math.Min(range.EndOffset, NextStartOffset(from)) : range.EndOffset;
+                yield return new(range.Segment, from, Math.Min(end, to));
+                from = end;
                 continue;
             }
 

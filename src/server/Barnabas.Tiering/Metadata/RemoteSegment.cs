@@ -43,9 +43,6 @@ internal sealed class RemoteSegment
     /// <summary>The data that the uploader's layout has recorded, or null.</summary>
     public byte[]? CustomMetadata { get; set; }
 
-    /// <summary>Whether this broker has found the objects in its own store; null if it has not checked.</summary>
-    public bool? IsPresent { get; set; }
-
     public int LastEpoch => Epochs[^1].Epoch;
 
     public override string ToString() => $"{Id} (offsets {StartOffset} to {NextOffset - 1} of {Partition.TopicPartition})";

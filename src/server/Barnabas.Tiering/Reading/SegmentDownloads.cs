@@ -37,9 +37,7 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
         while (!buffer.IsEmpty)
         {
             var (number, start) = Math.DivRem(position, blockBytes);
-            using var block = await cache.GetAsync(new(segment.Id, number), SizeOf(segment, objects, number), bytes =>
-                DownloadAsync(segment, objects, number, [bytes])
-            );
+            using var block = await cache.GetAsync(new(segment.Id, number), SizeOf(segment, objects, number), bytes => DownloadAsync(objects, number, [bytes]));
             var count = Math.Min(buffer.Length, block.Bytes.Length - start);
             block.Bytes.Slice(start, count).CopyTo(buffer);
             buffer = buffer[count..];
@@ -51,9 +49,7 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
     public async ValueTask<T> ReadIndexAsync<T>(RemoteSegment segment, IndexKind kind, Func<ReadOnlyMemory<byte>, T> read)
     {
         var range = (await OpenAsync(segment)).Indexes[(int)kind];
-        using var block = await cache.GetAsync(new(segment.Id, -1 - (int)kind), range.Size, bytes =>
-            ReadExactlyAsync(segment, range.Key, range.Position, [bytes])
-        );
+        using var block = await cache.GetAsync(new(segment.Id, -1 - (int)kind), range.Size, bytes => ReadExactlyAsync(range.Key, range.Position, [bytes]));
         try
         {
             return read(block.Bytes);
@@ -82,7 +78,7 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
                         .Range(number, count - (number % count))
                         .TakeWhile(block => (long)block * blockBytes < next.Size)
                         .Select(block => (new BlockKey(next.Id, block), SizeOf(next, objects, block)));
-                    if (!cache.TryPrefetch(blocks, (first, buffers) => DownloadAsync(next, objects, first.Number, buffers)))
+                    if (!cache.TryPrefetch(blocks, (first, buffers) => DownloadAsync(objects, first.Number, buffers)))
                         return;
                 }
             }
@@ -118,28 +114,15 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
     private Task<SegmentObjects> OpenAsync(RemoteSegment segment)
     {
         if (!_objects.TryGet(segment.Id, out var objects) || objects is { IsCompleted: true, IsCompletedSuccessfully: false })
-            _objects.Set(segment.Id, objects = LocateAsync());
+            _objects.Set(segment.Id, objects = layout.OpenAsync(segment, stopping));
         return objects;
-
-        async Task<SegmentObjects> LocateAsync()
-        {
-            try
-            {
-                return await layout.OpenAsync(segment, stopping);
-            }
-            catch (MissingObjectException)
-            {
-                segment.IsPresent = false;
-                throw;
-            }
-        }
     }
 
-    private async Task DownloadAsync(RemoteSegment segment, SegmentObjects objects, int number, IReadOnlyList<Memory<byte>> buffers)
+    private async Task DownloadAsync(SegmentObjects objects, int number, IReadOnlyList<Memory<byte>> buffers)
     {
         if (objects.Chunks is not { Positions: var positions })
         {
-            await ReadExactlyAsync(segment, objects.LogKey, (long)number * BlockBytes, buffers);
+            await ReadExactlyAsync(objects.LogKey, (long)number * BlockBytes, buffers);
             return;
         }
 
@@ -147,7 +130,7 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
         var compressed = ByteArrayPool.Instance.Rent(size);
         try
         {
-            await ReadExactlyAsync(segment, objects.LogKey, positions[number], [compressed.AsMemory(0, size)]);
+            await ReadExactlyAsync(objects.LogKey, positions[number], [compressed.AsMemory(0, size)]);
             using var original = new PooledBuffer(BufferPool.Shared, buffer.Length, buffer.Length);
             CompressionCodecs.Get(CompressionType.Zstd).Decompress(compressed.AsSpan(0, size), original);
             if (original.WrittenBytes != buffer.Length)
@@ -164,7 +147,7 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
         }
     }
 
-    private async Task ReadExactlyAsync(RemoteSegment segment, string key, long position, IReadOnlyList<Memory<byte>> buffers)
+    private async Task ReadExactlyAsync(string key, long position, IReadOnlyList<Memory<byte>> buffers)
     {
         var size = buffers.Sum(static buffer => buffer.Length);
         if (size == 0)
@@ -172,7 +155,6 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
         var count = await layout.Store.ReadAsync(key, position, buffers, stopping);
         if (count == size)
             return;
-        segment.IsPresent = false;
         throw count is null
             ? new MissingObjectException(layout.Store.NameOf(key))
             : new InvalidDataException($"The object {layout.Store.NameOf(key)} is truncated: it should have at least {position + size} bytes");

@@ -2,6 +2,7 @@ using Barnabas.Protocol;
 using Barnabas.Storage;
 using Barnabas.Storage.Indexes;
 using Barnabas.Tiering.Metadata;
+using Barnabas.Tiering.Planning;
 using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Tiering.Reading;
@@ -10,7 +11,7 @@ namespace Barnabas.Tiering.Reading;
 /// Reads a replica across both tiers. Local retention can move the boundary at any time, so each read advances one offset through the remote segments and
 /// switches to the local log only once that has the offset. Throws the exceptions of <see cref="SegmentDownloads"/>, and <see cref="KafkaException"/>.
 /// </summary>
-internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentReader segments)
+internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentReader segments, TierPlanner? planner)
 {
     /// <summary>Reads whole batches, at least one, starting with the one that contains the offset. The caller disposes the result.</summary>
     public async ValueTask<FetchDataInfo> ReadAsync(long offset, int maxBytes, FetchIsolation isolation)
@@ -77,7 +78,7 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
     private async ValueTask<TimestampedOffset?> FindLargestAsync(CancellationToken cancellation)
     {
         var largest = await log.FetchOffsetByTimestampAsync(UnifiedLog.MaxTimestamp, cancellation);
-        var ranges = remote.Ranges(log.LogStartOffset, log.LocalLogStartOffset, Lineage.Of(log));
+        var ranges = remote.Ranges(log.LogStartOffset, log.LocalLogStartOffset, Lineage.Of(log), IsDamaged);
         foreach (var range in ranges.OrderByDescending(static range => range.Segment.MaxTimestamp))
         {
             // The order is stable, so a segment with an equal timestamp has later offsets.
@@ -121,10 +122,11 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
     /// <summary>Reads from the segment that has an offset. If its objects are missing, tries another upload of the same records.</summary>
     private async ValueTask<(RemoteRange Range, T Result)> WithSegmentAsync<T>(long offset, Func<RemoteRange, ValueTask<T>> read)
     {
+        List<RemoteSegment> failed = [];
         while (true)
         {
             EnsureInLog(offset);
-            var range = remote.Find(offset, Lineage.Of(log))
+            var range = FindNext()
                 ?? throw new IOException(
                     $"No remote segment of {log.TopicPartition} has offset {offset}, and the local log starts at {log.LocalLogStartOffset}"
                 );
@@ -136,15 +138,21 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
             {
                 segments.Discard(range.Segment);
                 EnsureInLog(offset);
-                if (remote.Find(offset, Lineage.Of(log)) is { Segment: { IsPresent: not false } other } && other != range.Segment)
-                    continue;
-                // Any of the uploads may be the one that is restored, so the next read tries all of them.
-                if (remote.Readable(offset, offset + 1) is { Count: > 1 } uploads)
-                    uploads.ForEach(static upload => upload.IsPresent = null);
-                throw;
+                planner?.OnReadFailed(range.Segment);
+                failed.Add(range.Segment);
+                if (FindNext() is not { } other || failed.Contains(other.Segment))
+                    throw;
             }
         }
+
+        // A damaged upload is tried last, because it may have been restored.
+        RemoteRange? FindNext() =>
+            remote.Find(offset, Lineage.Of(log), segment => IsDamaged(segment) || failed.Contains(segment)) is { } best && !failed.Contains(best.Segment)
+                ? best
+                : remote.Find(offset, Lineage.Of(log), failed.Contains);
     }
+
+    private bool IsDamaged(RemoteSegment segment) => planner?.IsDamaged(segment) == true;
 
     private void EnsureInLog(long offset)
     {
@@ -153,5 +161,5 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
     }
 
     private IEnumerable<RemoteSegment> Following(RemoteRange range) =>
-        remote.Ranges(range.EndOffset, log.LocalLogStartOffset, Lineage.Of(log)).Select(static next => next.Segment);
+        remote.Ranges(range.EndOffset, log.LocalLogStartOffset, Lineage.Of(log), IsDamaged).Select(static next => next.Segment);
 }

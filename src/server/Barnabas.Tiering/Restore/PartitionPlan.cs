@@ -58,7 +58,7 @@ internal sealed record PartitionPlan(TopicIdPartition Partition, IReadOnlyList<R
         var remote = new RemotePartition(partition);
         foreach (var segment in finished)
         {
-            (segment.State, segment.IsPresent) = (RemoteSegmentState.CopyStarted, !missing.ContainsKey(segment));
+            segment.State = RemoteSegmentState.CopyStarted;
             remote.Add(segment);
             remote.Update(segment.Id, RemoteSegmentState.CopyFinished, null);
         }
@@ -66,7 +66,7 @@ internal sealed record PartitionPlan(TopicIdPartition Partition, IReadOnlyList<R
         // The index starts at the log start offset at the time of the upload.
         var logStart = epochs[0].StartOffset;
         var (from, to) = (Math.Max(logStart, limits.Start), Math.Min(lineage.EndOffset, limits.End));
-        var ranges = remote.Ranges(from, to, lineage).ToList();
+        var ranges = remote.Ranges(from, to, lineage, missing.ContainsKey).ToList();
         for (var i = 0; i < ranges.Count; i++)
         {
             if (missing.TryGetValue(ranges[i].Segment, out var upload))

@@ -1,0 +1,44 @@
+using Barnabas.Broker.Replication;
+using Barnabas.Storage;
+using Barnabas.Tiering.Planning;
+
+namespace Barnabas.Broker.Tiering;
+
+/// <summary>
+/// Executes a replica's verifications and listings, and reports the results to its planner. A failure of the store throws an <see cref="IOException"/> and
+/// leaves the earlier results, so that an outage neither stops local retention nor counts as a loss.
+/// </summary>
+internal sealed class CopyVerifier(Partition partition, TieringContext context, TierPlanner planner)
+{
+    private const int MaxLoggedRanges = 10;
+
+    /// <summary>Executes an action of <see cref="TierPlanner.PlanVerification"/>.</summary>
+    public async Task ExecuteAsync(TierAction action, UnifiedLog log, ReplicaView view, CancellationToken cancellation)
+    {
+        switch (action)
+        {
+            case TierAction.ReleaseLocalSegments release:
+                log.SetUploadedEndOffset(release.EndOffset, view.Log);
+                break;
+            case TierAction.Verify verify:
+                foreach (var segment in verify.Segments)
+                    planner.OnVerified(segment, (await context.Layout.FindDamageAsync(segment, cancellation))?.Message.TrimEnd('.'), context.Elapsed);
+                break;
+            case TierAction.ReportUnusableCopy copy:
+                TieringLogMessages.SegmentNotVerified(context.Logger, copy.Segment, copy.Reason);
+                break;
+            case TierAction.ReportLoss { Ranges: [var first, ..] ranges }:
+                var offsets = string.Join(", ", ranges.Take(MaxLoggedRanges)) + (ranges.Count > MaxLoggedRanges ? " and others" : "");
+                TieringLogMessages.OffsetsLost(context.Logger, offsets, partition.TopicPartition, first.Reason, ranges[^1].EndOffset);
+                break;
+            case TierAction.ReportLoss:
+                TieringLogMessages.LossEnded(context.Logger, partition.TopicPartition);
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(action));
+        }
+    }
+
+    public Task ListAsync(TierAction.ListObjects listing, ReplicaView view, CancellationToken cancellation) =>
+        context.Listings.RunAsync(async () => planner.OnListed(view, await context.Layout.FindUnlistedAsync(listing.Segments, cancellation)), cancellation);
+}
