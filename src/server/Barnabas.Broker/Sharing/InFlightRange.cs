@@ -30,6 +30,9 @@ internal sealed class InFlightRange(long first, long last, InFlightBatch batch)
     /// <summary>The member that held the range before the pending change.</summary>
     public string? PreviousMemberId { get; set; }
 
+    /// <summary>Whether the range was archived because it holds no records, such as a transaction marker. Acknowledging it has no effect.</summary>
+    public bool IsGap { get; set; }
+
     public long Count => Last - First + 1;
 
     public bool IsTerminal => State is RecordState.Acknowledged or RecordState.Archived;
@@ -48,6 +51,7 @@ internal sealed class InFlightRange(long first, long last, InFlightBatch batch)
             LockedUntilMs = LockedUntilMs,
             ChangeId = ChangeId,
             PreviousMemberId = PreviousMemberId,
+            IsGap = IsGap,
         };
         Last = offset - 1;
         return tail;

@@ -56,17 +56,7 @@ internal sealed partial class SharePartition
         if (change is null)
             return null;
 
-        KafkaException? error;
-        try
-        {
-            error = await StoreAsync(change);
-        }
-        catch (Exception e)
-        {
-            // The change must be rolled back, or its records can never be acquired or acknowledged again.
-            error = ToClientError(CoordinatorErrors.ToClientError(e), e.Message);
-        }
-
+        var error = await TryStoreAsync(change);
         lock (_lock)
         {
             if (error is null)
@@ -77,7 +67,42 @@ internal sealed partial class SharePartition
         }
 
         WakeFetches();
+        _ = StoreProgressAsync();
         return error;
+    }
+
+    /// <summary>Persists the progress past markers and aborted records. Only one write is in flight, however fast the fetches skip records.</summary>
+    private async Task StoreProgressAsync()
+    {
+        for (var isWriter = false; ; isWriter = true)
+        {
+            ShareStateChange? progress;
+            lock (_lock)
+            {
+                if (_isStoringProgress && !isWriter)
+                    return;
+                progress = _state?.TakeProgress();
+                _isStoringProgress = progress is not null;
+            }
+
+            if (progress is null)
+                return;
+            if (await TryStoreAsync(progress) is { } error)
+                SharingLogMessages.ProgressNotWritten(_logger, Key.ToString(), error.ErrorCode, error.Message);
+        }
+    }
+
+    private async Task<KafkaException?> TryStoreAsync(ShareStateChange change)
+    {
+        try
+        {
+            return await StoreAsync(change);
+        }
+        catch (Exception e)
+        {
+            // The caller must roll the change back, or its records can never be acquired or acknowledged again.
+            return ToClientError(CoordinatorErrors.ToClientError(e), e.Message);
+        }
     }
 
     private async Task<KafkaException?> StoreAsync(ShareStateChange change)

@@ -26,6 +26,7 @@ internal sealed partial class SharePartition : IDisposable
     private int _stateEpoch;
     private bool _isFetching;
     private bool _fetchMissed;
+    private bool _isStoringProgress;
 
     public SharePartition(
         SharePartitionKey key,
@@ -133,6 +134,7 @@ internal sealed partial class SharePartition : IDisposable
     /// <returns>The records, and whether the next fetch starts at a higher offset. It can do so without records if they were aborted or compacted.</returns>
     public (List<AcquiredRange> Acquired, bool HasAdvanced) Acquire(string memberId, ShareAcquisition request, long fetchOffset, ShareRead read)
     {
+        (List<AcquiredRange>, bool) result;
         lock (_lock)
         {
             if (_state is null)
@@ -142,8 +144,11 @@ internal sealed partial class SharePartition : IDisposable
             if (read.AbortedTransactions is { Count: > 0 } aborted)
                 acquired = AbortedRecords.Remove(acquired, read.Records, aborted, _state);
             ArmLockTimer();
-            return (acquired, acquired.Count > 0 || _state.NextFetchOffset > fetchOffset);
+            result = (acquired, acquired.Count > 0 || _state.NextFetchOffset > fetchOffset);
         }
+
+        _ = StoreProgressAsync();
+        return result;
     }
 
     /// <summary>Handles an increase of the log start offset.</summary>

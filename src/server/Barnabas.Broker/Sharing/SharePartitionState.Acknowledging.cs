@@ -53,7 +53,7 @@ internal sealed partial class SharePartitionState
             batches.Add(ToBatch(range));
         }
 
-        return batches.Count == 0 ? null : new ShareStateChange(0, StartOffset, DeliveryCompleteCount, batches);
+        return batches.Count == 0 ? null : CreateChange(0, batches);
     }
 
     /// <summary>Commits a change that has been persisted.</summary>
@@ -112,6 +112,8 @@ internal sealed partial class SharePartitionState
 
     private void Acknowledge(int id, string memberId, InFlightRange range, sbyte type, SharePartitionSettings settings, long nowMs)
     {
+        if (range.IsGap)
+            return;
         if (range.ChangeId != 0)
             throw InvalidState("The record state is invalid. The acknowledgement of delivery could not be completed.");
         if (range.State != RecordState.Acquired)
@@ -173,7 +175,7 @@ internal sealed partial class SharePartitionState
                 batches.Add(ToBatch(range));
         }
 
-        return batches.Count == 0 ? null : new ShareStateChange(id, StartOffset, DeliveryCompleteCount, batches);
+        return batches.Count == 0 ? null : CreateChange(id, batches);
     }
 
     /// <summary>Returns the next change id. Skips 0, which means no change.</summary>

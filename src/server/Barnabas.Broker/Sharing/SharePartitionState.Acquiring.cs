@@ -43,6 +43,8 @@ internal sealed partial class SharePartitionState
         var taken = AcquireAgain(memberId, request, first, lastOffset, left, settings, lockedUntilMs, acquired, out var isThrottled);
         if (!isThrottled && taken < left && lastOffset >= NextOffset)
             AcquireNew(memberId, request, read, Math.Max(first, NextOffset), lastOffset, left - taken, lockedUntilMs, acquired);
+        if (acquired.Count > 0)
+            ShareGaps.Archive(read, acquired[0].First, acquired[^1].Last, this);
         return acquired;
     }
 

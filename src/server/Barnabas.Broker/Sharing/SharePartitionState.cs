@@ -10,6 +10,7 @@ internal sealed partial class SharePartitionState
 {
     private readonly InFlightRecords _records = new();
     private int _lastChangeId;
+    private bool _hasUnstoredProgress;
 
     /// <summary>Restores the state that the share coordinator persisted.</summary>
     /// <param name="startOffset">The share-partition start offset.</param>
@@ -104,20 +105,33 @@ internal sealed partial class SharePartitionState
         AdvanceStart();
     }
 
-    /// <summary>Archives acquired records that belong to aborted transactions.</summary>
-    public void ArchiveAcquired(long first, long last)
+    /// <summary>Archives acquired offsets that must not be delivered: records of aborted transactions, or a gap.</summary>
+    public void ArchiveAcquired(long first, long last, bool isGap = false)
     {
         foreach (var range in _records.Slice(first, last))
         {
-            if (range.State == RecordState.Acquired && range.ChangeId == 0)
-                Archive(range);
+            if (range.State != RecordState.Acquired || range.ChangeId != 0)
+                continue;
+            Archive(range);
+            range.IsGap = isGap;
         }
 
         AdvanceStart();
     }
 
-    private static void Archive(InFlightRange range)
+    /// <summary>Returns a change that removes the offsets archived by fetches from the group's lag, unless an acknowledgement or release will do so.</summary>
+    public ShareStateChange? TakeProgress() =>
+        _hasUnstoredProgress && _records.All.All(static range => range is { State: not RecordState.Acquired, ChangeId: 0 }) ? CreateChange(0, []) : null;
+
+    private ShareStateChange CreateChange(int id, List<ShareStateBatch> batches)
     {
+        _hasUnstoredProgress = false;
+        return new(id, StartOffset, DeliveryCompleteCount, batches);
+    }
+
+    private void Archive(InFlightRange range)
+    {
+        _hasUnstoredProgress = true;
         range.State = RecordState.Archived;
         range.MemberId = null;
         range.LockedUntilMs = InFlightRange.NoLock;

@@ -36,4 +36,12 @@ internal static partial class SharingLogMessages
             + "They stay acquired until their locks expire"
     )]
     public static partial void NotReleased(ILogger logger, string groupId, string memberId, int partition, ErrorCode error, string errorMessage);
+
+    [LoggerMessage(
+        2307,
+        LogLevel.Warning,
+        "Share partition {Key}: failed to persist the progress past markers or aborted records ({Error}: {ErrorMessage}). "
+            + "They count as lag until the next write"
+    )]
+    public static partial void ProgressNotWritten(ILogger logger, string key, ErrorCode error, string errorMessage);
 }

@@ -42,19 +42,7 @@ public sealed class ShareApiTests
         var values = Enumerable.Repeat("aborted", 100).ToArray();
         await using var broker = await Brokers.StartAsync(("transaction.partition.verification.enable", "false"));
         await using var client = await TopicClient.CreateAsync(broker);
-        var isolation = new IncrementalAlterConfigsRequest
-        {
-            Resources =
-            [
-                new()
-                {
-                    ResourceType = 32,
-                    ResourceName = "g",
-                    Configs = [new() { Name = "share.isolation.level", Value = "read_committed" }],
-                },
-            ],
-        };
-        Assert.Equal(ErrorCode.None, (await client.Raw.CallAsync(isolation, 1)).Responses[0].ErrorCode);
+        await SetIsolationAsync(client, "read_committed");
         var topicId = await SubscribeAsync(client);
         await FetchAsync(client, topicId, 0);
         for (var i = 0; i < Batches; i++)
@@ -204,9 +192,65 @@ public sealed class ShareApiTests
         Assert.Equal(ErrorCode.None, (await AcknowledgeAsync(client, topicId, NextEpoch(), 0, 1)).Responses[0].Partitions[0].ErrorCode);
     }
 
+    [Theory]
+    [InlineData("read_uncommitted", true)]
+    [InlineData("read_committed", true)]
+    [InlineData("read_committed", false)]
+    public async Task Unacknowledged_markers_leave_no_lag(string isolation, bool commits)
+    {
+        await using var broker = await Brokers.StartAsync(("transaction.partition.verification.enable", "false"));
+        await using var client = await TopicClient.CreateAsync(broker);
+        await SetIsolationAsync(client, isolation);
+        var topicId = await SubscribeAsync(client);
+        await FetchAsync(client, topicId, 0);
+        await client.ProduceAsync(Records.Transactional(1, 0, 0, "a", "b"));
+        await EndTransactionAsync(1);
+        Assert.Equal(2, (await FetchAsync(client, topicId, 1, maxWaitMs: 20_000)).Responses[0].Partitions[0].AcquiredRecords[^1].LastOffset);
+        if (commits)
+            Assert.Equal(ErrorCode.None, (await AcknowledgeAsync(client, topicId, NextEpoch(), 0, 1)).Responses[0].Partitions[0].ErrorCode);
+        await Wait.UntilAsync("the first transaction leaves no lag", HasNoLagAsync);
+
+        await EndTransactionAsync(2);
+        Assert.Equal(3, (await FetchAsync(client, topicId, NextEpoch(), maxWaitMs: 20_000)).Responses[0].Partitions[0].AcquiredRecords[0].FirstOffset);
+        await Wait.UntilAsync("a fetch of only a marker leaves no lag", HasNoLagAsync);
+        Assert.Equal(ErrorCode.None, (await AcknowledgeAsync(client, topicId, NextEpoch(), 2, 3, [0])).Responses[0].Partitions[0].ErrorCode);
+
+        async Task EndTransactionAsync(long producerId)
+        {
+            var end = new WriteTxnMarkersRequest
+            {
+                Markers = [new() { ProducerId = producerId, TransactionResult = commits, Topics = [new() { Name = client.Topic, PartitionIndexes = [0] }] }],
+            };
+            Assert.Equal(ErrorCode.None, (await client.Raw.CallAsync(end, 1)).Markers[0].Topics[0].Partitions[0].ErrorCode);
+        }
+
+        async Task<bool> HasNoLagAsync()
+        {
+            var described = await client.Raw.CallAsync(new DescribeShareGroupOffsetsRequest { Groups = [new() { GroupId = "g", Topics = null }] }, 1);
+            return described.Groups[0].Topics[0].Partitions[0].Lag == 0;
+        }
+    }
+
     private int _epoch = 1;
 
     private int NextEpoch() => ++_epoch;
+
+    private static async Task SetIsolationAsync(TopicClient client, string level)
+    {
+        var isolation = new IncrementalAlterConfigsRequest
+        {
+            Resources =
+            [
+                new()
+                {
+                    ResourceType = 32,
+                    ResourceName = "g",
+                    Configs = [new() { Name = "share.isolation.level", Value = level }],
+                },
+            ],
+        };
+        Assert.Equal(ErrorCode.None, (await client.Raw.CallAsync(isolation, 1)).Responses[0].ErrorCode);
+    }
 
     /// <summary>Joins the group g and waits until its partition is assigned.</summary>
     private static async Task<Uuid> SubscribeAsync(TopicClient client)

@@ -248,6 +248,70 @@ public sealed class SharePartitionStateTests
         Assert.Equal(count, _state.StartOffset);
     }
 
+    [Fact]
+    public void A_marker_is_listed_as_acquired_but_needs_no_acknowledgement()
+    {
+        Assert.Equal([new(0, 5, 1)], Acquire([.. At(0, 2), .. MarkerAt(2), .. At(3, 2), .. MarkerAt(5)]));
+        Acknowledge("a", 0, 1, AcknowledgementBatch.Accept);
+        Acknowledge("a", 3, 4, AcknowledgementBatch.Accept);
+        Assert.Equal((6L, 0L, null), (_state.StartOffset, _state.InFlight, _state.NextLockExpiryMs));
+        Assert.Null(_state.TakeProgress());
+    }
+
+    [Theory]
+    [InlineData(AcknowledgementBatch.Gap)]
+    [InlineData(AcknowledgementBatch.Accept)]
+    [InlineData(AcknowledgementBatch.ReleaseType)]
+    [InlineData(AcknowledgementBatch.Reject)]
+    [InlineData(AcknowledgementBatch.Renew)]
+    public void An_acknowledgement_that_covers_markers_succeeds_and_does_not_redeliver_them(sbyte type)
+    {
+        Acquire([.. MarkerAt(0), .. At(1, 1), .. MarkerAt(2), .. MarkerAt(3), .. At(4, 1)]);
+        Assert.Null(_state.Acknowledge("a", [new(2, 2, [type])], Settings, _nowMs));
+        Acknowledge("a", 0, 4, type, AcknowledgementBatch.Accept, type, type, AcknowledgementBatch.Accept);
+        Assert.Equal(5, _state.StartOffset);
+    }
+
+    [Fact]
+    public void Released_records_are_redelivered_without_the_markers_between_them()
+    {
+        byte[] read = [.. At(0, 2), .. MarkerAt(2), .. At(3, 2)];
+        Acquire(read);
+        Acknowledge("a", 0, 4, AcknowledgementBatch.ReleaseType);
+        Assert.Equal([new(0, 1, 2), new(3, 4, 2)], Acquire(read));
+    }
+
+    [Fact]
+    public void Offsets_between_compacted_batches_need_no_acknowledgement()
+    {
+        Assert.Equal([new(0, 11, 1)], Acquire([.. At(0, 2), .. At(10, 2)]));
+        Acknowledge("a", 0, 1, AcknowledgementBatch.Accept);
+        Assert.Equal(10, _state.StartOffset);
+    }
+
+    [Fact]
+    public void Progress_past_a_marker_is_persisted_once_after_the_pending_acknowledgement()
+    {
+        Acquire("a", 0, 2);
+        var change = _state.Acknowledge("a", [new(0, 1, [AcknowledgementBatch.Accept])], Settings, _nowMs)!;
+        Acquire(MarkerAt(2));
+        Assert.Null(_state.TakeProgress());
+        _state.Commit(change.Id);
+        Assert.Equal(3, _state.TakeProgress()!.StartOffset);
+        Assert.Null(_state.TakeProgress());
+    }
+
+    private static byte[] MarkerAt(long offset)
+    {
+        const int AttributesLowByte = 22;
+        const byte TransactionalControl = 0x30;
+        var bytes = At(offset, 1);
+        bytes[AttributesLowByte] |= TransactionalControl;
+        return bytes;
+    }
+
+    private List<AcquiredRange> Acquire(byte[] read) => _state.Acquire("a", Plenty, _state.NextFetchOffset, read, Settings, _nowMs);
+
     private List<AcquiredRange> Acquire(string member, long baseOffset, int count, ShareAcquisition? request = null) =>
         _state.Acquire(member, request ?? Plenty, _state.NextFetchOffset, At(baseOffset, count), Settings, _nowMs);
 
