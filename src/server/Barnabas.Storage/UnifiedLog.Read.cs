@@ -30,33 +30,25 @@ public sealed partial class UnifiedLog
         TryRead(offset, maxBytes, isolation, minOneMessage, mayBeInFile, mayBlock: true)!;
 
     /// <summary>
-    /// Reads for a fetch response, as <see cref="Read"/>. Completes synchronously if the records are in memory or few threads are reading from the disk;
+    /// Reads as <see cref="Read"/> does. Completes synchronously if the records are in memory or few threads are reading from the disk;
     /// otherwise it waits asynchronously.
     /// </summary>
-    internal ValueTask<FetchDataInfo> ReadAsync(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, CancellationToken cancellationToken) =>
-        TryRead(offset, maxBytes, isolation, minOneMessage, mayBeInFile: true, mayBlock: false) is { } data
+    internal ValueTask<FetchDataInfo> ReadAsync(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, bool mayBeInFile, CancellationToken cancellationToken) =>
+        TryRead(offset, maxBytes, isolation, minOneMessage, mayBeInFile, mayBlock: false) is { } data
             ? new(data)
-            : ReadFromDiskAsync(offset, maxBytes, isolation, minOneMessage, cancellationToken);
-
-    /// <summary>Reads at least one batch into memory, and waits for the disk as <see cref="ReadAsync"/> does.</summary>
-    internal async ValueTask<FetchDataInfo> ReadCopyAsync(long offset, int maxBytes, FetchIsolation isolation, CancellationToken cancellationToken)
-    {
-        if (TryRead(offset, maxBytes, isolation, minOneMessage: true, mayBeInFile: false, mayBlock: false) is { } cached)
-            return cached;
-        using var permit = await _readGate.EnterAsync(cancellationToken);
-        return Read(offset, maxBytes, isolation, minOneMessage: true);
-    }
+            : ReadFromDiskAsync(offset, maxBytes, isolation, minOneMessage, mayBeInFile, cancellationToken);
 
     private async ValueTask<FetchDataInfo> ReadFromDiskAsync(
         long offset,
         int maxBytes,
         FetchIsolation isolation,
         bool minOneMessage,
+        bool mayBeInFile,
         CancellationToken cancellationToken
     )
     {
         using var permit = await _readGate.EnterAsync(cancellationToken);
-        return Read(offset, maxBytes, isolation, minOneMessage, mayBeInFile: true);
+        return Read(offset, maxBytes, isolation, minOneMessage, mayBeInFile);
     }
 
     /// <returns>Null if the read needs a segment file and must not block.</returns>

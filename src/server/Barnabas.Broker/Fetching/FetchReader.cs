@@ -260,7 +260,7 @@ internal sealed class FetchReader(ReplicaManager replicas, ReplicationQuota quot
         var logStartOffset = log.LogStartOffset;
         if (target.LastFetchedEpoch >= 0 && target.FetchOffset >= logStartOffset && DivergesAt(log, target) is { } diverging)
             return State(log, readableEndOffset, logStartOffset) with { DivergingEpoch = diverging };
-        var data = await log.ReadAsync(target.FetchOffset, Math.Max(0, maxBytes), isolation, minOneMessage, cancellation);
+        var data = await log.ReadAsync(target.FetchOffset, Math.Max(0, maxBytes), isolation, minOneMessage, mayBeInFile: true, cancellation);
         var state = State(log, readableEndOffset, logStartOffset);
         if (data.Records.Length == 0 && data.AbortedTransactions is null or { Count: 0 })
         {

@@ -32,8 +32,11 @@ internal sealed class ProducerLimit(Func<IEnumerable<UnifiedLog>> logs, long max
     {
         if (log.HasProducer(producerId))
             return;
+        bool mustExpire;
+        lock (_lock)
+            mustExpire = _count * BytesPerProducer > maxBytes && IsCountDue;
         // The periodic expiration runs only every ten minutes, so lowering producer.id.expiration.ms would not help at once.
-        if (Volatile.Read(ref _count) * BytesPerProducer > maxBytes && IsCountDue)
+        if (mustExpire)
             log.RemoveExpiredProducers();
         lock (_lock)
         {

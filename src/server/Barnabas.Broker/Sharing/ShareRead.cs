@@ -58,7 +58,7 @@ internal sealed class ShareRead : IDisposable
     public static async ValueTask<ShareRead> OfAsync(UnifiedLog log, long offset, ShareReadSize size, FetchIsolation isolation, CancellationToken cancellation)
     {
         var (expected, limit) = SizesOf(log, size);
-        var first = await log.ReadCopyAsync(offset, expected, isolation, cancellation);
+        var first = await log.ReadAsync(offset, expected, isolation, minOneMessage: true, mayBeInFile: false, cancellation);
         var endOffset = Math.Min(offset + size.Records, FetchReader.ReadableEndOffset(log, isolation));
         var read =
             first.Records.Length == 0 || first.Records.Length >= limit || first.NextOffset >= endOffset
@@ -120,7 +120,7 @@ internal sealed class ShareRead : IDisposable
                 if (length == limit || nextOffset >= endOffset)
                     break;
                 var expected = Estimate(endOffset - nextOffset, Average(length, nextOffset - baseOffset), limit - length);
-                next = await log.ReadCopyAsync(nextOffset, expected, isolation, cancellation);
+                next = await log.ReadAsync(nextOffset, expected, isolation, minOneMessage: true, mayBeInFile: false, cancellation);
             }
 
             return new ShareRead(joined, length, nextOffset - baseOffset, aborted);
