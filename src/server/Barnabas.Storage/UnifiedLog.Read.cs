@@ -33,7 +33,14 @@ public sealed partial class UnifiedLog
     /// Reads as <see cref="Read"/> does. Completes synchronously if the records are in memory or few threads are reading from the disk;
     /// otherwise it waits asynchronously.
     /// </summary>
-    internal ValueTask<FetchDataInfo> ReadAsync(long offset, int maxBytes, FetchIsolation isolation, bool minOneMessage, bool mayBeInFile, CancellationToken cancellationToken) =>
+    internal ValueTask<FetchDataInfo> ReadAsync(
+        long offset,
+        int maxBytes,
+        FetchIsolation isolation,
+        bool minOneMessage,
+        bool mayBeInFile,
+        CancellationToken cancellationToken
+    ) =>
         TryRead(offset, maxBytes, isolation, minOneMessage, mayBeInFile, mayBlock: false) is { } data
             ? new(data)
             : ReadFromDiskAsync(offset, maxBytes, isolation, minOneMessage, mayBeInFile, cancellationToken);

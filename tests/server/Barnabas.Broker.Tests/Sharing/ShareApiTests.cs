@@ -219,7 +219,15 @@ public sealed class ShareApiTests
         {
             var end = new WriteTxnMarkersRequest
             {
-                Markers = [new() { ProducerId = producerId, TransactionResult = commits, Topics = [new() { Name = client.Topic, PartitionIndexes = [0] }] }],
+                Markers =
+                [
+                    new()
+                    {
+                        ProducerId = producerId,
+                        TransactionResult = commits,
+                        Topics = [new() { Name = client.Topic, PartitionIndexes = [0] }],
+                    },
+                ],
             };
             Assert.Equal(ErrorCode.None, (await client.Raw.CallAsync(end, 1)).Markers[0].Topics[0].Partitions[0].ErrorCode);
         }
