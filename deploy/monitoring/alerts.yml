@@ -123,6 +123,11 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations: { summary: "{{ $labels.instance }} fails to read {{ $labels.topic }} from remote storage; its log names the objects" }
+      - alert: KafkaRemoteRecordsLost
+        expr: barnabas_tiered_storage_last_lost_offset >= 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.topic }}-{{ $labels.partition }} has lost remote records up to offset {{ $value | printf \"%.0f\" }}; barnabas cluster health lists the ranges and the remedy" }
       # The broker's total includes the segments of deleted topics. A deletion that hangs causes no error.
       - alert: KafkaRemoteDeletesFailing
         expr: increase(kafka_server_brokertopicmetrics_remotedeleteerrors_total{topic=""}[5m]) > 0 or (kafka_server_brokertopicmetrics_remotedeletelagsegments{topic=""} > 0 and increase(kafka_server_brokertopicmetrics_remotedeleterequests_total{topic=""}[5m]) == 0)

@@ -33,7 +33,7 @@ internal enum UploadState
 /// if the request has <see cref="RequestTag"/>, so other clients never receive it. Other brokers ignore that tag (KIP-482).
 /// </summary>
 /// <param name="State">The state of the uploads.</param>
-/// <param name="RemoteBytes">The size of the readable remote segments.</param>
+/// <param name="RemoteBytes">The size of the readable remote segments, without those that are known to be lost.</param>
 /// <param name="LagSegments">The closed segments below the last stable offset that are not in remote storage.</param>
 /// <param name="LagBytes">The size of those segments.</param>
 /// <param name="StalledMs">The time for which the uploads have made no progress; 0 if there is nothing to wait for.</param>
@@ -52,6 +52,12 @@ internal sealed record TierStatus(
 
     private const int FieldCount = 6;
 
+    // Optional, and not an int64.
+    private const int LossTag = RequestTag + FieldCount;
+
+    /// <summary>The offsets that the leader has found to be lost from remote storage, or null.</summary>
+    public OffsetLoss? Loss { get; init; }
+
     /// <summary>Whether the lag and the remote size are known.</summary>
     public bool HasSizes => State is not (UploadState.Loading or UploadState.NoRemoteStorage or UploadState.ObjectsNotFound);
 
@@ -68,13 +74,19 @@ internal sealed record TierStatus(
                 return null;
             values[i] = BinaryPrimitives.ReadInt64BigEndian(data.Span);
         }
-        return new((UploadState)values[0], values[1], values[2], values[3], values[4], values[5] != 0);
+        return new((UploadState)values[0], values[1], values[2], values[3], values[4], values[5] != 0)
+        {
+            Loss = OffsetLoss.Read(tags.Find(static field => field.Tag == LossTag).Data.Span),
+        };
     }
 
     public List<RawTaggedField> ToTags()
     {
         long[] values = [(long)State, RemoteBytes, LagSegments, LagBytes, StalledMs, AreReadsFailing ? 1 : 0];
-        return [.. values.Select(ToTag)];
+        List<RawTaggedField> tags = [.. values.Select(ToTag)];
+        if (Loss is not null)
+            tags.Add(new(LossTag, Loss.ToBytes()));
+        return tags;
 
         static RawTaggedField ToTag(long value, int index)
         {

@@ -3,7 +3,7 @@ using Barnabas.Operations.Snapshots;
 
 namespace Barnabas.Operations.Health;
 
-/// <summary>Finds the tiered partitions whose uploads are stuck or have never started, or whose remote reads fail.</summary>
+/// <summary>Finds the tiered partitions whose uploads are stuck or have never started, whose remote reads fail, or whose remote records are lost.</summary>
 internal static class TieringChecks
 {
     // Long enough for the creation of the metadata topic, a leader change or a restart of the store.
@@ -45,6 +45,7 @@ internal static class TieringChecks
             tiered.Where(partition => partition.Tiers is { State: UploadState.Loading, StalledMs: >= MaxBlockedMs }),
             $"Wait if a broker has just started. Otherwise, restore the leaders of {TierReader.MetadataTopic}, and check that the brokers may read it."
         );
+        yield return FindLoss(tiered);
         var unshared = (
             from partition in tiered
             from broker in cluster.Brokers.Values
@@ -78,6 +79,25 @@ internal static class TieringChecks
             $"Their segments stay on the local disks. Check the remote storage, its credentials, and that {TierReader.MetadataTopic} accepts writes. "
                 + $"The logs of these brokers have the errors: {Leaders(stuck)}."
         );
+    }
+
+    private static Finding? FindLoss(List<PartitionState> tiered)
+    {
+        if (tiered.FindAll(static partition => partition.Tiers?.Loss is not null) is not [var first, ..] lost)
+            return null;
+        var offsets = lost.Select(static partition => $"{partition.Id} (offsets {partition.Tiers!.Loss})");
+        return new(
+            Severity.Warning,
+            "remote-records-lost",
+            $"Tiered partitions with records whose remote objects are missing, archived or corrupt: {Summaries.Of(offsets)}.",
+            "Check the location of the remote storage, remove any lifecycle rule that expires or archives its objects, and restore them. Otherwise, delete "
+                + $"all records up to the last lost one with kafka-delete-records.sh, at offset {first.Tiers!.Loss!.EndOffset} for {first.Id}. "
+                + $"Until then, a partition that has lost all of its remote records uploads nothing. "
+                + $"The logs of these brokers name the objects: {Leaders(lost)}."
+        )
+        {
+            Partitions = lost.ConvertAll(static partition => partition.Id),
+        };
     }
 
     private static string Leaders(List<PartitionState> partitions) => Summaries.Of(partitions.Select(partition => partition.Leader).Distinct().Order());

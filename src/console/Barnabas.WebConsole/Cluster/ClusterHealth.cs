@@ -1,4 +1,5 @@
 using Barnabas.Client.Admin;
+using Barnabas.Operations;
 using Barnabas.Operations.Health;
 using Barnabas.Operations.Snapshots;
 using Barnabas.Protocol;
@@ -12,7 +13,7 @@ internal static class ClusterHealth
     public static IEnumerable<Problem> Check(ClusterSample sample) =>
         HealthChecks
             .FindProblems(ToState(sample))
-            .SelectMany(ToProblems)
+            .SelectMany(finding => ToProblems(finding, sample))
             .Where(problem => problem.Kind != ProblemKind.NoQuorum || sample.Controller.IsUnreachable)
             .Distinct();
 
@@ -33,7 +34,7 @@ internal static class ClusterHealth
         return new ClusterState(brokers.ToDictionary(broker => broker.Id), [.. partitions], sample.Controller.Quorum);
     }
 
-    private static IEnumerable<Problem> ToProblems(Finding finding)
+    private static IEnumerable<Problem> ToProblems(Finding finding, ClusterSample sample)
     {
         return finding.Code switch
         {
@@ -51,10 +52,13 @@ internal static class ClusterHealth
             "tiering-not-started" => ForPartitions(ProblemKind.TieringNotStarted),
             "remote-metadata-not-loaded" => ForPartitions(ProblemKind.RemoteMetadataNotLoaded),
             "remote-reads-failing" => ForPartitions(ProblemKind.RemoteReadsFailing),
+            "remote-records-lost" => ForPartitions(ProblemKind.RemoteRecordsLost).Select(problem => problem with { Offsets = LostOffsets() }),
             "remote-storage-not-shared" => ForPartitions(ProblemKind.RemoteStorageNotShared),
             "uploads-stuck" => ForPartitions(ProblemKind.UploadsStuck),
             _ => [new(ProblemKind.Other, finding.ToString(), null, 1)],
         };
+
+        string LostOffsets() => Summaries.Of(finding.Partitions.Select(id => $"{id} ({sample.Tiers[id].Status!.Loss})"));
 
         IEnumerable<Problem> ForNodes(ProblemKind kind) => finding.Nodes.Select(node => new Problem(kind, null, null, node));
 

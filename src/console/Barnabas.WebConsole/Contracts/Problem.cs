@@ -9,6 +9,9 @@ public sealed record Problem(ProblemKind Kind, string? Subject, string? Topic, d
 {
     /// <summary>The broker of an offline log directory, or null for other problems.</summary>
     public int? Broker { get; init; }
+
+    /// <summary>The first partitions with lost records and their offsets, such as "orders-0 (0-99)", or null for other problems.</summary>
+    public string? Offsets { get; init; }
 }
 
 /// <summary>The kinds of cluster problems, the most severe first.</summary>
@@ -22,6 +25,9 @@ public enum ProblemKind
 
     /// <summary>Partitions reject acks=all writes.</summary>
     UnderMinIsr,
+
+    /// <summary>The remote objects of tiered records are missing, archived or corrupt.</summary>
+    RemoteRecordsLost,
 
     /// <summary>A log directory is offline.</summary>
     DirectoryOffline,

@@ -41,6 +41,10 @@ internal static class Wording
                 $"The remote reads of {count} {Partitions(problem)} in {topic} fail or hang. Check the remote storage and the leader's log.",
             (ProblemKind.RemoteReadsFailing, true) =>
                 $"{topic}의 파티션 {count}개에서 원격 읽기가 실패하거나 멈췄습니다. 원격 스토리지와 리더의 로그를 확인하세요.",
+            (ProblemKind.RemoteRecordsLost, false) => $"These offsets are lost from remote storage: {problem.Offsets}. "
+                + "Check its location and lifecycle rules, and restore the objects, or delete the records up to the last lost one.",
+            (ProblemKind.RemoteRecordsLost, true) => $"원격 스토리지에서 다음 오프셋이 유실되었습니다: {problem.Offsets}. "
+                + "스토리지 위치와 수명 주기 규칙을 확인하고 객체를 복원하거나, 마지막으로 유실된 오프셋까지의 레코드를 삭제하세요.",
             (ProblemKind.RemoteStorageNotShared, false) =>
                 $"Followers cannot find the uploaded objects of {count} {Partitions(problem)} in {topic}. Give all brokers the same remote storage.",
             (ProblemKind.RemoteStorageNotShared, true) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Barnabas.Broker.Tiering;
 using Barnabas.Client.Admin;
 using static Barnabas.Broker.Telemetry.MetricSample;
@@ -34,6 +35,7 @@ internal static class TieringMetrics
             samples.AddRange(OfTraffic(counter => context.Traffic.Of(topicId, counter), label));
             if (leaders.Count > 0)
                 samples.AddRange(OfLeaders(leaders, label));
+            samples.AddRange(leaders.Where(leader => leader.Status.Loss is not null).Select(leader => LastLostOffset(leader, label)));
             total.AddRange(leaders);
         }
 
@@ -57,8 +59,17 @@ internal static class TieringMetrics
 
     private static Leader? Describe(TieredReplica replica, TieringContext context) =>
         replica.Partition.IsLeader && replica.Uploads.Observe() is { } status
-            ? new(status, context.Segments.Find(replica.Partition.Id)?.Usage.Count ?? 0, replica.DeleteLag)
+            ? new(replica.Partition.TopicPartition.Partition, status, context.Segments.Find(replica.Partition.Id)?.Usage.Count ?? 0, replica.DeleteLag)
             : null;
+
+    private static MetricSample LastLostOffset(Leader leader, (string, string) topic) =>
+        Gauge(
+            "barnabas_tiered_storage_last_lost_offset",
+            "The highest offset of a leader partition that is lost from remote storage. Absent if none is lost.",
+            leader.Status.Loss!.EndOffset - 1,
+            topic,
+            ("partition", leader.Partition.ToString(CultureInfo.InvariantCulture))
+        );
 
     private static IEnumerable<MetricSample> OfTraffic(Func<RemoteCounter, long> count, params (string, string)[] labels) =>
         Counters.Select(entry => Counter($"{Prefix}{entry.Name}_total", entry.Help, count(entry.Counter), labels));
@@ -69,6 +80,12 @@ internal static class TieringMetrics
             "barnabas_tiered_storage_upload_stall_seconds",
             "The longest time for which the uploads of a leader partition have made no progress.",
             leaders.Select(leader => leader.Status.StalledMs).DefaultIfEmpty().Max() / 1000.0,
+            labels
+        );
+        yield return Gauge(
+            "barnabas_tiered_storage_lost_offsets",
+            "Offsets of leader partitions that are not local, and whose remote objects are missing, archived or corrupt.",
+            leaders.Sum(leader => leader.Status.Loss?.Count ?? 0),
             labels
         );
         // A sum without the partitions that are loading would be too low.
@@ -84,5 +101,5 @@ internal static class TieringMetrics
         MetricSample Sum(string name, string help, Func<Leader, long> value) => Gauge(Prefix + name, help, leaders.Sum(value), labels);
     }
 
-    private sealed record Leader(TierStatus Status, int SegmentCount, (int Segments, long Bytes) DeleteLag);
+    private sealed record Leader(int Partition, TierStatus Status, int SegmentCount, (int Segments, long Bytes) DeleteLag);
 }

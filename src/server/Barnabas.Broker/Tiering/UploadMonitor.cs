@@ -7,8 +7,8 @@ using Barnabas.Tiering.Planning;
 namespace Barnabas.Broker.Tiering;
 
 /// <summary>
-/// Measures the upload lag of one replica, and the time for which its uploads have made no progress. Takes no lock of the log and performs no I/O, so it
-/// works while an upload or the disk hangs. Thread-safe.
+/// Measures the upload lag and the lost offsets of one replica, and the time for which its uploads have made no progress. Takes no lock of the log and
+/// performs no I/O, so it works while an upload or the disk hangs. Thread-safe.
 /// </summary>
 internal sealed class UploadMonitor(
     Partition partition,
@@ -57,8 +57,10 @@ internal sealed class UploadMonitor(
     {
         if (context.Segments.Find(partition.Id) is not { } remote)
             return new(UploadState.Loading);
+        var lost = planner.FindLoss(remote, log.LogStartOffset, log.LocalLogStartOffset, Lineage.Of(log));
+        var loss = OffsetLoss.Of(lost.ConvertAll(static range => (range.StartOffset, range.EndOffset)));
         if (log.Config.Tiering is not { IsCopyDisabled: false })
-            return new(UploadState.Disabled, planner.SumUsableBytes(remote));
+            return new(UploadState.Disabled, planner.SumUsableBytes(remote)) { Loss = loss };
         var (segments, stable) = (log.Segments, log.LastStableOffset);
         var uploaded = remote.CoveredUntil(log.LocalLogStartOffset, Lineage.Of(log), planner.IsDamaged);
         var (count, bytes) = (0, 0L);
@@ -72,6 +74,6 @@ internal sealed class UploadMonitor(
             !context.Segments.HasTopic ? UploadState.NoMetadataTopic
             : upload.IsFailing || (verify.IsFailing && planner.AwaitsVerification) ? UploadState.Failing
             : UploadState.Active;
-        return new(state, planner.SumUsableBytes(remote), count, bytes);
+        return new(state, planner.SumUsableBytes(remote), count, bytes) { Loss = loss };
     }
 }

@@ -109,6 +109,20 @@ public sealed class TieredHealthTests
         Assert.Equal("remote-reads-failing", Assert.Single(HealthChecks.FindProblems(ClusterOf(1, partition))).Code);
     }
 
+    [Theory]
+    [InlineData(2, "history-0 (offsets 0-9, 20-29)", "at offset 30 for history-0")]
+    [InlineData(50, "120-129, 140-149, ... 989)", "at offset 990 for history-0")]
+    public void Lost_offsets_are_listed_with_the_offset_that_skips_them(int ranges, string problem, string remedy)
+    {
+        var status = new TierStatus(UploadState.Active) { Loss = OffsetLoss.Of([.. Enumerable.Range(0, ranges).Select(i => (i * 20L, (i * 20L) + 10))]) };
+
+        var finding = Assert.Single(HealthChecks.FindProblems(ClusterOf(1, History with { Tiers = TierStatus.Read(status.ToTags()) })));
+
+        Assert.Equal("remote-records-lost", finding.Code);
+        Assert.Contains(problem, finding.Problem, StringComparison.Ordinal);
+        Assert.Contains(remedy, finding.Remedy, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Without_a_status_only_a_missing_metadata_topic_is_a_problem()
     {

@@ -33,6 +33,7 @@ public sealed class AlertTests
         (ThrottleScrubbing, ["KafkaScrubOverdue"]),
         (StallCompaction, ["KafkaLogCleanerStalled"]),
         (BreakRemoteStorage, ["KafkaRemoteUploadsStalled", "KafkaRemoteReadsFailing", "KafkaRemoteDeletesFailing"]),
+        (ExpireRemoteObject, ["KafkaRemoteRecordsLost"]),
         (RestartWithoutRemoteLogMetadata, ["KafkaRemoteMetadataNotLoaded", "KafkaPartitionsWithoutLeader", "KafkaQuorumDegraded"]),
     ];
 
@@ -288,6 +289,18 @@ public sealed class AlertTests
         _ = cluster.StartReading();
         cluster.Observe(18);
         Assert.Equal(["remote-reads-failing", "uploads-stuck"], cluster.FindProblems());
+        return cluster;
+    }
+
+    private static MonitoredCluster ExpireRemoteObject()
+    {
+        var cluster = WithRemoteRecords();
+        var (partition, disk) = (cluster.Scenario.Replica(1, TieredMonitoring.Topic)!.Id, cluster[1].Disk);
+        var directory = $"/remote/{partition.Topic}-{partition.TopicId}/0";
+        disk.DeleteFile($"{directory}/{disk.List(directory).Select(entry => entry.Name).Order(StringComparer.Ordinal).First()}");
+        cluster.Observe(5);
+        Assert.Equal(["remote-records-lost"], cluster.FindProblems());
+        Assert.Equal(1, cluster.Scenario.Metric(1, "lost_offsets", TieredMonitoring.Topic));
         return cluster;
     }
 
