@@ -31,7 +31,7 @@ internal sealed class RetentionPolicy(LogServices services, LocalLog log)
             var nowMs = services.NowMs;
             // If the disks of all replicas are full, the last records cannot be committed until space is freed.
             var limit = log.LogDirectory.IsFull ? long.MaxValue : highWatermark;
-            while (IsDeletable(count, limit) && nowMs - log.Segments[count].LargestTimestamp > config.RetentionMs)
+            while (IsDeletable(count, limit) && nowMs - RetentionTimestampOf(log.Segments[count], config) > config.RetentionMs)
                 count++;
             if (IsDeletable(count, highWatermark))
                 WarnAboutFutureTimestamp(log.Segments[count], nowMs);
@@ -44,6 +44,10 @@ internal sealed class RetentionPolicy(LogServices services, LocalLog log)
             : "they are below the log start offset";
         return (count, reason);
     }
+
+    // Local retention deletes no record, so a future timestamp must not delay it (KAFKA-20609).
+    private static long RetentionTimestampOf(LogSegment segment, LogConfig config) =>
+        config.Tiering is null ? segment.LargestTimestamp : Math.Min(segment.LargestTimestamp, segment.LastModifiedMs);
 
     private void WarnAboutFutureTimestamp(LogSegment segment, long nowMs)
     {

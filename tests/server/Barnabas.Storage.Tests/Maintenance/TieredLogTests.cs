@@ -48,6 +48,23 @@ public sealed class TieredLogTests
     }
 
     [Fact]
+    public void A_future_timestamp_does_not_delay_local_retention()
+    {
+        using var fixture = new StorageFixture();
+        using var log = fixture.Open(Tiered with { Tiering = new(LocalRetentionMs: 1000, LocalRetentionBytes: -1, IsCopyDisabled: false) });
+        log.AppendAsLeader(Batches.At(fixture.Time.NowMs + 3_000_000, Value), 1);
+        log.UpdateHighWatermark(1);
+        log.Roll();
+        DeleteUploaded(log, 1);
+        Assert.Equal(0, log.LocalLogStartOffset);
+
+        fixture.Time.Advance(TimeSpan.FromSeconds(2));
+        log.DeleteOldSegments();
+
+        Assert.Equal((0, 1), (log.LogStartOffset, log.LocalLogStartOffset));
+    }
+
+    [Fact]
     public void A_truncation_voids_an_upload_that_was_verified_before_it()
     {
         using var fixture = new StorageFixture();
