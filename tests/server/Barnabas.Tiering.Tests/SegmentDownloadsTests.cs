@@ -53,7 +53,8 @@ public sealed class SegmentDownloadsTests
             return Task.FromResult<int?>(buffers.Sum(buffer => content.Read(buffer.Span)));
         }
 
-        public Task<long?> SizeAsync(string key, CancellationToken cancellation) => Task.FromResult<long?>(size);
+        public Task<long?> SizeAsync(string key, CancellationToken cancellation) =>
+            Task.FromResult<long?>(key.EndsWith(".log", StringComparison.Ordinal) ? size : 0);
 
         public Task WriteAsync(string key, Stream content, CancellationToken cancellation) => throw new NotSupportedException();
 

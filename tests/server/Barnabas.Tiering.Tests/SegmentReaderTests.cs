@@ -6,6 +6,7 @@ using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage;
 using Barnabas.Storage.Disks;
+using Barnabas.Storage.Tiered;
 using Barnabas.Tiering.Layouts;
 using Barnabas.Tiering.Metadata;
 using Barnabas.Tiering.Reading;
@@ -72,6 +73,66 @@ public sealed class SegmentReaderTests : IDisposable
             }
         }
         Assert.NotEqual(0, errors);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Random_damage_to_the_time_index_does_not_change_a_lookup(bool isLocal)
+    {
+        await UploadAsync(isLocal);
+        var index = _objects.Indexes[(int)IndexKind.Timestamp];
+        var path = _layout.Store.NameOf(index.Key);
+        var original = _disk.ReadAllBytes(path);
+        foreach (var seed in TestSeeds.Range(500))
+        {
+            var (random, damaged) = (new Random(seed), original.ToArray());
+            for (var count = random.Next(1, 9); count > 0; count--)
+                damaged[index.Position + random.Next(index.Size)] ^= (byte)(1 << random.Next(8));
+            _disk.WriteAtomically(path, damaged);
+            var offset = random.Next(Records);
+
+            var found = await NewReader().FindAsync(new(_segment, 0, Records), offset * 1000, BufferPool.Shared);
+
+            Assert.True(found?.Offset == offset, $"Seed {seed}: found {found} instead of offset {offset}");
+        }
+    }
+
+    [Fact]
+    public async Task An_offset_index_with_a_wrong_checksum_is_replaced_by_a_scan()
+    {
+        await UploadAsync(isLocal: false);
+        var path = _layout.Store.NameOf(_objects.Indexes[0].Key);
+        var bytes = _disk.ReadAllBytes(path);
+        for (var entry = 0; entry < _objects.Indexes[0].Size; entry += 8)
+            bytes[entry + 7] ^= 1;
+        _disk.WriteAtomically(path, bytes);
+
+        Assert.Equal(Enumerable.Range(30, 30), await ReadFromAsync(32));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_large_batch_is_read_only_if_its_length_is_intact(bool isDamaged)
+    {
+        using var log = new Restore.StoredLog { ValuePadding = 5 << 20 };
+        var segment = await log.UploadAsync(0, ". .");
+        var (path, reader) = (log.PathOf(segment, ".log"), new SegmentReader(new(log.Layout, new(1 << 20, TimeProvider.System), CancellationToken.None)));
+        var bytes = log.Disk.ReadAllBytes(path);
+        if (isDamaged)
+            BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(8), bytes.Length - 12);
+        log.Disk.WriteAtomically(path, bytes);
+
+        var read = reader.ReadAsync(new(segment, 0, 2), maxBytes: 1, []).AsTask();
+
+        if (isDamaged)
+        {
+            Assert.Contains($"{path} has no valid batch at position 0", (await Assert.ThrowsAsync<InvalidDataException>(() => read)).Message);
+            return;
+        }
+        using var data = (await read)!.Value.Data;
+        Assert.Equal(bytes.Length / 2, data.Records.Length);
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Tiering.Layouts;
 using Barnabas.Tiering.Metadata;
 
 namespace Barnabas.Broker.Tiering;
@@ -23,15 +24,32 @@ internal sealed class SegmentDeleter(TieringContext context)
             await RecordAsync(RemoteSegmentState.DeleteStarted, segments.FindAll(static segment => segment.State < RemoteSegmentState.DeleteStarted));
             if (segments is [.., var last])
                 await _history.BeforeDeletionAsync(last, cancellation);
+            // A full store rejects the marker until the objects are gone, so its failure does not prevent their deletion.
+            var isMarked = await TryUpdateMarkerAsync();
             foreach (var segment in segments)
                 await context.Layout.DeleteAsync(segment, cancellation);
             await RecordAsync(RemoteSegmentState.DeleteFinished, segments);
             TieringLogMessages.Deleted(context.Logger, segments.Count, partition.TopicPartition);
+            if (!isMarked)
+                await UpdateMarkerAsync(partition, segments, cancellation);
         }
         catch (Exception error) when (TieringContext.IsExpected(error))
         {
             context.Traffic.Add(partition.TopicId, RemoteCounter.DeleteErrors);
             throw;
+        }
+
+        async Task<bool> TryUpdateMarkerAsync()
+        {
+            try
+            {
+                await UpdateMarkerAsync(partition, segments, cancellation);
+                return true;
+            }
+            catch (IOException)
+            {
+                return false;
+            }
         }
 
         Task RecordAsync(RemoteSegmentState state, List<RemoteSegment> changed) =>
@@ -42,5 +60,15 @@ internal sealed class SegmentDeleter(TieringContext context)
                     changed.ConvertAll(segment => RemoteLogRecords.StateChanged(segment, state, context.LocalId, context.NowMs)),
                     cancellation
                 );
+    }
+
+    // Without other segments, the marker is not needed: the next upload records the log start offset in its leader epochs.
+    private Task UpdateMarkerAsync(TopicIdPartition partition, List<RemoteSegment> deleted, CancellationToken cancellation)
+    {
+        if (context.Segments.Find(partition) is not { DeletedEndOffset: > 0 } remote)
+            return Task.CompletedTask;
+        var marker = new DeletionMarker(context.Layout, partition);
+        var hasOthers = remote.Usage.Count > deleted.Count(segment => remote.Find(segment.Id) is not null);
+        return hasOthers ? marker.WriteAsync(remote.DeletedEndOffset, cancellation) : marker.DeleteAsync(cancellation);
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Threading.Channels;
 using Barnabas.Protocol;
 using Barnabas.Storage.Tiered;
 using Barnabas.Tiering.Metadata;
@@ -33,6 +34,9 @@ internal sealed class AivenLayout(IRemoteStore store, string keyPrefix, int chun
     private const int UsualManifestBytes = 8 * 1024;
     private const int MaxManifestBytes = 4 * 1024 * 1024;
 
+    // Large manifests are read one at a time, which bounds their memory.
+    private readonly Channel<bool> _largeRead = Channel.CreateBounded<bool>(1);
+
     public override string PrefixOf(TopicIdPartition partition) => keyPrefix + DirectoryOf(partition);
 
     public override async Task WriteAsync(RemoteSegment segment, SegmentUpload upload, int brokerId, long nowMs, CancellationToken cancellation)
@@ -49,20 +53,37 @@ internal sealed class AivenLayout(IRemoteStore store, string keyPrefix, int chun
     public override async Task<SegmentObjects> OpenAsync(RemoteSegment segment, CancellationToken cancellation)
     {
         var stem = StemOf(segment);
-        return AivenManifest.ReadObjects(await ReadManifestAsync(stem + ManifestSuffix, cancellation), stem, segment.Size, Store.NameOf(stem + ManifestSuffix));
+        var key = stem + ManifestSuffix;
+        return await ReadManifestAsync(key, manifest => AivenManifest.ReadObjects(manifest, stem, segment.Size, Store.NameOf(key)), cancellation);
     }
 
+    /// <summary>Downloads and interprets a manifest. The callback must not keep the memory.</summary>
     /// <exception cref="IOException">The store failed, or the manifest does not exist.</exception>
-    public async Task<ReadOnlyMemory<byte>> ReadManifestAsync(string key, CancellationToken cancellation)
+    public async Task<T> ReadManifestAsync<T>(string key, Func<ReadOnlyMemory<byte>, T> read, CancellationToken cancellation)
     {
-        for (var size = UsualManifestBytes; size <= MaxManifestBytes; size *= 8)
+        if (await TryDownloadAsync(UsualManifestBytes) is { } usual)
+            return read(usual);
+        await _largeRead.Writer.WriteAsync(true, cancellation);
+        try
+        {
+            for (var size = 8 * UsualManifestBytes; size <= MaxManifestBytes; size *= 8)
+            {
+                if (await TryDownloadAsync(size) is { } large)
+                    return read(large);
+            }
+            throw new InvalidDataException($"The manifest {Store.NameOf(key)} is larger than {MaxManifestBytes} bytes");
+        }
+        finally
+        {
+            _largeRead.Reader.TryRead(out _);
+        }
+
+        async Task<ReadOnlyMemory<byte>?> TryDownloadAsync(int size)
         {
             var buffer = new byte[size];
             var length = await Store.ReadAsync(key, 0, buffer, cancellation) ?? throw new MissingObjectException(Store.NameOf(key));
-            if (length < size)
-                return buffer.AsMemory(0, length);
+            return length < size ? buffer.AsMemory(0, length) : default(ReadOnlyMemory<byte>?);
         }
-        throw new InvalidDataException($"The manifest {Store.NameOf(key)} is larger than {MaxManifestBytes} bytes");
     }
 
     protected override IEnumerable<string> KeysOf(RemoteSegment segment) =>

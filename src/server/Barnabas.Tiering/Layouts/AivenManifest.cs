@@ -1,19 +1,28 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Records;
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Tiered;
 using Barnabas.Tiering.Metadata;
 
 namespace Barnabas.Tiering.Layouts;
 
-/// <summary>Reads and writes version 1 of the <c>.rsm-manifest</c> of Aiven's plugin.</summary>
+/// <summary>
+/// Reads and writes version 1 of the <c>.rsm-manifest</c> of Aiven's plugin. Barnabas adds checksums to <c>remoteLogSegmentMetadata</c>, because the plugin
+/// skips that object and rejects unknown fields elsewhere.
+/// </summary>
 internal static class AivenManifest
 {
     private const int MaxChunkTableBytes = 8 * 1024 * 1024;
+    private const int MaxTokens = 100_000;
+    private const string Metadata = "remoteLogSegmentMetadata";
+    private const string MetadataCrc = "metadataCrc32c";
+    private const string IndexCrcs = "indexCrc32c";
 
     // By IndexKind.
     private static readonly string[] IndexNames = ["offset", "timestamp", "producerSnapshot", "leaderEpoch", "transaction"];
@@ -34,7 +43,7 @@ internal static class AivenManifest
             json.WriteEndObject();
             WriteIndexes(json, indexes);
             json.WriteBoolean("compression", false);
-            WriteSegment(json, segment, brokerId, nowMs);
+            WriteSegment(json, segment, indexes, brokerId, nowMs);
             json.WriteEndObject();
         }
         return buffer.WrittenSpan.ToArray();
@@ -55,16 +64,17 @@ internal static class AivenManifest
                 throw new FormatException($"the segment should have {segmentBytes} bytes");
             return new(
                 stem + AivenLayout.LogSuffix,
-                [.. Enum.GetValues<IndexKind>().Select(kind => ReadIndex(indexes, kind, stem + AivenLayout.IndexesSuffix))],
+                [.. Enum.GetValues<IndexKind>().Select(kind => ReadIndex(indexes, kind, stem + AivenLayout.IndexesSuffix) with { Crc = CrcOf(root, kind) })],
                 root.GetProperty("compression").GetBoolean() ? ReadChunks(chunks, segmentBytes) : null
             );
         });
 
     /// <summary>Reads the manifest's copy of the segment's metadata.</summary>
+    /// <returns>The metadata, and whether a checksum has confirmed it.</returns>
     /// <exception cref="InvalidDataException">The manifest is corrupt.</exception>
-    public static RemoteSegment ReadSegment(ReadOnlyMemory<byte> manifest, string name) => Parse(manifest, name, static root =>
+    public static (RemoteSegment Segment, bool IsVerified) ReadSegment(ReadOnlyMemory<byte> manifest, string name) => Parse(manifest, name, static root =>
         {
-            var metadata = root.GetProperty("remoteLogSegmentMetadata");
+            var metadata = root.GetProperty(Metadata);
             var id = metadata.GetProperty("remoteLogSegmentId");
             var topic = id.GetProperty("topicIdPartition");
             var partition = topic.GetProperty("topicPartition");
@@ -83,9 +93,10 @@ internal static class AivenManifest
                 Epochs = [.. epochs.OrderBy(static entry => entry.Epoch)],
                 HasAbortedTransactions = !(metadata.TryGetProperty("txnIdxEmpty", out var isEmpty) && isEmpty.GetBoolean()),
             };
-            return segment.Epochs.Length > 0 && segment.NextOffset > segment.StartOffset && segment.Size >= 0
-                ? segment
-                : throw new FormatException("the segment's offsets, leader epochs or size are invalid");
+            if (segment.Epochs.Length == 0 || segment.NextOffset <= segment.StartOffset || segment.Size < 0)
+                throw new FormatException("the segment's offsets, leader epochs or size are invalid");
+            var hasCrc = metadata.TryGetProperty(MetadataCrc, out var crc);
+            return !hasCrc || crc.GetUInt32() == CrcOf(segment) ? (segment, hasCrc) : throw new FormatException("its checksum does not match");
 
             static string TextOf(JsonElement parent, string key) => parent.GetProperty(key).GetString() ?? throw new FormatException($"{key} is null");
         });
@@ -95,6 +106,8 @@ internal static class AivenManifest
     {
         try
         {
+            if (manifest.Length > MaxTokens)
+                LimitTokens(manifest.Span);
             using var document = JsonDocument.Parse(manifest);
             return document.RootElement.GetProperty("version").GetString() is not "1" and var version
                 ? throw new InvalidDataException($"The manifest {name} has the unsupported version {version}")
@@ -115,6 +128,30 @@ internal static class AivenManifest
         }
     }
 
+    // A parsed token takes up to twelve times the memory of its text.
+    private static void LimitTokens(ReadOnlySpan<byte> manifest)
+    {
+        var reader = new Utf8JsonReader(manifest);
+        for (var count = 0; reader.Read(); count++)
+        {
+            if (count == MaxTokens)
+                throw new FormatException($"it has more than {MaxTokens} JSON tokens");
+        }
+    }
+
+    // Covers the values instead of the text, so that formatting does not matter. The IDs are compared with the object's name.
+    private static uint CrcOf(RemoteSegment segment)
+    {
+        var epochs = segment.Epochs.SelectMany(static entry => (long[])[entry.Epoch, entry.StartOffset]);
+        long[] values = [segment.StartOffset, segment.NextOffset, segment.MaxTimestamp, segment.Size, segment.HasAbortedTransactions ? 1 : 0, .. epochs];
+        return Crc32C.Compute(Encoding.ASCII.GetBytes(string.Join(' ', values.Select(static value => value.ToString(CultureInfo.InvariantCulture)))));
+    }
+
+    private static uint? CrcOf(JsonElement root, IndexKind kind) =>
+        root.TryGetProperty(Metadata, out var metadata) && metadata.ValueKind == JsonValueKind.Object && metadata.TryGetProperty(IndexCrcs, out var crcs)
+            ? crcs.GetProperty(IndexNames[(int)kind]).GetUInt32()
+            : null;
+
     private static void WriteIndexes(Utf8JsonWriter json, IReadOnlyList<byte[]> indexes)
     {
         json.WriteStartObject("segmentIndexes");
@@ -133,9 +170,9 @@ internal static class AivenManifest
         json.WriteEndObject();
     }
 
-    private static void WriteSegment(Utf8JsonWriter json, RemoteSegment segment, int brokerId, long nowMs)
+    private static void WriteSegment(Utf8JsonWriter json, RemoteSegment segment, IReadOnlyList<byte[]> indexes, int brokerId, long nowMs)
     {
-        json.WriteStartObject("remoteLogSegmentMetadata");
+        json.WriteStartObject(Metadata);
         json.WriteStartObject("remoteLogSegmentId");
         json.WriteStartObject("topicIdPartition");
         json.WriteString("topicId", segment.Partition.TopicId.ToString());
@@ -156,6 +193,11 @@ internal static class AivenManifest
             json.WriteNumber(epoch.ToString(CultureInfo.InvariantCulture), startOffset);
         json.WriteEndObject();
         json.WriteBoolean("txnIdxEmpty", !segment.HasAbortedTransactions);
+        json.WriteNumber(MetadataCrc, CrcOf(segment));
+        json.WriteStartObject(IndexCrcs);
+        foreach (var (name, index) in IndexNames.Zip(indexes))
+            json.WriteNumber(name, Crc32C.Compute(index));
+        json.WriteEndObject();
         json.WriteEndObject();
     }
 
@@ -164,9 +206,8 @@ internal static class AivenManifest
         if (kind == IndexKind.Transaction && (!indexes.TryGetProperty(IndexNames[(int)kind], out var optional) || optional.ValueKind == JsonValueKind.Null))
             return new(key, 0, 0);
         var index = indexes.GetProperty(IndexNames[(int)kind]);
-        return
-            (index.GetProperty("position").GetInt32(), index.GetProperty("size").GetInt32())
-                is (>= 0 and var position, >= 0 and <= SegmentLayout.MaxPartBytes and var size)
+        var (position, size) = (index.GetProperty("position").GetInt32(), index.GetProperty("size").GetInt32());
+        return position >= 0 && size >= 0 && size <= SegmentLayout.MaxBytesOf(kind)
             ? new(key, position, size)
             : throw new FormatException($"the position or size of the index {IndexNames[(int)kind]} is out of range");
     }
@@ -183,11 +224,11 @@ internal static class AivenManifest
             return new(chunkBytes, [0]);
         using var table = new PooledBuffer(BufferPool.Shared, 1024, MaxChunkTableBytes);
         CompressionCodecs.Get(CompressionType.Zstd).Decompress(index.GetProperty("transformedChunks").GetBytesFromBase64(), table);
-        return new(chunkBytes, ReadPositions(table.WrittenSpan, count));
+        return new(chunkBytes, ReadPositions(table.WrittenSpan, count, maxChunkBytes: chunkBytes + (chunkBytes / 8) + 1024));
     }
 
     // The count; for several chunks a base, a width and each size but the last minus the base; and the last size. All numbers are big-endian.
-    private static long[] ReadPositions(ReadOnlySpan<byte> table, int count)
+    private static long[] ReadPositions(ReadOnlySpan<byte> table, int count, int maxChunkBytes)
     {
         var width = count > 1 && table.Length > 8 ? table[8] : 0;
         if (
@@ -203,8 +244,7 @@ internal static class AivenManifest
             foreach (var digit in i < count - 1 ? table.Slice(9 + (i * width), width) : table[^4..])
                 size = (size << 8) | digit;
             size += i < count - 1 ? BinaryPrimitives.ReadInt32BigEndian(table[4..]) : 0;
-            positions[i + 1] =
-                positions[i] + (size is > 0 and <= 2L * SegmentLayout.MaxPartBytes ? size : throw new FormatException("a chunk size is out of range"));
+            positions[i + 1] = positions[i] + (size > 0 && size <= maxChunkBytes ? size : throw new FormatException("a chunk size is out of range"));
         }
         return positions;
     }

@@ -37,7 +37,7 @@ internal sealed class LocalTieredStorageLayout(IRemoteStore store) : SegmentLayo
             {
                 null when kind == (int)IndexKind.Transaction && !segment.HasAbortedTransactions => new(key, 0, 0),
                 null => throw new MissingObjectException(Store.NameOf(key)),
-                > MaxPartBytes => throw new InvalidDataException($"The index {Store.NameOf(key)} is larger than {MaxPartBytes} bytes"),
+                { } size when size > MaxBytesOf((IndexKind)kind) => throw new InvalidDataException($"The index {Store.NameOf(key)} is too large: {size} bytes"),
                 { } size => new(key, 0, (int)size),
             };
         }

@@ -6,8 +6,8 @@ using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Tiering.Layouts;
 
-/// <summary>A range of an object.</summary>
-internal readonly record struct ObjectRange(string Key, long Position, int Size);
+/// <summary>A range of an object, with its CRC32C if the layout has recorded one.</summary>
+internal readonly record struct ObjectRange(string Key, long Position, int Size, uint? Crc = null);
 
 /// <summary>Where the parts of a remote segment are.</summary>
 /// <param name="LogKey">The object with the batches.</param>
@@ -27,6 +27,9 @@ internal abstract class SegmentLayout(IRemoteStore store)
     public const int MaxPartBytes = 64 * 1024 * 1024;
 
     public IRemoteStore Store => store;
+
+    /// <summary>Returns the size limit of an index. The leader epochs are text, which takes many times its size to parse.</summary>
+    public static int MaxBytesOf(IndexKind kind) => kind == IndexKind.LeaderEpoch ? 2 * 1024 * 1024 : MaxPartBytes;
 
     /// <summary>Returns the prefix of a partition's objects, which ends with a slash.</summary>
     public abstract string PrefixOf(TopicIdPartition partition);

@@ -1,6 +1,8 @@
 using Barnabas.Protocol;
 using Barnabas.Protocol.Buffers;
 using Barnabas.Protocol.Compression;
+using Barnabas.Protocol.Records;
+using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Tiered;
 using Barnabas.Tiering.Layouts;
 using Barnabas.Tiering.Metadata;
@@ -45,19 +47,48 @@ internal sealed class SegmentDownloads(SegmentLayout layout, BlockCache cache, C
         }
     }
 
-    /// <summary>Interprets an index. The callback must not keep the memory, and reports corrupt content with an <see cref="InvalidDataException"/>.</summary>
+    /// <summary>
+    /// Interprets an index. The callback must not keep the memory, and reports corrupt content with an <see cref="InvalidDataException"/>. An offset or time
+    /// index with a wrong checksum is passed as empty.
+    /// </summary>
     public async ValueTask<T> ReadIndexAsync<T>(RemoteSegment segment, IndexKind kind, Func<ReadOnlyMemory<byte>, T> read)
     {
         var range = (await OpenAsync(segment)).Indexes[(int)kind];
-        using var block = await cache.GetAsync(new(segment.Id, -1 - (int)kind), range.Size, bytes => ReadExactlyAsync(range.Key, range.Position, [bytes]));
         try
         {
-            return read(block.Bytes);
+            using var block = await cache.GetAsync(new(segment.Id, -1 - (int)kind), range.Size, DownloadIndexAsync);
+            return Interpret(block.Bytes);
         }
-        catch (Exception error) when (error is InvalidDataException or Storage.Indexes.CorruptIndexException)
+        catch (CorruptIndexException) when (kind is IndexKind.Offset or IndexKind.Timestamp)
         {
-            throw new InvalidDataException($"The {kind} index in {layout.Store.NameOf(range.Key)} is corrupt: {error.Message}", error);
+            // These indexes only shorten a scan of the batches.
+            return read(default);
         }
+        catch (CorruptIndexException error)
+        {
+            throw Corrupt(error);
+        }
+
+        async Task DownloadIndexAsync(Memory<byte> bytes)
+        {
+            await ReadExactlyAsync(range.Key, range.Position, [bytes]);
+            if (range.Crc is { } crc && crc != Crc32C.Compute(bytes.Span))
+                throw new CorruptIndexException("its checksum does not match");
+        }
+
+        T Interpret(ReadOnlyMemory<byte> bytes)
+        {
+            try
+            {
+                return read(bytes);
+            }
+            catch (InvalidDataException error)
+            {
+                throw Corrupt(error);
+            }
+        }
+
+        InvalidDataException Corrupt(Exception error) => new($"The {kind} index in {layout.Store.NameOf(range.Key)} is corrupt: {error.Message}", error);
     }
 
     /// <summary>Starts the downloads that follow a position, and continues with the following segments.</summary>

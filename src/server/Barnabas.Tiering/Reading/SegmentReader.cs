@@ -1,11 +1,9 @@
 using System.Buffers.Binary;
-using System.Text;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Buffers;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage;
-using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Producers;
@@ -20,6 +18,7 @@ internal sealed class SegmentReader(SegmentDownloads downloads)
 {
     private const int MinWindowBytes = 16 * 1024;
     private const int ScanBytes = 256 * 1024;
+    private const int MaxUnverifiedBytes = 4 * 1024 * 1024;
 
     // Where sequential readers continue, which saves the index lookup and grows their read-ahead.
     private readonly RecentItems<(Uuid TopicId, int Partition, long Offset), Hint> _hints = new(4096);
@@ -37,6 +36,8 @@ internal sealed class SegmentReader(SegmentDownloads downloads)
         var readAhead = isSequential ? (int)Math.Clamp(4L * hint.ReadAheadBytes, SegmentDownloads.BlockBytes, downloads.MaxReadAheadBytes) : 0;
         for (var required = 1; required > 0 && cursor.Position < segment.Size; )
         {
+            if (required > Math.Max(maxBytes, MaxUnverifiedBytes) && !await IsIntactAsync(segment, cursor.Position))
+                throw await NoBatchAsync(segment, cursor.Position);
             var length = Math.Min(Math.Max(required, Math.Max(maxBytes, MinWindowBytes)), segment.Size - cursor.Position);
             downloads.ReadAhead(segment, cursor.Position, (long)length + readAhead, readAhead > 0 ? following : []);
             var buffer = ByteArrayPool.Instance.Rent(length);
@@ -47,7 +48,7 @@ internal sealed class SegmentReader(SegmentDownloads downloads)
                 downloads.MarkPassed(segment, cursor.Position, window.Next.Position);
                 (cursor, required) = (window.Next, window.RequiredBytes);
                 if (window.Length == 0 && required < 0)
-                    throw new InvalidDataException($"The object {await downloads.NameOfAsync(segment)} has no valid batch at position {cursor.Position}");
+                    throw await NoBatchAsync(segment, cursor.Position);
                 if (window.Length == 0)
                     continue;
                 if (window.SkippedBytes > 0)
@@ -70,14 +71,8 @@ internal sealed class SegmentReader(SegmentDownloads downloads)
     /// <summary>Finds the first record of a range whose timestamp is at least the given one.</summary>
     public async ValueTask<TimestampedOffset?> FindAsync(RemoteRange range, long timestamp, BufferPool decompression)
     {
-        // An entry has the largest timestamp up to its offset, so the record follows the last entry with a lower timestamp.
-        var indexed = await downloads.ReadIndexAsync(range.Segment, IndexKind.Timestamp, index =>
-            Floor(index.Span, TimeIndex.EntrySize, entry => BinaryPrimitives.ReadInt64BigEndian(entry) < timestamp) is [_, ..] entry
-                ? BinaryPrimitives.ReadInt32BigEndian(entry[8..])
-                : 0
-        );
         TimestampedOffset? found = null;
-        var start = Math.Max(range.StartOffset, range.Segment.StartOffset + indexed);
+        var start = await SeekTimestampAsync(range, timestamp);
         await ScanAsync(range with { StartOffset = start }, batches => (found = FindIn(batches)) is null);
         return found;
 
@@ -142,13 +137,28 @@ internal sealed class SegmentReader(SegmentDownloads downloads)
 
     /// <summary>Returns the leader epochs of the uploader's log up to the end of a segment; never empty.</summary>
     public ValueTask<List<EpochEntry>> ReadEpochsAsync(RemoteSegment segment) =>
-        downloads.ReadIndexAsync(segment, IndexKind.LeaderEpoch, index =>
-            LeaderEpochCheckpointFile.Parse(Encoding.UTF8.GetString(index.Span), segment.Id.ToString()).FindAll(entry => entry.StartOffset < segment.NextOffset)
-                is [.., var last] entries
-            && last.Epoch == segment.LastEpoch
-                ? entries
-                : throw new InvalidDataException($"its last epoch is not {segment.LastEpoch}")
+        downloads.ReadIndexAsync(segment, IndexKind.LeaderEpoch, index => LeaderEpochIndex.Parse(index.Span, segment));
+
+    /// <summary>Returns the offset after a segment's last batch. A batch beyond the end offset in its metadata is an error.</summary>
+    public async ValueTask<long> ReadEndOffsetAsync(RemoteSegment segment)
+    {
+        var indexed = await downloads.ReadIndexAsync(segment, IndexKind.Offset, static index =>
+            index.Length < OffsetIndex.EntrySize ? 0 : BinaryPrimitives.ReadInt32BigEndian(index.Span[^OffsetIndex.EntrySize..])
         );
+        // A wrong entry must not skip the last batch.
+        var start = Math.Clamp(segment.StartOffset + indexed, segment.StartOffset, segment.NextOffset - 1);
+        return await ScanFromAsync(start) is var end && end > start ? end : await ScanFromAsync(segment.StartOffset);
+
+        async ValueTask<long> ScanFromAsync(long offset)
+        {
+            while (await ReadAsync(new(segment, offset, long.MaxValue), ScanBytes, []) is var (data, _))
+            {
+                using (data)
+                    offset = data.NextOffset;
+            }
+            return offset;
+        }
+    }
 
     /// <summary>Returns the state with which a replica continues its log after a segment.</summary>
     public async Task<RemotePrefix> ReadPrefixAsync(RemoteSegment segment, long logStartOffset)
@@ -178,6 +188,57 @@ internal sealed class SegmentReader(SegmentDownloads downloads)
             }
         }
     }
+
+    /// <summary>Returns an offset of a range before which all timestamps are lower than the given one.</summary>
+    private async ValueTask<long> SeekTimestampAsync(RemoteRange range, long timestamp)
+    {
+        // An entry has the largest timestamp up to its offset, so the record follows the last entry with a lower timestamp.
+        var (indexedTimestamp, offset) = await downloads.ReadIndexAsync(range.Segment, IndexKind.Timestamp, index =>
+            Floor(index.Span, TimeIndex.EntrySize, entry => BinaryPrimitives.ReadInt64BigEndian(entry) < timestamp) is [_, ..] entry
+                ? (BinaryPrimitives.ReadInt64BigEndian(entry), range.Segment.StartOffset + BinaryPrimitives.ReadInt32BigEndian(entry[8..]))
+                : default
+        );
+        if (offset <= range.StartOffset || offset >= range.Segment.NextOffset)
+            return range.StartOffset;
+        // The index may have no checksum, so the batch at the entry's offset must confirm it.
+        using var data = (await ReadAsync(new(range.Segment, offset, offset + 1), maxBytes: 1, []))?.Data;
+        return data is not null && new BatchHeader(data.Records.Span).MaxTimestamp == indexedTimestamp ? offset : range.StartOffset;
+    }
+
+    /// <summary>Verifies a large batch block by block. No checksum covers its length, which therefore must not decide the size of a buffer.</summary>
+    private async ValueTask<bool> IsIntactAsync(RemoteSegment segment, int position)
+    {
+        var buffer = ByteArrayPool.Instance.Rent(ScanBytes);
+        try
+        {
+            await downloads.CopyAsync(segment, position, buffer.AsMemory(0, BatchHeader.Size));
+            var (end, expectedCrc) = (position + new BatchHeader(buffer).SizeInBytes, new BatchHeader(buffer).Crc);
+            // A wrong length rarely leads to the next batch, which saves the download.
+            if (segment.Size - end >= BatchHeader.Size)
+            {
+                await downloads.CopyAsync(segment, end, buffer.AsMemory(0, BatchHeader.Size));
+                if (!new BatchHeader(buffer).IsWellFormed(segment.Size - end))
+                    return false;
+            }
+
+            var crc = 0u;
+            for (position += BatchHeader.AttributesPosition; position < end; )
+            {
+                var part = buffer.AsMemory(0, Math.Min(ScanBytes, end - position));
+                downloads.ReadAhead(segment, position, Math.Min(end - position, downloads.MaxReadAheadBytes), following: []);
+                await downloads.CopyAsync(segment, position, part);
+                (crc, position) = (Crc32C.Append(crc, part.Span), position + part.Length);
+            }
+            return crc == expectedCrc;
+        }
+        finally
+        {
+            ByteArrayPool.Instance.Return(buffer);
+        }
+    }
+
+    private async ValueTask<InvalidDataException> NoBatchAsync(RemoteSegment segment, int position) =>
+        new($"The object {await downloads.NameOfAsync(segment)} has no valid batch at position {position}");
 
     private async ValueTask<BatchCursor> SeekAsync(RemoteSegment segment, long offset)
     {

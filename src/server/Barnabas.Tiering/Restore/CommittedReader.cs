@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Text;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Compression;
 using Barnabas.Protocol.Records;
@@ -18,6 +20,9 @@ internal readonly record struct RestoredRecord(
     CompressionType Compression
 )
 {
+    /// <summary>The reader's state before this record, for about one record per megabyte; otherwise null.</summary>
+    public Checkpoint? Checkpoint { get; init; }
+
     public bool HasSameContent(RestoredRecord other) =>
         Timestamp == other.Timestamp
         && AreEqual(Key, other.Key)
@@ -38,6 +43,7 @@ internal sealed class CommittedReader(PartitionPlan plan, SegmentDownloads downl
     private const int WindowBytes = 1024 * 1024;
 
     private long _position = plan.StartOffset;
+    private uint[]? _fingerprints;
 
     public PartitionPlan Plan => plan;
 
@@ -56,6 +62,37 @@ internal sealed class CommittedReader(PartitionPlan plan, SegmentDownloads downl
     /// <summary>The transaction at which reading stopped because the plan's offsets do not include its marker, or null.</summary>
     public (long Offset, long ProducerId)? OpenTransaction { get; private set; }
 
+    /// <summary>Moves to a checkpoint of an earlier run, unless that run had read other segments up to there.</summary>
+    public bool TrySeek(Checkpoint checkpoint)
+    {
+        if (checkpoint.Offset >= plan.EndOffset || checkpoint.Fingerprint != FingerprintAt(checkpoint.Offset))
+            return false;
+        (_position, Records, FirstOffset, AbortedRecords) = (checkpoint.Offset, checkpoint.Records, checkpoint.FirstOffset, checkpoint.AbortedRecords);
+        return true;
+    }
+
+    /// <summary>Counts the committed records that follow <see cref="OpenTransaction"/>.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public async Task<long> CountOmittedAsync(CancellationToken cancellation)
+    {
+        var (committed, open) = (0L, new Dictionary<long, long>());
+        for (var offset = OpenTransaction?.Offset ?? plan.EndOffset; await ReadWindowAsync(offset, cancellation) is var (_, data); )
+        {
+            using var window = data;
+            foreach (var batch in RecordBatches.Enumerate(window.Records))
+            {
+                if (!batch.IsControl && batch.IsTransactional)
+                    open[batch.ProducerId] = open.GetValueOrDefault(batch.ProducerId) + batch.RecordCount;
+                else if (!batch.IsControl)
+                    committed += batch.RecordCount;
+                else if (TransactionOutcomes.OutcomeOf(batch) is not TransactionOutcome.Unknown and var outcome && open.Remove(batch.ProducerId, out var count))
+                    committed += outcome == TransactionOutcome.Committed ? count : 0;
+            }
+            offset = window.NextOffset;
+        }
+        return committed;
+    }
+
     /// <summary>Continues reading. A record counts once the caller requests the next, so the record at which an enumeration is abandoned is repeated.</summary>
     /// <exception cref="RestoreException">An object is missing or corrupt.</exception>
     /// <exception cref="IOException">The store failed.</exception>
@@ -65,6 +102,7 @@ internal sealed class CommittedReader(PartitionPlan plan, SegmentDownloads downl
         while (await ReadWindowAsync(_position, cancellation) is var (segment, data))
         {
             using var window = data;
+            var needsCheckpoint = true;
             for (var rest = window.Records; !rest.IsEmpty; )
             {
                 var batch = new RecordBatch(rest[..new Storage.Segments.BatchHeader(rest.Span).SizeInBytes]);
@@ -83,8 +121,8 @@ internal sealed class CommittedReader(PartitionPlan plan, SegmentDownloads downl
                 {
                     foreach (var record in await DecodeAsync(segment, batch))
                     {
-                        yield return record;
-                        FirstOffset ??= record.Offset;
+                        yield return needsCheckpoint ? record with { Checkpoint = CheckpointAt(record.Offset) } : record;
+                        (FirstOffset, needsCheckpoint) = (FirstOffset ?? record.Offset, false);
                         (_position, Records, LastOffset, LastTimestamp) = (record.Offset + 1, Records + 1, record.Offset, record.Timestamp);
                     }
                 }
@@ -110,6 +148,20 @@ internal sealed class CommittedReader(PartitionPlan plan, SegmentDownloads downl
             }
             return outcome;
         }
+    }
+
+    private Checkpoint CheckpointAt(long offset) => new(Records, offset, FirstOffset ?? offset, AbortedRecords, FingerprintAt(offset));
+
+    // Segments never change, so their IDs and the offsets at which they take over determine the records.
+    private uint FingerprintAt(long offset)
+    {
+        if (_fingerprints is null)
+        {
+            var crc = 0u;
+            var names = plan.Ranges.Select(static range => string.Create(CultureInfo.InvariantCulture, $"{range.Segment.Id} {range.StartOffset} "));
+            _fingerprints = [.. names.Select(name => crc = Crc32C.Append(crc, Encoding.ASCII.GetBytes(name)))];
+        }
+        return _fingerprints[IndexOfRange(offset)];
     }
 
     private async ValueTask<(RemoteSegment Segment, FetchDataInfo Data)?> ReadWindowAsync(long offset, CancellationToken cancellation)

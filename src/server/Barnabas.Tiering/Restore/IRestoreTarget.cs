@@ -20,7 +20,20 @@ internal interface IRestoreTarget
     /// <summary>Reads the records in [start, end), regardless of their transactions.</summary>
     IAsyncEnumerable<RestoredRecord> ReadAsync(int partition, long start, long end, CancellationToken cancellation);
 
-    /// <summary>Appends records at consecutive offsets. After a failure, the partition has a prefix of them.</summary>
+    /// <summary>Returns the latest checkpoint that was saved for each partition, if any.</summary>
+    Task<Dictionary<int, Checkpoint>> LoadCheckpointsAsync(CancellationToken cancellation);
+
+    /// <summary>Saves a checkpoint in the background. The partition must have its record.</summary>
+    void SaveCheckpoint(int partition, Checkpoint checkpoint);
+
+    Task DeleteCheckpointsAsync(CancellationToken cancellation);
+
+    /// <summary>Appends records at consecutive offsets, and saves their checkpoints. After a failure, the partition has a prefix of them.</summary>
+    /// <param name="partition">The partition.</param>
+    /// <param name="offset">The offset of the first record.</param>
+    /// <param name="records">The records.</param>
+    /// <param name="waitsForSpace">Whether to pause while a disk is almost full.</param>
+    /// <param name="cancellation">Interrupts the restore.</param>
     /// <exception cref="RestoreException">A record was rejected, or was stored at another offset.</exception>
-    Task AppendAsync(int partition, long offset, IAsyncEnumerable<RestoredRecord> records, CancellationToken cancellation);
+    Task AppendAsync(int partition, long offset, IAsyncEnumerable<RestoredRecord> records, bool waitsForSpace, CancellationToken cancellation);
 }

@@ -11,15 +11,27 @@ internal readonly record struct OffsetLimits(long Start, long End)
     public static OffsetLimits None => new(0, long.MaxValue);
 }
 
+/// <summary>The objects of a partition.</summary>
+/// <param name="Segments">The segments that the user has not skipped.</param>
+/// <param name="SkippedOffsets">The start offsets of the others.</param>
+/// <param name="DeletedEndOffset">The offset below which the cluster has recorded the deletion of segments.</param>
+internal sealed record StoredPartition(IReadOnlyList<StoredSegment> Segments, IReadOnlyList<long> SkippedOffsets, long DeletedEndOffset);
+
 /// <summary>The segments from which a partition is restored. Planning performs no I/O.</summary>
 /// <param name="Partition">The source partition.</param>
-/// <param name="Ranges">Consecutive ranges of the latest lineage; empty if there is nothing to restore.</param>
+/// <param name="Ranges">Consecutive ranges of one lineage; empty if there is nothing to restore.</param>
 /// <param name="IsLimited">Whether the user's end offset excludes stored offsets.</param>
-/// <param name="Warnings">Descriptions of the stored or absent data that the ranges leave out.</param>
+/// <param name="Warnings">Descriptions of the stored data that the ranges leave out because it was deleted or is unfinished.</param>
 internal sealed record PartitionPlan(TopicIdPartition Partition, IReadOnlyList<RemoteRange> Ranges, bool IsLimited, IReadOnlyList<string> Warnings)
 {
     /// <summary>Parts of the ranges that another segment has in the same leader epochs. The records differ only if the history has forked.</summary>
     public IReadOnlyList<(RemoteRange Range, RemoteSegment Other)> Overlaps { get; private init; } = [];
+
+    /// <summary>Descriptions of the uploaded records that the ranges leave out, although neither the old cluster nor the user has excluded them.</summary>
+    public IReadOnlyList<string> Omitted { get; init; } = [];
+
+    /// <summary>The parts of segments within the limits that belong to other lineages. Empty if the user has chosen the lineage.</summary>
+    public IReadOnlyList<RemoteRange> Diverged { get; private init; } = [];
 
     public long StartOffset => Ranges.Count == 0 ? 0 : Ranges[0].StartOffset;
 
@@ -36,22 +48,25 @@ internal sealed record PartitionPlan(TopicIdPartition Partition, IReadOnlyList<R
             ?.Segment;
 
     /// <param name="partition">The source partition.</param>
-    /// <param name="stored">Its segments.</param>
-    /// <param name="epochs">The leader epoch index of the segment that <see cref="FindNewest"/> returns.</param>
+    /// <param name="objects">Its objects.</param>
+    /// <param name="chosen">The last segment of the history that the user has chosen, or null for the segment that <see cref="FindNewest"/> returns.</param>
+    /// <param name="epochs">The leader epoch index of that segment.</param>
     /// <param name="limits">The offsets to restore.</param>
     /// <exception cref="RestoreException">The lineage is ambiguous, has a gap, or needs a missing object.</exception>
-    public static PartitionPlan Create(TopicIdPartition partition, IReadOnlyList<StoredSegment> stored, IReadOnlyList<EpochEntry> epochs, OffsetLimits limits)
+    public static PartitionPlan Create(
+        TopicIdPartition partition,
+        StoredPartition objects,
+        RemoteSegment? chosen,
+        IReadOnlyList<EpochEntry> epochs,
+        OffsetLimits limits
+    )
     {
+        var stored = objects.Segments;
         var finished = stored.Select(static upload => upload.Segment).OfType<RemoteSegment>().OrderBy(static segment => segment.StartOffset).ToList();
-        // An upload that was repeated leaves nothing out.
-        var unfinished = stored.Where(static upload => upload.Segment is null).ExceptBy(finished.Select(static s => s.StartOffset), static u => u.StartOffset);
-        var warnings = unfinished
-            .Select(static upload =>
-                $"Ignored the segment at offset {upload.StartOffset}, whose upload or deletion did not finish: {upload.MissingObject} is missing."
-            )
-            .ToList();
-        if (FindNewest(stored) is not { } newest)
-            return new(partition, [], false, warnings);
+        var newest = chosen ?? FindNewest(stored);
+        var (warnings, omitted) = DescribeUnfinished(objects, newest?.NextOffset ?? 0, chosen is null ? limits : default);
+        if (newest is null)
+            return new(partition, [], false, warnings) { Omitted = omitted };
 
         var lineage = new Lineage(epochs, newest.NextOffset);
         var missing = stored.Where(static upload => upload is { Segment: not null, MissingObject: not null }).ToDictionary(static upload => upload.Segment!);
@@ -77,17 +92,52 @@ internal sealed record PartitionPlan(TopicIdPartition Partition, IReadOnlyList<R
 
         if (finished[0].StartOffset < logStart && limits.Start < logStart)
             warnings.Add($"Ignored the offsets below {logStart}, which the old cluster had deleted.");
-        if ((ranges.Count > 0 ? ranges[0].StartOffset : to) is var first && first > from)
-            warnings.Add($"Offsets {from} to {first - 1} are not in the store. Retention has deleted them, or their objects are lost.");
-        var diverged = finished.FindAll(segment => HasDiverged(segment, lineage));
+        var (expected, first) = (Math.Max(from, objects.DeletedEndOffset), ranges.Count > 0 ? ranges[0].StartOffset : to);
+        if (first > expected && !objects.SkippedOffsets.Any(offset => offset <= expected))
+            omitted.Insert(0, Omissions.MissingHead(partition.Partition, expected, first));
+        var diverged = chosen is null ? FindDiverged(finished, lineage, from, limits.End) : [];
         // An election truncates records that precede those of the new leader. A cluster that was restored from a backup writes later ones in lower epochs.
         var latestTimestamp = finished.Where(segment => segment.LastEpoch == newest.LastEpoch).Max(static segment => segment.MaxTimestamp);
-        if (diverged.Find(segment => segment.MaxTimestamp > latestTimestamp && segment.StartOffset < limits.End) is { } later)
+        if (diverged.Select(static range => range.Segment).LastOrDefault(segment => segment.MaxTimestamp > latestTimestamp) is { } later)
             throw RestoreException.Superseded(newest, later);
-        if (diverged.Count > 0)
-            warnings.Add($"Ignored records in {diverged.Count} segment(s) that a later leader had truncated, as after an unclean election.");
-        return new(partition, ranges, to < lineage.EndOffset, warnings) { Overlaps = [.. ranges.SelectMany(range => FindOverlaps(range, remote, lineage))] };
+        return new(partition, ranges, to < lineage.EndOffset, warnings)
+        {
+            Omitted = omitted,
+            Diverged = diverged,
+            Overlaps = [.. ranges.SelectMany(range => FindOverlaps(range, remote, lineage))],
+        };
     }
+
+    /// <summary>Returns the offset from which a segment has other records than a lineage, or its next offset.</summary>
+    public static long DivergenceOf(RemoteSegment segment, Lineage lineage) =>
+        lineage.AgreesUntil(segment, Math.Max(segment.Epochs[0].StartOffset, lineage.Epochs[0].StartOffset));
+
+    // An incomplete segment before the end of the lineage is a duplicate, or is reported as a gap.
+    private static (List<string> Warnings, List<string> Omitted) DescribeUnfinished(StoredPartition objects, long endOffset, OffsetLimits limits)
+    {
+        var repeated = objects.Segments.Where(static upload => upload.Segment is not null).Select(static upload => upload.StartOffset);
+        (List<string> warnings, List<string> omitted) = ([], []);
+        var unfinished = objects.Segments.Where(static upload => upload.Segment is null).OrderByDescending(static upload => upload.WasUploaded);
+        foreach (var upload in unfinished.ExceptBy(repeated, static upload => upload.StartOffset).OrderBy(static upload => upload.StartOffset))
+        {
+            var start = upload.StartOffset;
+            var isNeeded = start >= Math.Max(endOffset, objects.DeletedEndOffset) && start < limits.End;
+            // Segments are uploaded in order, so even an unfinished one shows that the offsets before it had been uploaded.
+            var followsGap = endOffset > 0 && start > endOffset && omitted.Count == 0 && !objects.SkippedOffsets.Any(offset => offset >= endOffset);
+            if (isNeeded && upload.WasUploaded)
+                omitted.Add(Omissions.LostSegment(upload));
+            else if (followsGap && endOffset < limits.End)
+                omitted.Add(Omissions.MissingTail(endOffset, start));
+            else
+                warnings.Add($"Ignored the segment at offset {start}, whose upload or deletion did not finish: {upload.MissingObject} is missing.");
+        }
+        return (warnings, omitted);
+    }
+
+    private static List<RemoteRange> FindDiverged(List<RemoteSegment> segments, Lineage lineage, long from, long to) =>
+        segments
+            .ConvertAll(segment => new RemoteRange(segment, Math.Max(from, DivergenceOf(segment, lineage)), Math.Min(to, segment.NextOffset)))
+            .FindAll(static range => range.StartOffset < range.EndOffset);
 
     private static IEnumerable<(RemoteRange, RemoteSegment)> FindOverlaps(RemoteRange range, RemotePartition remote, Lineage lineage)
     {
@@ -98,9 +148,6 @@ internal sealed record PartitionPlan(TopicIdPartition Partition, IReadOnlyList<R
                 yield return (new(range.Segment, from, to), other);
         }
     }
-
-    private static bool HasDiverged(RemoteSegment segment, Lineage lineage) =>
-        lineage.AgreesUntil(segment, Math.Max(segment.Epochs[0].StartOffset, lineage.Epochs[0].StartOffset)) < segment.NextOffset;
 
     private static RestoreException Gap(TopicIdPartition partition, IEnumerable<StoredSegment> stored, long from, long to)
     {

@@ -15,7 +15,7 @@ internal sealed class RestoreException(string message, Exception? innerException
     public static RestoreException Superseded(RemoteSegment newest, RemoteSegment later) =>
         new(
             $"The store has two histories, as after the cluster was restored from a backup: {newest} has the highest leader epoch, but {later} has later "
-                + "timestamps. Add --skip-segment ID for each segment of the abandoned history"
+                + $"timestamps. Choose one with --history {newest.Id} or --history {later.Id}, or add --skip-segment ID for each segment of the other"
         );
 
     public static RestoreException Forked(RemoteRange range, RemoteSegment other) =>

@@ -1,6 +1,7 @@
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage.Epochs;
+using Barnabas.Tiering.Layouts;
 using Barnabas.Tiering.Metadata;
 using Barnabas.Tiering.Reading;
 
@@ -23,33 +24,46 @@ internal sealed class RestoreSource
 
     public StoredTopic Topic { get; }
 
+    /// <param name="partition">The partition number.</param>
+    /// <param name="limits">The offsets to restore.</param>
+    /// <param name="isSkipped">Whether to ignore a segment ID.</param>
+    /// <param name="isChosen">Whether a segment ID is the last of the history to restore.</param>
+    /// <param name="cancellation">Cancels the requests.</param>
     /// <exception cref="RestoreException">The partition has a gap, two histories, or a missing, corrupt or encrypted object.</exception>
     /// <exception cref="IOException">The store failed.</exception>
-    public async Task<PartitionPlan> PlanAsync(int partition, OffsetLimits limits, Func<Uuid, bool> isSkipped, CancellationToken cancellation)
+    public async Task<PartitionPlan> PlanAsync(
+        int partition,
+        OffsetLimits limits,
+        Func<Uuid, bool> isSkipped,
+        Func<Uuid, bool> isChosen,
+        CancellationToken cancellation
+    )
     {
         var id = Topic.PartitionOf(partition);
-        var stored = await new SegmentDiscovery(Topic.Layout, id).ListAsync(isSkipped, cancellation);
-        IReadOnlyList<EpochEntry> epochs = [];
-        if (PartitionPlan.FindNewest(stored) is { } newest)
+        var discovery = new SegmentDiscovery(Topic.Layout, id);
+        var stored = await discovery.ListAsync(isSkipped, cancellation);
+        await CorrectEndOffsetsAsync(stored, limits, cancellation);
+        var objects = new StoredPartition(stored, discovery.SkippedOffsets, await new DeletionMarker(Topic.Layout, id).ReadAsync(cancellation));
+        var chosen = stored.Where(upload => upload.Segment is not null && isChosen(upload.Id)).ToList() switch
         {
-            try
-            {
-                epochs = await _segments.ReadEpochsAsync(newest);
-            }
-            catch (Exception error) when (RestoreException.IsDamage(error))
-            {
-                throw RestoreException.Damaged(newest.Id, error);
-            }
-        }
-        var plan = PartitionPlan.Create(id, stored, epochs, limits);
+            [] => null,
+            [var only] => only.Segment,
+            _ => throw new RestoreException($"--history names several segments of partition {id.TopicPartition}. Restore each history to another topic."),
+        };
+        var epochs = (chosen ?? PartitionPlan.FindNewest(stored)) is { } last ? await ReadEpochsAsync(last) : [];
+        var plan = PartitionPlan.Create(id, objects, chosen, epochs, limits);
+        List<string> omitted = [.. plan.Omitted, .. await DescribeOtherHistoriesAsync([.. plan.Diverged])];
         foreach (var (range, other) in plan.Overlaps)
         {
             // Histories that have forked do not rejoin, so the last common batch decides.
-            var last = range with { StartOffset = range.EndOffset - 1 };
-            if (await TryReadCrcAsync(last) is { } crc && await TryReadCrcAsync(last with { Segment = other }) is { } otherCrc && crc != otherCrc)
+            var common = range with { StartOffset = range.EndOffset - 1 };
+            var (own, others) = (await TryReadCrcAsync(common), await TryReadCrcAsync(common with { Segment = other }));
+            if (own.Crc is not null && others.Crc is not null && own.Crc != others.Crc)
                 throw RestoreException.Forked(range, other);
+            if (own is (IsIntact: true, Crc: null) && others.Crc is not null)
+                omitted.Add(Omissions.AbsentRecord(range, other));
         }
-        return plan;
+        return plan with { Omitted = omitted };
     }
 
     /// <summary>Checks that the objects of a plan have the sizes that their manifests state.</summary>
@@ -75,17 +89,91 @@ internal sealed class RestoreSource
 
     public CommittedReader Open(PartitionPlan plan) => new(plan, _downloads, _segments);
 
+    /// <summary>Compares the end offsets that have no checksum with the last batch, unless the next segment confirms them by starting there.</summary>
+    private async Task CorrectEndOffsetsAsync(StoredSegment[] stored, OffsetLimits limits, CancellationToken cancellation)
+    {
+        var segments = stored.Select(static upload => upload.Segment).OfType<RemoteSegment>().ToList();
+        var starts = segments.Select(static segment => segment.StartOffset).Distinct().Order().ToList();
+        for (var i = 0; i < stored.Length; i++)
+        {
+            if (stored[i] is not { HasUnverifiedEnd: true, MissingObject: null, Segment: { } segment })
+                continue;
+            var isConfirmed = starts.BinarySearch(segment.NextOffset) == starts.BinarySearch(segment.StartOffset) + 1;
+            if (isConfirmed || segment.StartOffset >= limits.End || (segment.NextOffset <= limits.Start && segment.StartOffset < starts[^1]))
+                continue;
+            cancellation.ThrowIfCancellationRequested();
+            long actual;
+            try
+            {
+                actual = await _segments.ReadEndOffsetAsync(segment);
+            }
+            catch (Exception error) when (RestoreException.IsDamage(error))
+            {
+                // Elsewhere, a low end offset leaves a gap, and the reader finds the damage if it needs the segment.
+                if (segment != PartitionPlan.FindNewest(stored) || limits.End <= segment.NextOffset)
+                    continue;
+                var message = $"The batches of {segment} do not end as its manifest states: {error.Message}";
+                throw RestoreException.Damaged(segment.Id, new InvalidDataException(message, error));
+            }
+
+            // A segment that was compacted ends after its last batch, but then the next one starts there.
+            var later = segments.Where(other => other != segment && other.NextOffset > actual);
+            var end = later.Select(other => Math.Max(actual, other.StartOffset)).DefaultIfEmpty(actual).Min();
+            if (end < segment.NextOffset && end > segment.Epochs[^1].StartOffset)
+                stored[i] = stored[i] with { Segment = EndAt(segment, end) };
+        }
+
+        static RemoteSegment EndAt(RemoteSegment segment, long nextOffset) =>
+            new()
+            {
+                Partition = segment.Partition,
+                Id = segment.Id,
+                StartOffset = segment.StartOffset,
+                NextOffset = nextOffset,
+                MaxTimestamp = segment.MaxTimestamp,
+                Size = segment.Size,
+                Epochs = segment.Epochs,
+                HasAbortedTransactions = segment.HasAbortedTransactions,
+            };
+    }
+
+    private async Task<List<string>> DescribeOtherHistoriesAsync(List<RemoteRange> diverged)
+    {
+        List<string> histories = [];
+        while (diverged.Count > 0)
+        {
+            var last = diverged.Select(static range => range.Segment).MaxBy(static segment => (segment.LastEpoch, segment.NextOffset))!;
+            var lineage = new Lineage(await ReadEpochsAsync(last), last.NextOffset);
+            var members = diverged.FindAll(range => range.Segment == last || PartitionPlan.DivergenceOf(range.Segment, lineage) >= range.EndOffset);
+            histories.Add(Omissions.OtherHistory(members.Min(static range => range.StartOffset), last));
+            diverged = [.. diverged.Except(members)];
+        }
+        return histories;
+    }
+
+    private async Task<List<EpochEntry>> ReadEpochsAsync(RemoteSegment segment)
+    {
+        try
+        {
+            return await _segments.ReadEpochsAsync(segment);
+        }
+        catch (Exception error) when (RestoreException.IsDamage(error))
+        {
+            throw RestoreException.Damaged(segment.Id, error);
+        }
+    }
+
     // A damaged segment is reported later, if the restore needs it.
-    private async Task<uint?> TryReadCrcAsync(RemoteRange range)
+    private async Task<(bool IsIntact, uint? Crc)> TryReadCrcAsync(RemoteRange range)
     {
         try
         {
             using var data = (await _segments.ReadAsync(range, maxBytes: 1, following: []))?.Data;
-            return data is null ? null : new RecordBatch(data.Records).Crc;
+            return (true, data is null ? null : new RecordBatch(data.Records).Crc);
         }
         catch (Exception error) when (RestoreException.IsDamage(error))
         {
-            return null;
+            return (false, null);
         }
     }
 }

@@ -17,7 +17,14 @@ namespace Barnabas.Tiering.Restore;
 /// <param name="StartOffset">The offset in the objects' names.</param>
 /// <param name="Segment">Null if the upload or the deletion of the objects did not finish.</param>
 /// <param name="MissingObject">The name of an object that a complete segment has and this one lacks, or null.</param>
-internal sealed record StoredSegment(Uuid Id, long StartOffset, RemoteSegment? Segment, string? MissingObject);
+internal sealed record StoredSegment(Uuid Id, long StartOffset, RemoteSegment? Segment, string? MissingObject)
+{
+    /// <summary>Whether no checksum covers the end offset in the manifest.</summary>
+    public bool HasUnverifiedEnd { get; init; }
+
+    /// <summary>Whether the remaining objects suggest that the upload had finished. An interrupted one usually has only its log.</summary>
+    public bool WasUploaded { get; init; } = true;
+}
 
 /// <summary>Reconstructs the metadata of a partition's segments from their objects, without <c>__remote_log_metadata</c>. Only reads the store.</summary>
 internal sealed class SegmentDiscovery(SegmentLayout layout, TopicIdPartition partition)
@@ -28,6 +35,9 @@ internal sealed class SegmentDiscovery(SegmentLayout layout, TopicIdPartition pa
     private const int StemLength = OffsetLength + 1 + StoredTopic.IdLength;
 
     private readonly string _prefix = layout.PrefixOf(partition);
+
+    /// <summary>The start offsets of the segments that <see cref="ListAsync"/> has skipped.</summary>
+    public List<long> SkippedOffsets { get; } = [];
 
     /// <param name="isSkipped">Whether to ignore a segment ID.</param>
     /// <param name="cancellation">Cancels the requests.</param>
@@ -42,10 +52,13 @@ internal sealed class SegmentDiscovery(SegmentLayout layout, TopicIdPartition pa
         )
         {
             if (
-                long.TryParse(files.Key.AsSpan(0, OffsetLength), NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
-                && Uuid.TryParse(files.Key[(OffsetLength + 1)..], out var id)
-                && !isSkipped(id)
+                !long.TryParse(files.Key.AsSpan(0, OffsetLength), NumberStyles.None, CultureInfo.InvariantCulture, out var offset)
+                || !Uuid.TryParse(files.Key[(OffsetLength + 1)..], out var id)
             )
+                continue;
+            if (isSkipped(id))
+                SkippedOffsets.Add(offset);
+            else
                 uploads.Add(new(id, offset, _prefix + files.Key, [.. files]));
         }
         return await Concurrently.MapAsync(uploads, MaxRequests, DescribeAsync, cancellation);
@@ -67,23 +80,33 @@ internal sealed class SegmentDiscovery(SegmentLayout layout, TopicIdPartition pa
     {
         var key = upload.Stem + AivenLayout.ManifestSuffix;
         var name = layout.Store.NameOf(key);
-        var manifest = upload.Suffixes.Contains(AivenLayout.ManifestSuffix) ? await aiven.ReadManifestAsync(key, cancellation) : default;
-        // In a directory, a crash can leave a manifest that was created but not written.
-        if (manifest.IsEmpty)
-            return new(upload.Id, upload.StartOffset, null, name);
-        var segment = AivenManifest.ReadSegment(manifest, name);
-        if (segment.Partition != partition || segment.Id != upload.Id || segment.StartOffset != upload.StartOffset)
-            throw new InvalidDataException($"The manifest {name} describes another segment: {segment}");
-        AivenManifest.ReadObjects(manifest, upload.Stem, segment.Size, name);
-        return new(upload.Id, upload.StartOffset, segment, FindMissing(upload, [AivenLayout.LogSuffix, AivenLayout.IndexesSuffix]));
+        var unfinished = new StoredSegment(upload.Id, upload.StartOffset, null, name) { WasUploaded = upload.Suffixes.Contains(AivenLayout.IndexesSuffix) };
+        return upload.Suffixes.Contains(AivenLayout.ManifestSuffix) ? await aiven.ReadManifestAsync(key, Describe, cancellation) : unfinished;
+
+        StoredSegment Describe(ReadOnlyMemory<byte> manifest)
+        {
+            // In a directory, a crash can leave a manifest that was created but not written.
+            if (manifest.IsEmpty)
+                return unfinished;
+            var (segment, isVerified) = AivenManifest.ReadSegment(manifest, name);
+            if (segment.Partition != partition || segment.Id != upload.Id || segment.StartOffset != upload.StartOffset)
+                throw new InvalidDataException($"The manifest {name} describes another segment: {segment}");
+            AivenManifest.ReadObjects(manifest, upload.Stem, segment.Size, name);
+            var missing = FindMissing(upload, [AivenLayout.LogSuffix, AivenLayout.IndexesSuffix]);
+            return new(upload.Id, upload.StartOffset, segment, missing) { HasUnverifiedEnd = !isVerified };
+        }
     }
 
     // LocalTieredStorage has no manifest. The end offset is in the last batch, which follows the last entry of the offset index.
     private async Task<StoredSegment> ReadFilesAsync(Upload upload, CancellationToken cancellation)
     {
         var suffixes = LocalTieredStorageLayout.IndexSuffixes;
-        if (FindMissing(upload, [LocalTieredStorageLayout.LogSuffix, .. suffixes.Take((int)IndexKind.Transaction)]) is { } missing)
-            return new(upload.Id, upload.StartOffset, null, missing);
+        string[] required = [LocalTieredStorageLayout.LogSuffix, .. suffixes.Take((int)IndexKind.Transaction)];
+        if (FindMissing(upload, required) is { } missing)
+        {
+            var absent = required.Except(upload.Suffixes).ToList();
+            return new(upload.Id, upload.StartOffset, null, missing) { WasUploaded = absent is [_] or [LocalTieredStorageLayout.LogSuffix, ..] };
+        }
         var (logKey, epochsKey) = (upload.Stem + LocalTieredStorageLayout.LogSuffix, upload.Stem + suffixes[(int)IndexKind.LeaderEpoch]);
         var size = await SizeAsync(logKey, int.MaxValue, cancellation);
         var entry = await ReadTailAsync(upload.Stem + suffixes[(int)IndexKind.Offset], OffsetIndex.EntrySize, cancellation);
@@ -101,7 +124,8 @@ internal sealed class SegmentDiscovery(SegmentLayout layout, TopicIdPartition pa
             position += header.SizeInBytes;
         } while (position < size);
 
-        var text = Encoding.UTF8.GetString(await ReadTailAsync(epochsKey, SegmentLayout.MaxPartBytes, cancellation));
+        var epochsBytes = await SizeAsync(epochsKey, SegmentLayout.MaxBytesOf(IndexKind.LeaderEpoch), cancellation);
+        var text = Encoding.UTF8.GetString(await ReadTailAsync(epochsKey, epochsBytes, cancellation));
         var epochs = new Lineage(LeaderEpochCheckpointFile.Parse(text, layout.Store.NameOf(epochsKey)), nextOffset).Slice(upload.StartOffset, nextOffset);
         var segment = new RemoteSegment
         {

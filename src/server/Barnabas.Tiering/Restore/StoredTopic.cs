@@ -77,9 +77,15 @@ internal sealed record StoredTopic(string Name, Uuid Id, SegmentLayout Layout, I
     }
 
     /// <summary>Selects one of the topics that have the same name.</summary>
+    /// <param name="topics">The stored topics with that name.</param>
+    /// <param name="name">The name.</param>
+    /// <param name="id">The ID that the user has chosen, or null.</param>
+    /// <param name="targetId">The ID of the new topic, or null. It is among the stored topics if it is tiered to the same location.</param>
     /// <exception cref="RestoreException">No topic matches, or several do.</exception>
-    public static StoredTopic Choose(IReadOnlyList<StoredTopic> topics, string name, Uuid? id)
+    public static StoredTopic Choose(IReadOnlyList<StoredTopic> topics, string name, Uuid? id, Uuid? targetId = null)
     {
+        if (id is null && topics.Count > 1)
+            topics = [.. topics.Where(topic => topic.Id != targetId)];
         var ids = string.Join(", ", topics.Select(static topic => topic.Id));
         return topics.Where(topic => id is null || topic.Id == id).ToList() switch
         {
@@ -99,7 +105,7 @@ internal sealed record StoredTopic(string Name, Uuid Id, SegmentLayout Layout, I
     {
         foreach (var partition in Partitions)
         {
-            if ((await Layout.Store.ListAsync(Layout.PrefixOf(PartitionOf(partition)), cancellation)).Count > 0)
+            if ((await Layout.Store.ListAsync(Layout.PrefixOf(PartitionOf(partition)), cancellation)).Any(static name => name != DeletionMarker.Name))
                 return true;
         }
         return false;

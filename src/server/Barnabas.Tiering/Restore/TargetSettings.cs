@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace Barnabas.Tiering.Restore;
 
 /// <summary>The user's choices for the new topic, and the rules that protect restored records from the cluster's defaults. Performs no I/O.</summary>
@@ -42,6 +44,18 @@ internal sealed record TargetSettings(string Topic, int? Partitions, short? Repl
 
     public static bool HasTemporaryConfigs(ExistingTopic topic) => Temporary.All(pair => topic.Configs.GetValueOrDefault(pair.Key) == pair.Value);
 
+    /// <summary>Returns whether a topic with this configuration uploads its segments.</summary>
+    public static bool IsTiered(IReadOnlyDictionary<string, string?> configs) =>
+        bool.TryParse(configs.GetValueOrDefault("remote.storage.enable"), out var isEnabled) && isEnabled;
+
+    /// <summary>Returns whether a topic with this configuration removes uploaded segments from the local disks.</summary>
+    public static bool FreesLocalSpace(IReadOnlyDictionary<string, string?> configs) =>
+        IsTiered(configs) && (IsLimit(configs, "local.retention.bytes") || IsLimit(configs, "local.retention.ms"));
+
+    /// <summary>Returns whether a topic with this configuration keeps all of its records on the local disks.</summary>
+    public static bool KeepsAllLocally(IReadOnlyDictionary<string, string?> configs) =>
+        !FreesLocalSpace(configs) && !IsLimit(configs, "retention.bytes") && !IsLimit(configs, "retention.ms");
+
     /// <summary>Returns the partition count of the new topic.</summary>
     /// <exception cref="RestoreException">The count is too low for the stored partitions, or an existing topic differs from the options.</exception>
     public int ChoosePartitionCount(int highestStored, ExistingTopic? existing)
@@ -81,6 +95,9 @@ internal sealed record TargetSettings(string Topic, int? Partitions, short? Repl
         bool Has(string key, string value) =>
             string.Equals(existing.Configs.GetValueOrDefault(key)?.Replace(" ", ""), value.Replace(" ", ""), StringComparison.OrdinalIgnoreCase);
     }
+
+    private static bool IsLimit(IReadOnlyDictionary<string, string?> configs, string key) =>
+        long.TryParse(configs.GetValueOrDefault(key), CultureInfo.InvariantCulture, out var value) && value >= 0;
 
     private RestoreException Conflict(string difference) =>
         new($"Topic {Topic} exists with {difference}. Alter or delete it, or choose another name with --target-topic.");

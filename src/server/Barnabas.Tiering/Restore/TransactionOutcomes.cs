@@ -53,6 +53,17 @@ internal sealed class TransactionOutcomes(int maxBatches)
     /// <summary>Returns the outcome of the reader's next transactional batch and moves past it, unless the scan has not reached its marker.</summary>
     public TransactionOutcome Take() => _batches.Peek().Outcome == TransactionOutcome.Unknown ? TransactionOutcome.Unknown : _batches.Dequeue().Outcome;
 
+    /// <summary>Returns the outcome in a control batch, which is unknown if the batch is not a transaction marker.</summary>
+    public static TransactionOutcome OutcomeOf(RecordBatch batch)
+    {
+        foreach (ref readonly var record in batch.Records())
+        {
+            if (ControlRecords.ReadType(record.KeyBytes.Span) is (ControlRecordType.Commit or ControlRecordType.Abort) and var type)
+                return type == ControlRecordType.Commit ? TransactionOutcome.Committed : TransactionOutcome.Aborted;
+        }
+        return TransactionOutcome.Unknown;
+    }
+
     private void Track(long producerId)
     {
         _isFull |= _batches.Count == maxBatches;
@@ -65,12 +76,8 @@ internal sealed class TransactionOutcomes(int maxBatches)
 
     private void Complete(RecordBatch batch)
     {
-        foreach (ref readonly var record in batch.Records())
-        {
-            var type = ControlRecords.ReadType(record.KeyBytes.Span);
-            if (type is ControlRecordType.Commit or ControlRecordType.Abort && _open.Remove(batch.ProducerId, out var transaction))
-                transaction.Outcome = type == ControlRecordType.Commit ? TransactionOutcome.Committed : TransactionOutcome.Aborted;
-        }
+        if (OutcomeOf(batch) is not TransactionOutcome.Unknown and var outcome && _open.Remove(batch.ProducerId, out var transaction))
+            transaction.Outcome = outcome;
     }
 
     private sealed class Transaction

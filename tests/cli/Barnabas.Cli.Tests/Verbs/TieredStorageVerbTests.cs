@@ -122,6 +122,7 @@ public sealed class TieredStorageVerbTests(TieredStorageVerbTests.Clusters clust
     [InlineData("--start-offset", "7:0", "no partition 7")]
     [InlineData("--topic-id", "AAAAAAAAAAAAAAAAAAAAAQ", "no topic orders with the ID")]
     [InlineData("--skip-segment", "AAAAAAAAAAAAAAAAAAAAAQ", "has no segment")]
+    [InlineData("--history", "AAAAAAAAAAAAAAAAAAAAAQ", "has no segment")]
     [InlineData("--config", "max.message.bytes=many", "Failed to create topic invalid")]
     public async Task Restore_rejects_an_invalid_option(string option, string value, string expected)
     {

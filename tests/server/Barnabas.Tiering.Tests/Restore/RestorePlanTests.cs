@@ -20,6 +20,7 @@ public sealed class RestorePlanTests
 
         Assert.Equal("0@0 1@0 2@0 3@0 4@1", values);
         Assert.Empty(reader.Plan.Warnings);
+        Assert.Empty(reader.Plan.Omitted);
     }
 
     [Theory]
@@ -36,7 +37,7 @@ public sealed class RestorePlanTests
         var (values, reader) = await log.ReadAsync();
 
         Assert.Equal("0@0 1@0 2@2 3@2 4@2", values);
-        Assert.Contains("2 segment(s) that a later leader had truncated", Assert.Single(reader.Plan.Warnings));
+        Assert.StartsWith("Offsets 2 to 7 belong to another history", Assert.Single(reader.Plan.Omitted));
     }
 
     [Theory]
@@ -112,11 +113,11 @@ public sealed class RestorePlanTests
         var (values, reader) = await log.ReadAsync();
 
         Assert.Equal("2@0 3@0", values);
+        Assert.Contains("segment at offset 0", Assert.Single(reader.Plan.Warnings));
         Assert.Collection(
-            reader.Plan.Warnings,
-            warning => Assert.Contains("segment at offset 0", warning),
-            warning => Assert.Contains("segment at offset 4", warning),
-            warning => Assert.Contains("Offsets 0 to 1 are not in the store", warning)
+            reader.Plan.Omitted,
+            omission => Assert.Contains("Offsets 0 to 1 are not in the store", omission),
+            omission => Assert.Contains("segment at offset 4", omission)
         );
     }
 
@@ -148,8 +149,10 @@ public sealed class RestorePlanTests
 
     [Theory]
     [InlineData(".rsm-manifest", "\"version\"", "version", "is corrupt")]
-    [InlineData(".rsm-manifest", "\"startOffset\":2", "\"startOffset\":1", "describes another segment")]
+    [InlineData(".rsm-manifest", "\"partition\":0", "\"partition\":1", "describes another segment")]
     [InlineData(".rsm-manifest", "\"compression\"", "\"encryption\":{},\"compression\"", "encrypted")]
+    [InlineData(".rsm-manifest", "\"endOffset\":3", "\"endOffset\":4", "checksum does not match")]
+    [InlineData(".indexes", "0 0", "0 1", "checksum does not match")]
     [InlineData(".indexes", "0 0", "0 x", "is corrupt")]
     [InlineData(".log", "3@0", "3@1", "no valid batch")]
     public async Task A_damaged_object_is_named_and_can_be_skipped(string suffix, string text, string replacement, string expected)
@@ -157,8 +160,8 @@ public sealed class RestorePlanTests
         using var log = new StoredLog();
         await log.UploadAsync(0, Plain(2));
         var damaged = await log.UploadAsync(2, Plain(2));
-        var (path, bytes) = (log.PathOf(damaged, suffix), System.Text.Encoding.Latin1);
-        log.Disk.WriteAtomically(path, bytes.GetBytes(bytes.GetString(log.Disk.ReadAllBytes(path)).Replace(text, replacement)));
+        var path = log.PathOf(damaged, suffix);
+        log.Replace(path, text, replacement);
 
         var message = (await Assert.ThrowsAsync<RestoreException>(() => log.ReadAsync())).Message;
 
@@ -188,6 +191,7 @@ public sealed class RestorePlanTests
             Assert.Throws<RestoreException>(() => StoredTopic.Choose(topics, first.Topic, null)).Message
         );
         Assert.Equal([11], StoredTopic.Choose(topics, first.Topic, second.TopicId).Partitions);
+        Assert.Equal(first.TopicId, StoredTopic.Choose(topics, first.Topic, null, targetId: second.TopicId).Id);
     }
 
     [Fact]

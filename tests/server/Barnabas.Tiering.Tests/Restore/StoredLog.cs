@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Records;
 using Barnabas.Storage;
@@ -39,6 +40,12 @@ internal sealed class StoredLog : IDisposable
     /// <summary>The timestamp of offset 0 in the following uploads. Each offset adds 1 ms.</summary>
     public long BaseTimestamp { get; set; }
 
+    /// <summary>Whether the following manifests have checksums, unlike those of version 0.2.0 and of Aiven's plugin.</summary>
+    public bool HasChecksums { get; set; } = true;
+
+    /// <summary>The minimum length of the following values.</summary>
+    public int ValuePadding { get; set; }
+
     public RestoreSource Source => new(Topic, NewCache(), CancellationToken.None);
 
     private StoredTopic Topic => new(Partition.Topic, Partition.TopicId, Layout, [Partition.Partition]);
@@ -73,23 +80,41 @@ internal sealed class StoredLog : IDisposable
             [],
         ];
         await Layout.WriteAsync(segment, new(() => new MemoryStream(log), indexes), 1, 0, CancellationToken.None);
+        if (!HasChecksums)
+            RemoveChecksums(Disk, PathOf(segment, AivenLayout.ManifestSuffix));
         return segment;
+    }
+
+    public static void RemoveChecksums(IDisk disk, string manifestPath)
+    {
+        var manifest = JsonNode.Parse(disk.ReadAllText(manifestPath))!;
+        var metadata = manifest["remoteLogSegmentMetadata"]!.AsObject();
+        Assert.True(metadata.Remove("metadataCrc32c") && metadata.Remove("indexCrc32c"));
+        disk.WriteAtomically(manifestPath, manifest.ToJsonString());
+    }
+
+    public void Replace(string path, string text, string replacement)
+    {
+        var content = Encoding.Latin1.GetString(Disk.ReadAllBytes(path));
+        Assert.Contains(text, content);
+        Disk.WriteAtomically(path, Encoding.Latin1.GetBytes(content.Replace(text, replacement)));
     }
 
     public string PathOf(RemoteSegment segment, string suffix) =>
         Layout.Store.NameOf($"{Layout.PrefixOf(segment.Partition)}{segment.StartOffset:D20}-{segment.Id}{suffix}");
 
-    public Task<PartitionPlan> PlanAsync(OffsetLimits? limits = null, RemoteSegment? skipped = null) =>
-        Source.PlanAsync(Partition.Partition, limits ?? OffsetLimits.None, id => id == skipped?.Id, CancellationToken.None);
+    public Task<PartitionPlan> PlanAsync(OffsetLimits? limits = null, RemoteSegment? skipped = null, RemoteSegment? history = null) =>
+        Source.PlanAsync(Partition.Partition, limits ?? OffsetLimits.None, id => id == skipped?.Id, id => id == history?.Id, CancellationToken.None);
 
     public async Task<(string Values, CommittedReader Reader)> ReadAsync(
         OffsetLimits? limits = null,
         RemoteSegment? skipped = null,
+        RemoteSegment? history = null,
         int maxTrackedBatches = 100
     )
     {
         var downloads = new SegmentDownloads(Layout, NewCache(), CancellationToken.None);
-        var reader = new CommittedReader(await PlanAsync(limits, skipped), downloads, new(downloads), maxTrackedBatches);
+        var reader = new CommittedReader(await PlanAsync(limits, skipped, history), downloads, new(downloads), maxTrackedBatches);
         var records = await reader.ReadAsync(CancellationToken.None).ToListAsync();
         return (string.Join(' ', records.Select(record => Encoding.UTF8.GetString(record.Value!))), reader);
     }
@@ -105,7 +130,7 @@ internal sealed class StoredLog : IDisposable
         using var builder = new RecordBatchBuilder(new() { BaseOffset = offset, PartitionLeaderEpoch = epoch });
         if (word is ['t', var digit])
             builder.SetProducerState(digit - '0', 0, 0, isTransactional: true);
-        builder.Append(BaseTimestamp + offset, null, Encoding.UTF8.GetBytes($"{offset}@{epoch}"));
+        builder.Append(BaseTimestamp + offset, null, Encoding.UTF8.GetBytes($"{offset}@{epoch}".PadRight(ValuePadding)));
         return builder.Build().ToArray();
     }
 }

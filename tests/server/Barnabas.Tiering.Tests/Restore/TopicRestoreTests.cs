@@ -34,6 +34,71 @@ public sealed class TopicRestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task A_repeated_restore_reads_nothing_before_its_checkpoint_unless_the_plan_has_changed()
+    {
+        var first = await _log.UploadAsync(0, ". t1 a1 t2");
+        await _log.UploadAsync(4, ". c2 . .");
+        _target.RecordsPerRun = 4;
+        await Assert.ThrowsAsync<IOException>(() => RunAsync([]));
+        _log.Replace(_log.PathOf(first, ".log"), "0@0", "bad");
+
+        var shifted = await Assert.ThrowsAsync<RestoreException>(() => RunAsync([], new(4, long.MaxValue)));
+        var reader = (await RunAsync([])).Partitions[0];
+
+        Assert.Contains("offset 0 of partition 0 is not a record of this restore", shifted.Message);
+        Assert.Equal([0, 3, 4, 6, 7], _target.Records.Select(record => record.Timestamp));
+        Assert.Equal((0, 1, 5), (reader.FirstOffset, reader.AbortedRecords, reader.Records));
+        Assert.Empty(_target.Checkpoints);
+    }
+
+    [Fact]
+    public async Task A_foreign_record_after_the_checkpoint_is_rejected()
+    {
+        await _log.UploadAsync(0, ". .");
+        await _log.UploadAsync(2, ". . .");
+        _target.RecordsPerRun = 3;
+        await Assert.ThrowsAsync<IOException>(() => RunAsync([]));
+        _target.Records.Add(_target.Records[0]);
+
+        Assert.Contains("offset 3 of partition 0 is not a record of this restore", (await Assert.ThrowsAsync<RestoreException>(() => RunAsync([]))).Message);
+    }
+
+    [Fact]
+    public async Task An_omission_in_the_plan_fails_before_the_topic_is_created_unless_it_is_allowed()
+    {
+        await _log.UploadAsync(2, ". .");
+
+        Assert.Contains("Offsets 0 to 1 are not in the store", (await Assert.ThrowsAsync<RestoreException>(() => RunAsync([]))).Message);
+        Assert.Null(_target.Configs);
+        await RunAsync([], allowsOmissions: true);
+        Assert.Equal(2, _target.Records.Count);
+    }
+
+    [Theory]
+    [InlineData(". t1 t1 t2 a2 t3", null)]
+    [InlineData(". t1 t2 . t2 c2 t3 a3", "3 committed record(s) follow offset 1")]
+    public async Task Only_committed_records_behind_an_open_transaction_are_an_omission(string words, string? expected)
+    {
+        await _log.UploadAsync(0, words);
+
+        Assert.Equal(expected, (await RunAsync([])).OmittedAtEnd.SingleOrDefault().Text?.Split(',')[0]);
+    }
+
+    [Fact]
+    public void The_disk_budget_keeps_a_fifth_of_each_disk_free_or_half_of_what_was_free_at_first()
+    {
+        const int Mib = 1024 * 1024;
+        var budget = new DiskBudget();
+
+        Assert.Equal(100, GrantMib(empty: 10_000, used: 800));
+        Assert.Equal(0, GrantMib(empty: 2000, used: 800));
+        Assert.Equal(0, GrantMib(empty: 8000, used: 400));
+        Assert.Equal(60, GrantMib(empty: 2001, used: 480));
+
+        long GrantMib(long empty, long used) => budget.Grant([("empty", 10_000L * Mib, empty * Mib), ("used", 10_000L * Mib, used * Mib)]) / Mib;
+    }
+
+    [Fact]
     public async Task A_topic_with_one_different_record_is_rejected_unchanged()
     {
         await _log.UploadAsync(0, ". . .");
@@ -61,10 +126,10 @@ public sealed class TopicRestoreTests : IDisposable
         Assert.Equal(canBeAccepted ? 1 : 0, _target.Records.Count);
     }
 
-    private async Task<TopicRestore> RunAsync(Dictionary<string, string> configs)
+    private async Task<TopicRestore> RunAsync(Dictionary<string, string> configs, OffsetLimits? limits = null, bool allowsOmissions = false)
     {
-        var restore = new TopicRestore(_log.Source, _target, new("new", null, null, configs));
-        await restore.RunAsync([await _log.PlanAsync()], isDryRun: false, CancellationToken.None);
+        var restore = new TopicRestore(_log.Source, _target, new("new", null, null, configs), allowsOmissions);
+        await restore.RunAsync([await _log.PlanAsync(limits)], isDryRun: false, CancellationToken.None);
         return restore;
     }
 
@@ -74,6 +139,8 @@ public sealed class TopicRestoreTests : IDisposable
         public List<RestoredRecord> Records { get; } = [];
 
         public Dictionary<string, string?>? Configs { get; set; }
+
+        public Dictionary<int, Checkpoint> Checkpoints { get; } = [];
 
         public int RecordsPerRun { get; set; } = int.MaxValue;
 
@@ -100,13 +167,27 @@ public sealed class TopicRestoreTests : IDisposable
         }
 
         public IAsyncEnumerable<RestoredRecord> ReadAsync(int partition, long start, long end, CancellationToken cancellation) =>
-            Records.Select((record, offset) => record with { Offset = offset }).ToAsyncEnumerable();
+            Records.Select((record, offset) => record with { Offset = offset }).Skip((int)start).ToAsyncEnumerable();
 
-        public async Task AppendAsync(int partition, long offset, IAsyncEnumerable<RestoredRecord> records, CancellationToken cancellation)
+        public Task<Dictionary<int, Checkpoint>> LoadCheckpointsAsync(CancellationToken cancellation) => Task.FromResult(Checkpoints);
+
+        public void SaveCheckpoint(int partition, Checkpoint checkpoint) => Checkpoints[partition] = Checkpoint.Parse(checkpoint.ToString())!;
+
+        public Task DeleteCheckpointsAsync(CancellationToken cancellation)
+        {
+            Checkpoints.Clear();
+            return Task.CompletedTask;
+        }
+
+        public async Task AppendAsync(int partition, long offset, IAsyncEnumerable<RestoredRecord> records, bool waitsForSpace, CancellationToken cancellation)
         {
             Assert.Equal(Records.Count, offset);
             await foreach (var record in records)
+            {
                 Records.Add(Records.Count - offset < RecordsPerRun ? record : throw new IOException("Interrupted"));
+                if (record.Checkpoint is { } checkpoint)
+                    SaveCheckpoint(partition, checkpoint);
+            }
         }
     }
 }

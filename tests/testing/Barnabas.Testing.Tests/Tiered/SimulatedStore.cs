@@ -1,4 +1,5 @@
 using Barnabas.Testing.Worlds;
+using Barnabas.Tiering.Layouts;
 using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Testing.Tests.Tiered;
@@ -14,7 +15,8 @@ internal sealed class SimulatedStore(World world) : IRemoteStore
     internal SortedDictionary<string, byte[]> Objects { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The keys without the test objects of the startup check.</summary>
-    internal List<string> SegmentKeys => [.. Objects.Keys.Where(key => !key.Contains(".barnabas-check", StringComparison.Ordinal))];
+    internal List<string> SegmentKeys =>
+        [.. Objects.Keys.Where(key => !key.Contains(".barnabas-check", StringComparison.Ordinal) && Path.GetFileName(key) != DeletionMarker.Name)];
 
     /// <summary>A request takes between half of this time and all of it.</summary>
     internal TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(5);

@@ -1,4 +1,5 @@
 using Barnabas.Client.Admin;
+using Barnabas.Tiering.Layouts;
 using Barnabas.Tiering.Metadata;
 using static Barnabas.Testing.Tests.Tiered.TieredScenario;
 
@@ -50,6 +51,22 @@ public sealed class TieredRetentionTests
         scenario.AwaitLocalStart(5);
         Assert.True(directory.IsFull);
         Assert.Equal(Range(0, 6), scenario.Consume());
+    }
+
+    [Fact]
+    public void The_store_records_the_deleted_offsets_while_it_has_other_segments()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 6);
+
+        scenario.DeleteRecords(2);
+        AssertStartsAt(scenario, 2, end: 6);
+        var (key, content) = Assert.Single(scenario.Store.Objects, stored => Path.GetFileName(stored.Key) == DeletionMarker.Name);
+        Assert.StartsWith("2 ", System.Text.Encoding.ASCII.GetString(content));
+
+        scenario.DeleteRecords(5);
+        AssertStartsAt(scenario, 5, end: 6);
+        Assert.DoesNotContain(key, scenario.Store.Objects.Keys);
     }
 
     [Fact]

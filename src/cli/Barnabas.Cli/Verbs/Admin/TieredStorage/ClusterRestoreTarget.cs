@@ -13,6 +13,7 @@ namespace Barnabas.Cli.Verbs.Admin.TieredStorage;
 internal sealed class ClusterRestoreTarget : IRestoreTarget, IAsyncDisposable
 {
     private const int BatchBytes = 512 * 1024;
+    private const int RecordOverheadBytes = 16;
     private static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(200);
 
     private readonly string _topic;
@@ -20,8 +21,10 @@ internal sealed class ClusterRestoreTarget : IRestoreTarget, IAsyncDisposable
     private readonly ConsumerOptions _consumerOptions;
     private readonly AdminClient _admin;
     private readonly Lazy<Producer<byte[]?, byte[]?>> _producer;
+    private readonly GroupCheckpoints _checkpoints;
+    private readonly DiskPacer _pacer;
 
-    public ClusterRestoreTarget(string topic, IReadOnlyDictionary<string, string> settings, ClientEnvironment environment)
+    public ClusterRestoreTarget(string topic, IReadOnlyDictionary<string, string> settings, ClientEnvironment environment, Action<string> warn)
     {
         (_topic, _environment) = (topic, environment);
         _consumerOptions = ConsumerOptions.Parse(settings) with
@@ -54,9 +57,18 @@ internal sealed class ClusterRestoreTarget : IRestoreTarget, IAsyncDisposable
             return producer;
         });
         _admin = new(AdminClientOptions.Parse(settings), environment);
+        _checkpoints = new(_admin, topic, environment.Time, warn);
+        _pacer = new(_admin, topic, environment.Time, warn);
     }
 
     private ConfigResource Resource => new(ConfigResourceType.Topic, _topic);
+
+    /// <summary>Returns null if the topic does not exist.</summary>
+    public async Task<Uuid?> FindIdAsync(CancellationToken cancellation)
+    {
+        var description = (await _admin.DescribeTopicsAsync([_topic], cancellationToken: cancellation))[_topic];
+        return description.Error?.ErrorCode == ErrorCode.UnknownTopicOrPartition ? null : description.Value.TopicId;
+    }
 
     public async Task<ExistingTopic?> DescribeAsync(CancellationToken cancellation)
     {
@@ -126,14 +138,22 @@ internal sealed class ClusterRestoreTarget : IRestoreTarget, IAsyncDisposable
         }
     }
 
-    public async Task AppendAsync(int partition, long offset, IAsyncEnumerable<RestoredRecord> records, CancellationToken cancellation)
+    public Task<Dictionary<int, Checkpoint>> LoadCheckpointsAsync(CancellationToken cancellation) => _checkpoints.LoadAsync(cancellation);
+
+    public void SaveCheckpoint(int partition, Checkpoint checkpoint) => _checkpoints.Save(partition, checkpoint);
+
+    public Task DeleteCheckpointsAsync(CancellationToken cancellation) => _checkpoints.DeleteAsync(cancellation);
+
+    public async Task AppendAsync(int partition, long offset, IAsyncEnumerable<RestoredRecord> records, bool waitsForSpace, CancellationToken cancellation)
     {
         var (producer, destination) = (_producer.Value, new TopicPartition(_topic, partition));
-        var deliveries = new Deliveries(producer, destination, offset);
+        var deliveries = new Deliveries(producer, destination, offset, _checkpoints);
         CompressionType? codec = null;
         await foreach (var record in records.WithCancellation(cancellation))
         {
             deliveries.ThrowIfFailed();
+            if (waitsForSpace && !_pacer.TrySpend(SizeOf(record)))
+                await _pacer.WaitAsync(() => producer.FlushAsync(cancellationToken: cancellation), cancellation);
             if (codec != record.Compression)
                 producer.UseCompression(destination, (codec = record.Compression).Value);
             var copy = new ProducerRecord<byte[]?, byte[]?>(_topic, record.Key, record.Value)
@@ -142,7 +162,7 @@ internal sealed class ClusterRestoreTarget : IRestoreTarget, IAsyncDisposable
                 Timestamp = record.Timestamp,
                 Headers = record.Headers,
             };
-            await producer.EnqueueAsync(copy, deliveries, state: null, cancellation);
+            await producer.EnqueueAsync(copy, deliveries, record.Checkpoint, cancellation);
         }
 
         await producer.FlushAsync(cancellationToken: cancellation);
@@ -153,11 +173,19 @@ internal sealed class ClusterRestoreTarget : IRestoreTarget, IAsyncDisposable
     {
         if (_producer.IsValueCreated)
             await _producer.Value.DisposeAsync();
+        await _checkpoints.DisposeAsync();
+        _pacer.Dispose();
         await _admin.DisposeAsync();
     }
 
+    private static long SizeOf(RestoredRecord record) =>
+        RecordOverheadBytes
+        + (record.Key?.Length ?? 0)
+        + (record.Value?.Length ?? 0)
+        + record.Headers.Sum(static header => header.Key.Length + (header.Value?.Length ?? 0));
+
     /// <summary>Checks on the producer's sender loop that a partition's records are stored at consecutive offsets.</summary>
-    private sealed class Deliveries(Producer<byte[]?, byte[]?> producer, TopicPartition partition, long offset) : IDeliveryHandler
+    private sealed class Deliveries(Producer<byte[]?, byte[]?> producer, TopicPartition partition, long offset, GroupCheckpoints checkpoints) : IDeliveryHandler
     {
         private long _expected = offset;
         private volatile RestoreException? _failure;
@@ -180,6 +208,10 @@ internal sealed class ClusterRestoreTarget : IRestoreTarget, IAsyncDisposable
                         + "topic, or it has lost records. Delete the topic, and repeat the command."
                 );
                 producer.SetFailure(partition, new KafkaException(ErrorCode.UnknownServerError, _failure.Message));
+            }
+            else if (state is Checkpoint checkpoint)
+            {
+                checkpoints.Save(partition.Partition, checkpoint);
             }
             _expected++;
         }

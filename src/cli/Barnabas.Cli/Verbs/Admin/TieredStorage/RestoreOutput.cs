@@ -23,7 +23,7 @@ internal static class RestoreOutput
                 (long?)item.Plan?.Ranges.Count,
                 item.Plan?.Ranges.Sum(static range => (long)range.Segment.Size),
                 TimeOf(ranges?.Max(static range => range.Segment.MaxTimestamp)),
-                item.Problem,
+                item.Problem ?? (item.Plan is { Omitted: [_, ..] omitted } ? string.Join(". ", omitted) : null),
             };
         });
         Print(context, ["TOPIC", "TOPIC-ID", "PARTITION", "START-OFFSET", "END-OFFSET", "SEGMENTS", "BYTES", "MAX-TIMESTAMP", "PROBLEM"], rows);
@@ -66,6 +66,15 @@ internal static class RestoreOutput
             notes.WriteLine(
                 $"The topic {(isDryRun ? "would have" : "has")} {defaults}, to keep old records. Use --config or `barnabas configs` to change that."
             );
+        if (TargetSettings.KeepsAllLocally(restore.Configs))
+        {
+            var isTiered = TargetSettings.IsTiered(restore.Configs);
+            var bytes = restore.Partitions.Sum(static reader => reader.Plan.Ranges.Sum(static range => (long)range.Segment.Size));
+            notes.WriteLine(
+                $"The topic {(isTiered ? "sets no local retention" : "is not tiered and has unlimited retention")}, so the local disks keep all of it: "
+                    + $"about {bytes} bytes for each copy. To avoid that, set {(isTiered ? "" : "remote.storage.enable=true and ")}local.retention.bytes."
+            );
+        }
     }
 
     private static string ReasonOf(CommittedReader reader) =>

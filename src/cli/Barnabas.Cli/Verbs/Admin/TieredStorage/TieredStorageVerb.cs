@@ -5,6 +5,7 @@ using Barnabas.Protocol;
 using Barnabas.Server;
 using Barnabas.Server.Jvm;
 using Barnabas.Tiering.Restore;
+using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Cli.Verbs.Admin.TieredStorage;
 
@@ -38,6 +39,8 @@ internal sealed class TieredStorageVerb : Verb
     private readonly Argument _startOffset;
     private readonly Argument _endOffset;
     private readonly Argument _skipSegment;
+    private readonly Argument _history;
+    private readonly Argument _allowOmissions;
     private readonly Argument _dryRun;
 
     public TieredStorageVerb()
@@ -73,6 +76,11 @@ internal sealed class TieredStorageVerb : Verb
         _startOffset = restore.Repeated("--start-offset", "Start a partition at this source offset, such as after a gap.", metavar: "PARTITION:OFFSET");
         _endOffset = restore.Repeated("--end-offset", "End a partition before this source offset.", metavar: "PARTITION:OFFSET");
         _skipSegment = restore.Repeated("--skip-segment", "Ignore a damaged segment. A resulting gap is still an error.", metavar: "ID");
+        _history = restore.Repeated("--history", "If a partition has several histories, restore the one that ends with this segment.", metavar: "ID");
+        _allowOmissions = restore.Flag(
+            Omissions.Option,
+            "Succeed although uploaded, committed records are left out: lost first or last segments, other histories, and records after an open transaction."
+        );
         _dryRun = restore.Flag("--dry-run", "Read and check all records and print the report, but change nothing.");
     }
 
@@ -103,7 +111,9 @@ internal sealed class TieredStorageVerb : Verb
             {
                 try
                 {
-                    rows.Add((topic, partition, Warn(context, await source.PlanAsync(partition, OffsetLimits.None, static _ => false, context.Stop)), null));
+                    var plan = await source.PlanAsync(partition, OffsetLimits.None, static _ => false, static _ => false, context.Stop);
+                    WarnAbout(context, plan, plan.Warnings);
+                    rows.Add((topic, partition, plan, null));
                 }
                 catch (RestoreException error)
                 {
@@ -128,14 +138,16 @@ internal sealed class TieredStorageVerb : Verb
         var properties = ToolClients.LoadProperties(call.ValueOf(_commandConfig));
         properties["bootstrap.servers"] = call.Required(_bootstrapServer);
         var id = call.ValueOf(_topicId) is { } text ? ParseId(_topicId, text) : (Uuid?)null;
-        var source = store.Open(StoredTopic.Choose(await store.ListAsync(name), name, id));
-        var plans = await PlanAsync(context, source, call);
-
-        await using var target = new ClusterRestoreTarget(settings.Topic, LoginFile.Complete(properties), ToolEnvironment.Of(context));
-        var restore = new TopicRestore(source, target, settings);
         var status = new StatusLine(context);
+        await using var target = new ClusterRestoreTarget(settings.Topic, LoginFile.Complete(properties), ToolEnvironment.Of(context), Warn);
+        TopicRestore restore;
         try
         {
+            var topics = await store.ListAsync(name);
+            var targetId = id is null && topics.Count > 1 ? await target.FindIdAsync(context.Stop) : null;
+            var source = store.Open(StoredTopic.Choose(topics, name, id, targetId));
+            var plans = await PlanAsync(context, source, call);
+            restore = new(source, target, settings, call.Has(_allowOmissions));
             await using var timer = context.Time.CreateTimer(
                 _ => status.Show(() => $"Read {restore.Partitions.Sum(static reader => reader.Records)} records of {name}"),
                 null,
@@ -148,18 +160,32 @@ internal sealed class TieredStorageVerb : Verb
         {
             throw new VerbException("The restore was interrupted. Repeat the command to resume it.", exitCode: 130);
         }
+        catch (Exception error) when (error is (IOException or KafkaException or TimeoutException) and not RemoteStoreSetupException && !call.Has(_dryRun))
+        {
+            throw new VerbException($"{error.Message.TrimEnd('.')}. Repeat the command to resume the restore.", error);
+        }
         finally
         {
             status.Clear();
         }
         RestoreOutput.PrintReport(context, restore, settings, call.Has(_dryRun));
+        if (restore.OmittedAtEnd.Count > 0 && !call.Has(_allowOmissions))
+            throw Omissions.NotAccepted(restore.OmittedAtEnd);
+        restore.OmittedAtEnd.ForEach(omission => WarnAbout(context, omission.Plan, [omission.Text]));
+
+        void Warn(string message)
+        {
+            status.Clear();
+            context.Error.WriteLine($"Warning: {message}");
+        }
     }
 
     private async Task<List<PartitionPlan>> PlanAsync(VerbContext context, RestoreSource source, ArgumentSet call)
     {
         var (starts, ends) = (ParseOffsets(call, _startOffset, source.Topic), ParseOffsets(call, _endOffset, source.Topic));
         var skipped = call.ValuesOf(_skipSegment).Select(text => ParseId(_skipSegment, text)).ToHashSet();
-        HashSet<Uuid> unmatched = [.. skipped];
+        var chosen = call.ValuesOf(_history).Select(text => ParseId(_history, text)).ToHashSet();
+        HashSet<Uuid> found = [];
         List<PartitionPlan> plans = [];
         foreach (var partition in source.Topic.Partitions)
         {
@@ -169,22 +195,26 @@ internal sealed class TieredStorageVerb : Verb
             );
             if (limits.Start > limits.End)
                 throw _restore.Command.Error($"argument {_startOffset}: must not be above the end offset of partition {partition}");
-            plans.Add(Warn(context, await source.PlanAsync(partition, limits, IsSkipped, context.Stop)));
+            var plan = await source.PlanAsync(partition, limits, id => Matches(skipped, id), id => Matches(chosen, id), context.Stop);
+            WarnAbout(context, plan, call.Has(_allowOmissions) ? [.. plan.Warnings, .. plan.Omitted] : plan.Warnings);
+            plans.Add(plan);
         }
-        return unmatched.Count == 0 ? plans : throw new VerbException($"argument {_skipSegment}: the topic has no segment {unmatched.First()}");
+        foreach (var id in skipped.Concat(chosen).Except(found))
+            throw new VerbException($"argument {(skipped.Contains(id) ? _skipSegment : _history)}: the topic has no segment {id}");
+        return plans;
 
-        bool IsSkipped(Uuid id)
+        bool Matches(HashSet<Uuid> ids, Uuid id)
         {
-            unmatched.Remove(id);
-            return skipped.Contains(id);
+            if (ids.Contains(id))
+                found.Add(id);
+            return ids.Contains(id);
         }
     }
 
-    private static PartitionPlan Warn(VerbContext context, PartitionPlan plan)
+    private static void WarnAbout(VerbContext context, PartitionPlan plan, IEnumerable<string> warnings)
     {
-        foreach (var warning in plan.Warnings)
+        foreach (var warning in warnings)
             context.Error.WriteLine($"Warning for {plan.Partition.TopicPartition}: {warning}");
-        return plan;
     }
 
     private Uuid ParseId(Argument argument, string text) =>
