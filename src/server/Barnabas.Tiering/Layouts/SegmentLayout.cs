@@ -44,28 +44,36 @@ internal abstract class SegmentLayout(IRemoteStore store)
     /// <exception cref="IOException">The store failed.</exception>
     public abstract Task<SegmentObjects> OpenAsync(RemoteSegment segment, CancellationToken cancellation);
 
-    /// <summary>Like <see cref="VerifyAsync"/>, but returns the exception for a missing or corrupt object. Returns null for an intact segment.</summary>
+    /// <summary>Whether an exception shows that an object is missing, archived or corrupt, as opposed to a failure of the store.</summary>
+    public static bool IsDamage(Exception error) =>
+        error is MissingObjectException or InvalidDataException or RemoteStoreSetupException { IsArchivedObject: true };
+
+    /// <summary>
+    /// Like <see cref="VerifyAsync"/>, but returns the exception for a damaged object, or null. Also reads a byte of the batches, because an archived object
+    /// still has its size.
+    /// </summary>
     /// <exception cref="IOException">The store failed.</exception>
     public async Task<Exception?> FindDamageAsync(RemoteSegment segment, CancellationToken cancellation)
     {
         try
         {
-            await VerifyAsync(segment, cancellation);
-            return null;
+            var key = (await VerifyAsync(segment, cancellation)).LogKey;
+            return await store.ReadAsync(key, 0, new byte[1], cancellation) is null ? new MissingObjectException(store.NameOf(key)) : null;
         }
-        catch (Exception error) when (error is MissingObjectException or InvalidDataException)
+        catch (Exception error) when (IsDamage(error))
         {
             return error;
         }
     }
 
     /// <summary>Like <see cref="OpenAsync"/>, but also checks that each object exists and has the expected size.</summary>
-    public async Task VerifyAsync(RemoteSegment segment, CancellationToken cancellation)
+    public async Task<SegmentObjects> VerifyAsync(RemoteSegment segment, CancellationToken cancellation)
     {
         var objects = await OpenAsync(segment, cancellation);
         await ExpectSizeAsync(objects.LogKey, objects.Chunks?.Positions[^1] ?? segment.Size);
         foreach (var ranges in objects.Indexes.Where(static range => range.Size > 0).GroupBy(static range => range.Key))
             await ExpectSizeAsync(ranges.Key, ranges.Max(static range => range.Position + range.Size));
+        return objects;
 
         async Task ExpectSizeAsync(string key, long expected)
         {

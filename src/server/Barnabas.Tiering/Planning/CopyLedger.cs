@@ -66,12 +66,13 @@ internal sealed class CopyLedger
             Suspect(id);
     }
 
-    /// <summary>Once per interval, suspects a few of the damaged segments whose repair a listing cannot show.</summary>
+    /// <summary>Once per interval, suspects a few of the damaged segments whose repair a listing cannot show, and the unlisted ones without a result.</summary>
     public void RecheckDamage(TimeSpan now, TimeSpan interval)
     {
         if (now - _recheckedAt < interval)
             return;
         _recheckedAt = now;
+        _suspects.UnionWith(_unlisted.Where(id => !_damaged.ContainsKey(id) && !_intactAt.ContainsKey(id)));
         _suspects.UnionWith(ListedDamage().OrderBy(static entry => (entry.Value.VerifiedAt, entry.Key)).Take(MaxRechecks).Select(static entry => entry.Key));
     }
 

@@ -1,9 +1,9 @@
 using Barnabas.Protocol;
 using Barnabas.Storage;
 using Barnabas.Storage.Indexes;
+using Barnabas.Tiering.Layouts;
 using Barnabas.Tiering.Metadata;
 using Barnabas.Tiering.Planning;
-using Barnabas.Tiering.Stores;
 
 namespace Barnabas.Tiering.Reading;
 
@@ -134,7 +134,7 @@ internal sealed class TieredLog(UnifiedLog log, RemotePartition remote, SegmentR
             {
                 return (range, await read(range));
             }
-            catch (Exception error) when (error is MissingObjectException or InvalidDataException)
+            catch (Exception error) when (SegmentLayout.IsDamage(error))
             {
                 segments.Discard(range.Segment);
                 EnsureInLog(offset);

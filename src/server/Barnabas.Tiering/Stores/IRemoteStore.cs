@@ -37,7 +37,11 @@ internal static class RemoteStoreExtensions
 }
 
 /// <summary>A failure that no retry can resolve, such as a wrong bucket or credential. The message includes the remedy.</summary>
-internal sealed class RemoteStoreSetupException(string message, Exception? innerException = null) : IOException(message, innerException);
+internal sealed class RemoteStoreSetupException(string message, Exception? innerException = null) : IOException(message, innerException)
+{
+    /// <summary>Whether the object exists, but cannot be read until it is restored from an archive storage class.</summary>
+    public bool IsArchivedObject { get; init; }
+}
 
 /// <summary>An object that the remote log metadata lists does not exist.</summary>
 internal sealed class MissingObjectException(string name) : IOException($"The object {name} does not exist");

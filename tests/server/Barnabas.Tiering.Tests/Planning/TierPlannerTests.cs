@@ -121,6 +121,22 @@ public sealed class TierPlannerTests
     }
 
     [Fact]
+    public void Failed_verification_of_an_unlisted_segment_is_repeated_at_the_next_retention_check()
+    {
+        var replica = WithSegments(3);
+        replica.Planner.OnListed(replica.View, [replica.At(10)]);
+        replica.Removed.Add(replica.At(10));
+        replica.IsStoreDown = true;
+        replica.Settle();
+        Assert.Empty(replica.Loss);
+
+        replica.IsStoreDown = false;
+        replica.Settle(after: RetentionCheck);
+
+        Assert.Equal([(10, 20)], replica.Loss);
+    }
+
+    [Fact]
     public void Archived_segments_are_found_from_the_oldest_and_only_a_few_are_rechecked()
     {
         var replica = WithSegments(50);
