@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Tests.Support;
+using Barnabas.Cli.Verbs.Admin.TieredStorage;
 using Barnabas.Client;
 using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
@@ -12,6 +13,7 @@ using Barnabas.Protocol.Compression;
 using Barnabas.Server;
 using Barnabas.Testing;
 using Barnabas.Tests.Support.Processes;
+using Barnabas.Tiering.Restore;
 
 namespace Barnabas.Cli.Tests.Verbs;
 
@@ -88,6 +90,38 @@ public sealed class TieredStorageVerbTests(TieredStorageVerbTests.Clusters clust
 
         Assert.Contains("Restored 8 records to topic resumed. It already had the first 3.", run.Out + run.Error);
         Assert.Equal(clusters.Committed["orders"], await ReadAsync(clusters.Servers, "resumed"));
+    }
+
+    [Fact]
+    public async Task A_checkpoint_outlives_its_run_until_a_restore_finishes()
+    {
+        Assert.Equal(0, (await RestoreAsync("orders", "--target-topic", "checked")).Status);
+        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [clusters.Servers] });
+        var ofAnotherPlan = new Checkpoint(2, 1, 0, 0, Fingerprint: 7);
+        await using (var first = Open())
+            first.Save(0, ofAnotherPlan);
+
+        await using var second = Open();
+        Assert.Equal(ofAnotherPlan, (await second.LoadAsync(Cancellation))[0]);
+        Assert.Contains("Restored 0 records", (await RestoreAsync("orders", "--target-topic", "checked")).Out);
+        Assert.Empty(await second.LoadAsync(Cancellation));
+
+        GroupCheckpoints Open() => new(admin, "checked", TimeProvider.System, Assert.Fail);
+    }
+
+    [Fact]
+    public async Task An_unavailable_group_coordinator_is_one_warning()
+    {
+        await using var broker = await TestBroker.StartAsync(
+            new() { Properties = new Dictionary<string, string> { ["offsets.topic.replication.factor"] = "3" } }
+        );
+        await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = [broker.BootstrapServers] });
+        List<string> warnings = [];
+
+        await using (var checkpoints = new GroupCheckpoints(admin, "t", TimeProvider.System, warnings.Add) { RequestTimeout = TimeSpan.FromMilliseconds(200) })
+            checkpoints.Save(0, new(1, 1, 0, 0, 7));
+
+        Assert.StartsWith("Failed to keep the progress in the group barnabas-restore-t", Assert.Single(warnings));
     }
 
     [Fact]

@@ -14,22 +14,25 @@ namespace Barnabas.Cli.Verbs.Admin.TieredStorage;
 internal sealed class GroupCheckpoints : IAsyncDisposable
 {
     private static readonly TimeSpan CommitInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<int, Checkpoint> _pending = [];
     private readonly AdminClient _admin;
     private readonly string _topic;
     private readonly Action<string> _warn;
+    private readonly TimeProvider _time;
     private readonly PeriodicTimer _timer;
     private readonly Task _commits;
     private volatile bool _mayExist;
-    private volatile bool _hasWarned;
+    private long? _failedAt;
 
     public GroupCheckpoints(AdminClient admin, string topic, TimeProvider time, Action<string> warn)
     {
-        (_admin, _topic, _warn, _timer) = (admin, topic, warn, new(CommitInterval, time));
+        (_admin, _topic, _warn, _time, _timer) = (admin, topic, warn, time, new(CommitInterval, time));
         _commits = CommitPeriodicallyAsync();
     }
+
+    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     private string Group => $"barnabas-restore-{_topic}";
 
@@ -79,27 +82,34 @@ internal sealed class GroupCheckpoints : IAsyncDisposable
     private async Task CommitAsync()
     {
         var checkpoints = _pending.ToArray();
-        if (checkpoints.Length == 0)
+        if (checkpoints.Length == 0 || (_failedAt is { } failedAt && _time.GetElapsedTime(failedAt) < RetryBackoff))
             return;
         var offsets = checkpoints.ToDictionary(
             entry => new TopicPartition(_topic, entry.Key),
             static entry => new OffsetAndMetadata(entry.Value.Records, Metadata: entry.Value.ToString())
         );
-        var results = await _admin.AlterGroupOffsetsAsync(Group, offsets, RequestTimeout);
-        foreach (var entry in checkpoints)
+        try
         {
-            _pending.TryRemove(entry);
-            _mayExist |= !HasFailed(results[new(_topic, entry.Key)].Error);
+            var results = await _admin.AlterGroupOffsetsAsync(Group, offsets, RequestTimeout);
+            foreach (var entry in checkpoints.Where(entry => !HasFailed(results[new(_topic, entry.Key)].Error)))
+            {
+                _pending.TryRemove(entry);
+                _mayExist = true;
+            }
+        }
+        catch (KafkaException error)
+        {
+            HasFailed(error);
         }
     }
 
     private bool HasFailed(KafkaException? error)
     {
-        if (error is not null && !_hasWarned)
-        {
-            _hasWarned = true;
+        if (error is null)
+            return false;
+        if (_failedAt is null)
             _warn($"Failed to keep the progress in the group {Group}: {error.Message.TrimEnd('.')}. Without it, resuming compares all restored records first.");
-        }
-        return error is not null;
+        _failedAt = _time.GetTimestamp();
+        return true;
     }
 }

@@ -141,13 +141,14 @@ internal sealed class TieredStorageVerb : Verb
         var status = new StatusLine(context);
         await using var target = new ClusterRestoreTarget(settings.Topic, LoginFile.Complete(properties), ToolEnvironment.Of(context), Warn);
         TopicRestore restore;
+        var isPlanned = false;
         try
         {
             var topics = await store.ListAsync(name);
             var targetId = id is null && topics.Count > 1 ? await target.FindIdAsync(context.Stop) : null;
             var source = store.Open(StoredTopic.Choose(topics, name, id, targetId));
             var plans = await PlanAsync(context, source, call);
-            restore = new(source, target, settings, call.Has(_allowOmissions));
+            (restore, isPlanned) = (new(source, target, settings, call.Has(_allowOmissions)), true);
             await using var timer = context.Time.CreateTimer(
                 _ => status.Show(() => $"Read {restore.Partitions.Sum(static reader => reader.Records)} records of {name}"),
                 null,
@@ -160,7 +161,7 @@ internal sealed class TieredStorageVerb : Verb
         {
             throw new VerbException("The restore was interrupted. Repeat the command to resume it.", exitCode: 130);
         }
-        catch (Exception error) when (error is (IOException or KafkaException or TimeoutException) and not RemoteStoreSetupException && !call.Has(_dryRun))
+        catch (Exception error) when (CanResume(error))
         {
             throw new VerbException($"{error.Message.TrimEnd('.')}. Repeat the command to resume the restore.", error);
         }
@@ -172,6 +173,9 @@ internal sealed class TieredStorageVerb : Verb
         if (restore.OmittedAtEnd.Count > 0 && !call.Has(_allowOmissions))
             throw Omissions.NotAccepted(restore.OmittedAtEnd);
         restore.OmittedAtEnd.ForEach(omission => WarnAbout(context, omission.Plan, [omission.Text]));
+
+        bool CanResume(Exception error) =>
+            !call.Has(_dryRun) && error is IOException or KafkaException or TimeoutException && (isPlanned || error is not RemoteStoreSetupException);
 
         void Warn(string message)
         {
