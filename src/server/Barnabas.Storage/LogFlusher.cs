@@ -1,3 +1,4 @@
+using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Loading;
 using Barnabas.Storage.Producers;
@@ -9,7 +10,7 @@ namespace Barnabas.Storage;
 /// Makes one log durable in the order that recovery relies on, and tracks its flushed offset and recovery point. <see cref="Flush"/> is thread-safe and
 /// lets appends continue during its fsyncs. The other methods require the append lock.
 /// </summary>
-internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog loaded, Lock appendLock)
+internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog loaded, Lock appendLock, Func<LogConfig> config)
 {
     private readonly LeaderEpochFileCache _epochs = loaded.Epochs;
     private readonly ProducerSnapshots _snapshots = loaded.Producers.Snapshots;
@@ -69,20 +70,52 @@ internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog l
             FlushSegments(log.Segments.Length);
     }
 
+    /// <summary>Updates the manifest after segments have left the log, and before their files are removed. Thread-safe.</summary>
+    public void OnSegmentsRemoved()
+    {
+        lock (FlushLock)
+        {
+            if (!TryUpdateManifest())
+                ClearManifest();
+        }
+    }
+
+    /// <inheritdoc cref="SegmentManifest.Clear"/>
+    public void ClearManifest() => loaded.Manifest.Clear(log.Directory);
+
     /// <summary>Lowers the flushed offset and the recovery point after the log has been truncated.</summary>
     public void OnTruncated()
     {
         Volatile.Write(ref _flushedOffset, Math.Min(_flushedOffset, log.LogEndOffset));
         // The active segment and its indexes were truncated, so recovery must start at its base offset.
         Volatile.Write(ref _recoveryPoint, Math.Min(_recoveryPoint, log.Active.BaseOffset));
+        OnSegmentsRemoved();
     }
 
     /// <summary>Records that the whole log is durable and needs no recovery.</summary>
     public void OnClosedCleanly()
     {
+        TryUpdateManifest();
         Volatile.Write(ref _flushedOffset, log.LogEndOffset);
         Volatile.Write(ref _recoveryPoint, log.LogEndOffset);
     }
+
+    /// <returns>False if the disk is full.</returns>
+    private bool TryUpdateManifest() =>
+        log.WriteUnlessDiskFull(() =>
+        {
+            LogSegment[] segments;
+            ListedSegment[] entries;
+            lock (appendLock)
+            {
+                segments = log.Segments;
+                if (!loaded.Manifest.IsNeeded(segments, config().Compact, loaded.Producers))
+                    return;
+                entries = SegmentManifest.Describe(segments, log.LogEndOffset);
+            }
+
+            loaded.Manifest.Write(log.Directory, segments, entries);
+        });
 
     private void FlushUnderFlushLock(bool completely)
     {
@@ -100,6 +133,7 @@ internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog l
 
         var active = segments[^1];
         var areInactiveSegmentsFlushed = true;
+        var hasRolled = segments is [.., { IsFullyFlushed: false }, _];
         for (var i = 0; i < segments.Length - 1; i++)
         {
             if (!segments[i].IsFullyFlushed)
@@ -116,6 +150,8 @@ internal sealed class LogFlusher(LogServices services, LocalLog log, LoadedLog l
             recoveryPoint = RecoveryPoint;
         if (directoryVersion != _flushedDirectoryVersion)
             services.Disk.FlushDirectory(log.Directory);
+        if (hasRolled)
+            TryUpdateManifest();
         lock (appendLock)
         {
             _flushedDirectoryVersion = directoryVersion;

@@ -68,6 +68,7 @@ public sealed partial class UnifiedLog
         }
 
         FailurePoint.Reach("log.compaction.swapped");
+        _flusher.OnSegmentsRemoved();
         foreach (var source in sources)
         {
             if (savesSources)

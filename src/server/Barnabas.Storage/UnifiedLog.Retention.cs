@@ -125,6 +125,7 @@ public sealed partial class UnifiedLog
         void RemoveFirst()
         {
             FailurePoint.Reach("log.retention.segment-removed");
+            _flusher.OnSegmentsRemoved();
             RemoveFiles(first);
             _services.Disk.FlushDirectory(Directory);
             // A segment that a crash restores needs its snapshot. Loading deletes a snapshot without a segment.

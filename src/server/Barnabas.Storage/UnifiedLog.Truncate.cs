@@ -110,6 +110,7 @@ public sealed partial class UnifiedLog
     {
         _tail.Clear();
         _local.CountTruncation();
+        _flusher.ClearManifest();
         // Make the segment with the new base offset durable before deleting the others.
         var old = Segments;
         if (old.Contains(first))

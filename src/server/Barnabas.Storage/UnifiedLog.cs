@@ -41,7 +41,7 @@ public sealed partial class UnifiedLog : IDisposable
         _services = services;
         _offsets = new LogOffsets(loaded.Partition, loaded.LogStartOffset, config.Tiering is null ? 0 : loaded.Segments[0].BaseOffset, loaded.LogEndOffset);
         _local = new LocalLog(services, logDirectory, directory, loaded, _offsets, _appendLock, BeginVerification);
-        _flusher = new LogFlusher(services, _local, loaded, _appendLock);
+        _flusher = new LogFlusher(services, _local, loaded, _appendLock, () => Config);
         _groupCommit = new GroupCommit(services, _local, _flusher);
         _retention = new RetentionPolicy(services, _local);
         TopicId = loaded.TopicId;

@@ -25,6 +25,9 @@ internal sealed record LogToClean(UnifiedLog Log, long FirstDirtyOffset, long Fi
         for (var i = 0; i < segments.Length - 1; i++)
         {
             var segment = segments[i];
+            // Merging this segment would make the loss look like compaction.
+            if (segment.LacksRecords)
+                limit = Math.Min(limit, segment.BaseOffset);
             if (segments[i + 1].BaseOffset <= firstDirty)
                 continue;
             if (lag > 0 && segment.LargestTimestamp > nowMs - lag)

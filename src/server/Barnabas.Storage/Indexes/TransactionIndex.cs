@@ -26,6 +26,18 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
 
     public bool FileExists => disk.FileExists(Path);
 
+    public int Count
+    {
+        get
+        {
+            lock (_lock)
+                return Entries().Count;
+        }
+    }
+
+    /// <summary>False if the entries were derived from a damaged log, so that some may be missing.</summary>
+    public bool IsComplete { get; private set; } = true;
+
     public void Append(AbortedTransaction aborted)
     {
         lock (_lock)
@@ -102,14 +114,19 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
         }
     }
 
-    /// <summary>Replaces all entries atomically and durably.</summary>
-    public void Replace(IReadOnlyList<AbortedTransaction> entries)
+    /// <summary>Replaces all entries atomically and durably, unless they are unchanged.</summary>
+    public void Replace(IReadOnlyList<AbortedTransaction> entries, bool isComplete)
     {
         lock (_lock)
         {
             List<AbortedTransaction> copy = [.. entries];
-            disk.WriteAtomically(Path, Encode(copy));
-            (_entries, _written) = (copy, copy.Count);
+            if (!Entries().SequenceEqual(copy))
+            {
+                disk.WriteAtomically(Path, Encode(copy));
+                (_entries, _written) = (copy, copy.Count);
+            }
+
+            IsComplete = isComplete;
         }
     }
 
@@ -117,8 +134,7 @@ internal sealed class TransactionIndex(IDisk disk, string path, long baseOffset)
     {
         lock (_lock)
         {
-            _entries = [];
-            _written = 0;
+            (_entries, _written, IsComplete) = ([], 0, true);
             if (disk.FileExists(Path))
             {
                 using var file = disk.Open(Path, DiskFileMode.CreateOrTruncate);

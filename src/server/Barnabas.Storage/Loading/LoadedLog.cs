@@ -1,4 +1,5 @@
 using Barnabas.Protocol;
+using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Epochs;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
@@ -12,6 +13,7 @@ internal sealed record LoadedLog(
     LogSegment[] Segments,
     LeaderEpochFileCache Epochs,
     ProducerStateManager Producers,
+    SegmentManifest Manifest,
     long LogStartOffset,
     long LogEndOffset,
     long RecoveryPoint,

@@ -18,9 +18,11 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     private readonly List<LogSegment> _segments = [];
     private LeaderEpochFileCache _epochs = null!;
     private ProducerStateManager _producers = null!;
+    private SegmentManifest _manifest = null!;
     private TransactionIndexBuilder? _transactions;
     private LogOpenOptions _options = options;
     private LogSegment? _reading;
+    private int _lastRebuilt = -1;
     private bool _epochsLost;
     private bool _verifiesAll;
     private bool _isRepair;
@@ -55,8 +57,11 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         LoadEpochs();
         // The checkpoint omits an untiered log. If tiering has been enabled since, the stored epochs show where the log starts.
         var epochStart = _options.IsStartOffsetUnlisted ? _epochs.EarliestEntry?.StartOffset ?? 0 : 0;
+        _manifest = new SegmentManifest(_disk, directory);
+        MarkLostSegments();
         _producers = new ProducerStateManager(partition, services.Time, () => services.Producers, OpenSnapshots());
-        var recovery = new LogRecovery(services, directory, partition, config, _options, _segments);
+        var markers = new LostMarkers(services, partition, config, _segments, _producers.Snapshots, _manifest);
+        var recovery = new LogRecovery(services, directory, partition, config, _options, _segments, markers);
         var end = DropSegmentsBeforeStart(Recover(recovery));
         if (_segments.Count == 0)
             AddEmptySegment(_options.LogStartOffset);
@@ -75,7 +80,41 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
             _isRepair ? FinishRepair()
             : _options.HadCleanShutdown ? end
             : Math.Min(_options.RecoveryPoint, Math.Min(end, _checkedFrom));
-        return new LoadedLog(partition, id, [.. _segments], _epochs, _producers, start, end, recoveryPoint, recovery.FoundOffsetGaps, hadSegments);
+        UpdateManifest(end);
+        return new LoadedLog(partition, id, [.. _segments], _epochs, _producers, _manifest, start, end, recoveryPoint, recovery.FoundOffsetGaps, hadSegments);
+    }
+
+    /// <summary>Marks each segment that the manifest shows to be followed by lost ones.</summary>
+    private void MarkLostSegments()
+    {
+        // In a repairable log that is not compacted, the offset gap itself shows the loss.
+        for (var i = 0; i < _segments.Count - 1 && (config.Compact || !_options.IsRepairable); i++)
+            _segments[i].LacksRecords = _manifest.IsSegmentLostBetween(_segments[i], _segments[i + 1]);
+        if (!config.Compact || _segments is not [var first, ..] || _manifest.FindStartBefore(first) is not { } start)
+            return;
+        // Retention by Apache Kafka does not update the manifest, but it does truncate the leader epochs.
+        if (_options.LogStartOffset >= first.BaseOffset || !(_epochs.EarliestEntry?.StartOffset < first.BaseOffset))
+            return;
+        // An empty segment keeps the log start offset in place, and is repaired like any other.
+        var placeholder = new LogSegment(_disk, directory, start, config, 0, services.NowMs) { LacksRecords = true };
+        _segments.Insert(0, placeholder);
+        placeholder.Create(preallocate: false, segmentBytes: 0);
+        placeholder.BecomeInactive();
+        placeholder.FlushAll();
+        placeholder.ReleaseFile();
+    }
+
+    private void UpdateManifest(long end)
+    {
+        try
+        {
+            if (_manifest.IsNeeded(_segments, config.Compact, _producers))
+                _manifest.Write(directory, _segments, SegmentManifest.Describe(_segments, end));
+        }
+        catch (IOException e) when (e.IsDiskFull())
+        {
+            // A log on a full disk must still open. An outdated manifest can only cause another check.
+        }
     }
 
     /// <summary>
@@ -247,12 +286,16 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
             RequireRecovery(0);
         // Epochs and producer state restart before the recovered segments, so that their transactions are indexed again.
         _checkedFrom = _segments[first].BaseOffset;
-        _producers.Snapshots.DeleteOutside(-1, _checkedFrom);
         _epochs.TruncateFromEnd(_checkedFrom);
-        return recovery.Run(first, _epochs);
+        end = recovery.Run(first, _epochs);
+        // Until here, the snapshots and transaction indexes are the only record of a damaged marker. A failed recovery must keep them too.
+        _producers.Snapshots.DeleteOutside(-1, _checkedFrom);
+        foreach (var segment in _segments.Skip(first))
+            segment.Transactions.Reset();
+        return end;
     }
 
-    /// <summary>Checks the indexes and the last batches of a flushed segment, and rebuilds all its indexes if the offset or time index is unusable.</summary>
+    /// <summary>Checks the indexes and the last batches of a flushed segment, and rebuilds the indexes that are unusable or have lost entries.</summary>
     /// <returns>The end offset of the segment, or null if it has to be recovered.</returns>
     private long? CheckFlushed(int index, LogRecovery recovery)
     {
@@ -270,11 +313,15 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
 
         try
         {
+            if (segment.LacksRecords && !_options.IsRepairable)
+                return null;
+            if (_manifest.LacksAbortedTransactions(segment) && RebuildTransactionIndex(index))
+                ReportIndexRebuild(segment, "the transaction index has lost entries");
             var tail = CheckTail(index, isLast: next is null);
             // Truncating the log would discard later batches, of which the other replicas may have no intact copy.
             if (next is not null && _options.IsRepairable)
             {
-                segment.LacksRecords = tail is not { Offset: var last } || last < next.BaseOffset && recovery.IsGapUnexplained(index, last);
+                segment.LacksRecords |= tail is not { Offset: var last } || last < next.BaseOffset && recovery.IsGapUnexplained(index, last);
                 segment.NeedsVerification |= segment.LacksRecords;
                 return next.BaseOffset;
             }
@@ -321,24 +368,25 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
         }
 
         ReportIndexRebuild(segment, reason);
-        // This comes first, so that after a crash the unusable index causes another attempt.
+        // The transaction index may have been lost too. It comes first, so that after a crash the unusable index causes another attempt.
         RebuildTransactionIndex(index);
         segment.RebuildIndexes(config);
         return segment.CheckTail(verifyChecksums: isLast);
     }
 
-    // A missing transaction index looks like that of a segment without aborts, so it is not trusted once another index is lost.
-    private void RebuildTransactionIndex(int index)
+    /// <returns>Whether the entries have changed.</returns>
+    private bool RebuildTransactionIndex(int index)
     {
-        if (_options.IsMetadataLog)
-            return;
+        if (_options.IsMetadataLog || _lastRebuilt == index)
+            return false;
+        _lastRebuilt = index;
         _transactions ??= new([.. _segments], config.Compact, OpenLog, _producers.Snapshots.TryRead);
         var stored = _segments[index].Transactions.All();
         foreach (var _ in _transactions.Steps(index, stored))
             services.Stopping.ThrowIfCancellationRequested();
         _reading?.ReleaseFile();
-        if (!stored.SequenceEqual(_transactions.Entries))
-            _segments[index].Transactions.Replace(_transactions.Entries);
+        _segments[index].Transactions.Replace(_transactions.Entries, _transactions.IsExact || _manifest.HasAllAbortedTransactions(_segments[index]));
+        return !stored.SequenceEqual(_transactions.Entries);
     }
 
     // Keeps one segment file open at a time.
@@ -346,7 +394,7 @@ internal sealed class LogLoader(LogServices services, string directory, TopicPar
     {
         _reading?.ReleaseFile();
         _reading = segment;
-        return new((buffer, position) => segment.LogFile().Read(buffer, position), segment.Size, SegmentVerifier.WindowBytes);
+        return FileWindow.Of(segment);
     }
 
     private void ReportIndexRebuild(LogSegment segment, string reason)

@@ -10,6 +10,7 @@ namespace Barnabas.Storage.Loading;
 /// <item>A power loss drops unflushed pages in any order, so zeros or missing bytes above the flushed offset end the log, whatever follows them.</item>
 /// <item>Any other damage is corruption. The log is truncated only if that discards no record that exists nowhere else; otherwise loading fails.</item>
 /// <item>Bytes that leave the log, other than zeros, are kept in <c>.damaged</c> files.</item>
+/// <item>Transaction markers among flushed records that are given up are replaced.</item>
 /// </list>
 /// </summary>
 internal sealed class LogRecovery(
@@ -18,7 +19,8 @@ internal sealed class LogRecovery(
     TopicPartition partition,
     LogConfig config,
     LogOpenOptions options,
-    List<LogSegment> segments
+    List<LogSegment> segments,
+    LostMarkers markers
 )
 {
     private const string Refetching = "Truncating the log there; the rest will be fetched from the leader.";
@@ -27,6 +29,9 @@ internal sealed class LogRecovery(
 
     /// <summary>Whether the verified batches have offset gaps above the recovery point.</summary>
     public bool FoundOffsetGaps { get; private set; }
+
+    // Whether records that leave the end of the log come back from a leader, so that nothing may take their offsets.
+    private bool IsRefetched => options.Redundancy == Redundancy.InSyncReplica || options.IsMetadataLog;
 
     /// <summary>Recovers the segments from an index to the end of the log.</summary>
     /// <returns>The log end offset.</returns>
@@ -42,7 +47,7 @@ internal sealed class LogRecovery(
             var damage = validBytes < segment.Size ? SegmentDamage.Inspect(segment, validBytes, end, WasFlushed(end)) : null;
             if (damage is { IsBlank: false } && options.SkipsCorruptBatches)
             {
-                Skip(segment, damage, end);
+                Skip(i, damage, end, epochs);
                 i--;
                 continue;
             }
@@ -50,10 +55,7 @@ internal sealed class LogRecovery(
             var isLast = i == segments.Count - 1;
             var isComplete = isLast ? damage is null or { IsBlank: true } && !EndsBelowDurableOffset(end, damage) : IsNextSegmentContiguous(i, end, damage);
             if (!isComplete)
-            {
-                Truncate(i, end, damage);
-                return end;
-            }
+                return Truncate(i, end, damage, epochs);
 
             // Reserved or preallocated space, or bytes that belong to no offset.
             if (damage is { IsBlank: false })
@@ -61,6 +63,7 @@ internal sealed class LogRecovery(
             segment.TruncateFile(validBytes);
             if (isLast)
                 return end;
+            HandleGap(i, end, damage, epochs);
             segment.BecomeInactive();
         }
     }
@@ -87,6 +90,27 @@ internal sealed class LogRecovery(
         return false;
     }
 
+    /// <summary>Leaves the records that are lost after a recovered segment to be repaired, or gives them up.</summary>
+    private void HandleGap(int index, long end, SegmentDamage? damage, LeaderEpochFileCache epochs)
+    {
+        var (segment, nextOffset) = (segments[index], segments[index + 1].BaseOffset);
+        if (options.IsRepairable && !options.SkipsCorruptBatches)
+        {
+            segment.NeedsVerification |= segment.LacksRecords;
+            return;
+        }
+
+        if (segment.LacksRecords && IsCompacted(end))
+        {
+            services.Faults.CountCorruption();
+            RecoveryLogMessages.SegmentsLost(services.Logger, partition, end, nextOffset - 1);
+        }
+
+        if (end < nextOffset && (segment.LacksRecords || options.SkipsCorruptBatches && (damage is not null || IsGapUnexplained(index, end))))
+            Append(segment, markers.Replace(new(index, segment.Size, 0, end, nextOffset), epochs.LatestEpoch ?? -1));
+        segment.LacksRecords = false;
+    }
+
     /// <summary>Whether nothing suggests that compaction has left the offset gap after a segment.</summary>
     public bool IsGapUnexplained(int index, long end) => !IsCompacted(end) && !segments.Skip(index - 1).Take(4).Any(static s => s.HasOffsetGaps());
 
@@ -103,7 +127,7 @@ internal sealed class LogRecovery(
         var next = segments[index + 1];
         if (next.BaseOffset == end || options.SkipsCorruptBatches && next.BaseOffset > end)
             return true;
-        if (options.IsMetadataLog || damage is { IsBlank: false })
+        if (options.IsMetadataLog || damage is { IsBlank: false } || segments[index].LacksRecords && options.Redundancy == Redundancy.InSyncReplica)
             return false;
         if (options.HadCleanShutdown || next.BaseOffset <= options.DurableOffset)
             return damage is null && (next.BaseOffset < end ? next.Size > 0 : !IsSegmentMissing(index, end));
@@ -112,7 +136,8 @@ internal sealed class LogRecovery(
             && (IsCompacted(end) || FoundOffsetGaps || (FoundOffsetGaps = segments.Skip(index + 1).Any(static s => s.HasOffsetGaps())));
     }
 
-    private void Truncate(int index, long end, SegmentDamage? damage)
+    /// <returns>The log end offset.</returns>
+    private long Truncate(int index, long end, SegmentDamage? damage, LeaderEpochFileCache epochs)
     {
         var segment = segments[index];
         var position = damage?.Position ?? segment.Size;
@@ -137,6 +162,10 @@ internal sealed class LogRecovery(
             RecoveryLogMessages.NotSaved(services.Logger, segment.LogPath);
         }
 
+        var replacement =
+            isCorrupt && !IsRefetched
+                ? markers.Replace(new(index, position, (damage?.End ?? position) - position, end, long.MaxValue), epochs.LatestEpoch ?? -1)
+                : [];
         // Remove segments durably in reverse order and the damaged bytes last, so that recovery after another crash reaches the same result.
         for (var i = segments.Count - 1; i > index; i--)
         {
@@ -145,6 +174,17 @@ internal sealed class LogRecovery(
         }
 
         segment.TruncateFile(position);
+        segment.LacksRecords = false;
+        Append(segment, replacement);
+        return replacement.Length > 0 ? segment.ReadNextOffset() : end;
+    }
+
+    private void Append(LogSegment segment, byte[] batches)
+    {
+        if (batches.Length == 0)
+            return;
+        segment.Append(batches, config.IndexIntervalBytes, segment.LastModifiedMs);
+        segment.FlushLog();
     }
 
     private void ReportCorruption(LogSegment segment, int position, long end, OffsetAndEpoch? lastValid)
@@ -171,22 +211,30 @@ internal sealed class LogRecovery(
         return damage?.NextValidPosition is { } position ? segments[index].FindLastValidBatch(position, end) : null;
     }
 
-    /// <summary>Rewrites a segment without its damaged bytes.</summary>
-    private void Skip(LogSegment segment, SegmentDamage damage, long offset)
+    /// <summary>Rewrites a segment without its damaged bytes, and with replacements for the markers among them.</summary>
+    private void Skip(int index, SegmentDamage damage, long offset, LeaderEpochFileCache epochs)
     {
+        var segment = segments[index];
         services.Faults.CountCorruption();
         RecoveryLogMessages.Corrupt(services.Logger, partition, segment.LogPath, damage.Position, offset, "Removing the damaged bytes, as requested.");
         var resume = damage.NextValidPosition ?? damage.End;
         Save(segment, damage.Position, resume);
-        var length = segment.Size - (resume - damage.Position);
-        Copy(segment, segment.LogPath, [(0, damage.Position), (resume, segment.Size)]);
+        Span<byte> next = stackalloc byte[BatchHeader.Size];
+        var nextOffset =
+            damage.NextValidPosition is not null && segment.TryReadHeader(resume, next) ? new BatchHeader(next).BaseOffset
+            : index + 1 < segments.Count ? segments[index + 1].BaseOffset
+            : long.MaxValue;
+        var isLost = nextOffset != long.MaxValue || !IsRefetched && (WasFlushed(offset) || damage.IsAltered);
+        var replacement = isLost ? markers.Replace(new(index, damage.Position, resume - damage.Position, offset, nextOffset), epochs.LatestEpoch ?? -1) : [];
+        var length = segment.Size - (resume - damage.Position) + replacement.Length;
+        Copy(segment, segment.LogPath, (0, damage.Position), replacement, (resume, segment.Size));
         segment.OpenExisting(length, segment.LastModifiedMs);
     }
 
     private void Save(LogSegment segment, int from, int to)
     {
         var path = SegmentDamage.UnusedPath(_disk, segment, from);
-        Copy(segment, path, [(from, to)]);
+        Copy(segment, path, (from, to), [], default);
         RecoveryLogMessages.Saved(services.Logger, partition, path);
     }
 
@@ -203,7 +251,7 @@ internal sealed class LogRecovery(
         _disk.FlushDirectory(directory);
     }
 
-    private void Copy(LogSegment source, string path, ReadOnlySpan<(int From, int To)> ranges)
+    private void Copy(LogSegment source, string path, (int From, int To) head, byte[] inserted, (int From, int To) tail)
     {
         var temporary = path + ".tmp";
         try
@@ -211,16 +259,23 @@ internal sealed class LogRecovery(
             using var file = _disk.Open(temporary, DiskFileMode.CreateOrTruncate);
             var buffer = new byte[64 * 1024];
             var written = 0L;
-            foreach (var (from, to) in ranges)
+            CopyRange(head.From, head.To);
+            Write(inserted);
+            CopyRange(tail.From, tail.To);
+            file.Flush();
+
+            void CopyRange(int from, int to)
             {
                 for (var at = from; source.LogFile().Read(buffer.AsSpan(0, Math.Min(buffer.Length, to - at)), at) is > 0 and var read; at += read)
-                {
-                    file.Write(buffer.AsSpan(0, read), written);
-                    written += read;
-                }
+                    Write(buffer.AsSpan(0, read));
             }
 
-            file.Flush();
+            void Write(ReadOnlySpan<byte> bytes)
+            {
+                if (!bytes.IsEmpty)
+                    file.Write(bytes, written);
+                written += bytes.Length;
+            }
         }
         catch (IOException e) when (e.IsDiskFull())
         {

@@ -59,4 +59,22 @@ internal static partial class RecoveryLogMessages
 
     [LoggerMessage(3560, LogLevel.Warning, "Failed to read the transaction of producer {ProducerId} in {Partition}: {Reason}. The transaction stays open.")]
     public static partial void TransactionNotVerified(ILogger logger, TopicPartition partition, long producerId, string reason);
+
+    [LoggerMessage(
+        3561,
+        LogLevel.Warning,
+        "Lost the {Outcome} marker for the records of producer {ProducerId} within offsets {From} to {To} of {Partition}. Writing a replacement."
+    )]
+    public static partial void MarkerReplaced(ILogger logger, TopicPartition partition, long producerId, long from, long to, string outcome);
+
+    [LoggerMessage(
+        3562,
+        LogLevel.Error,
+        "Cannot determine the outcome of the transaction of producer {ProducerId} within offsets {From} to {To} of {Partition}, because its marker may "
+            + "have been lost. {Action}"
+    )]
+    public static partial void OutcomeUnknown(ILogger logger, TopicPartition partition, long producerId, long from, long to, string action);
+
+    [LoggerMessage(3563, LogLevel.Error, "Segment files of the compacted log {Partition} were lost, with offsets {From} to {To}. Consumers skip them.")]
+    public static partial void SegmentsLost(ILogger logger, TopicPartition partition, long from, long to);
 }

@@ -1,3 +1,4 @@
+using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage.Loading;
@@ -67,6 +68,8 @@ internal static class TemporaryFiles
     // A complete compaction output replaces every segment whose offsets it covers.
     private static void FinishSwap(IDisk disk, string directory, LogConfig config, List<(string Name, long Offset)> swaps)
     {
+        // It may still list the sources.
+        SegmentManifest.Delete(disk, directory);
         var min = long.MaxValue;
         var max = long.MinValue;
         foreach (var (name, offset) in swaps.Where(static s => s.Name.EndsWith(LogFileNames.LogSuffix + LogFileNames.SwapSuffix, StringComparison.Ordinal)))

@@ -1,4 +1,5 @@
 using Barnabas.Protocol.Buffers;
+using Barnabas.Storage.Segments;
 
 namespace Barnabas.Storage.Scrubbing;
 
@@ -23,6 +24,10 @@ internal sealed class FileWindow(FileReader read, long length, int windowBytes) 
 
     /// <summary>The expected length, or a lower one once a read has found the end of the file.</summary>
     public long Length { get; private set; } = length;
+
+    /// <summary>Reads a segment through its own file handle. The caller keeps the segment in place during each read.</summary>
+    public static FileWindow Of(LogSegment segment) =>
+        new((buffer, position) => segment.LogFile().Read(buffer, position), segment.Size, SegmentVerifier.WindowBytes);
 
     /// <summary>Returns the number of bytes that were requested from the file since the last call.</summary>
     public int TakeBytesRead() => Interlocked.Exchange(ref _bytesRead, 0);

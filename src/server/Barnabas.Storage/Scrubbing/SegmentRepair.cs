@@ -92,6 +92,8 @@ internal sealed class SegmentRepair(
         var position = 0;
         foreach (var range in damaged.Ranges)
         {
+            if (isCompacted && range.Length == 0)
+                throw new RepairException($"offsets {range.FromOffset} to {range.ToOffset - 1} are missing from a compacted log") { CopyDiffers = true };
             await CopyLocalAsync(rewrite, position, range.Position);
             position = range.Position + range.Length;
             var bytes = await CopyAsync(range, _mayHaveGaps && range.Length > 0, sources, rewrite);

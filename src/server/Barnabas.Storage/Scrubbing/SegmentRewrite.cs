@@ -1,5 +1,4 @@
 using Barnabas.Protocol.Buffers;
-using Barnabas.Protocol.Records;
 using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Producers;
 using Barnabas.Storage.Segments;
@@ -17,9 +16,7 @@ internal sealed class SegmentRewrite
     private readonly LogServices _services;
     private readonly LogSegment[] _sources;
     private readonly List<LogSegment> _outputs = [];
-
-    // The first offset of each open transaction, if all closed segments are replaced.
-    private readonly Dictionary<long, long>? _openTransactions;
+    private readonly bool _replacesAll;
     private long _nextOffset;
     private bool _hasTransactions;
 
@@ -29,7 +26,7 @@ internal sealed class SegmentRewrite
     /// <param name="replacesAll">Whether all closed segments are replaced, with batches that may be compacted differently.</param>
     public SegmentRewrite(DamagedSegment damaged, LocalLog local, LogServices services, bool replacesAll)
     {
-        (_log, _local, _services, _openTransactions) = (damaged.Log, local, services, replacesAll ? [] : null);
+        (_log, _local, _services, _replacesAll) = (damaged.Log, local, services, replacesAll);
         using var maintenance = _log.Maintenance.Enter();
         if (!damaged.IsInLog || damaged.TruncationCount != _log.TruncationCount)
             throw new RepairException("the log has changed");
@@ -61,7 +58,7 @@ internal sealed class SegmentRewrite
                     start = end;
                 }
 
-                IndexTransaction(batches.Slice(end, header.SizeInBytes));
+                _hasTransactions |= header.IsTransactional;
                 (_nextOffset, end) = (header.NextOffset, end + header.SizeInBytes);
             }
 
@@ -106,10 +103,10 @@ internal sealed class SegmentRewrite
             if (_outputs.Count == 0)
                 AddOutput(_nextOffset);
             // The copy may hold values that the local log has already removed. Their tombstones must not expire before they are removed again.
-            if (_openTransactions is not null)
+            if (_replacesAll)
                 _log.CleanerOffset = Math.Min(_log.CleanerOffset, Offsets.FromOffset);
         });
-        if (_openTransactions is null && _hasTransactions)
+        if (_hasTransactions)
             DeriveTransactionIndexes();
         _log.Truncated?.Invoke(_log);
         _log.Flush();
@@ -165,51 +162,45 @@ internal sealed class SegmentRewrite
     }
 
     /// <summary>
-    /// Derives the transaction index of a single replacement from its batches, and those of the closed segments in which its transactions end. The stored
-    /// indexes may have been lost with the batches, or rebuilt without them.
+    /// Derives the transaction indexes of the replacement from its batches, and those of the later segments in which its transactions end. The stored indexes
+    /// may have been lost with the batches, or rebuilt without them.
     /// </summary>
     private void DeriveTransactionIndexes()
     {
-        var (source, output) = (_sources[0], _outputs[0]);
         LogSegment[] segments = [];
-        var lastAffected = -1;
+        var (first, lastAffected) = (0, -1);
         Step(() =>
         {
             // The active segment can be affected too, and only the index of a closed segment can be replaced.
             _log.Roll();
-            segments = Array.ConvertAll(_log.Segments, segment => segment == source ? output : segment);
-            lastAffected = Array.FindLastIndex(segments, segment => segment != output && segment.Transactions.All().Any(BeginsBeforeEnd));
+            var current = _log.Segments;
+            first = Array.IndexOf(current, _sources[0]);
+            segments = [.. current.AsSpan(0, first), .. _outputs, .. current.AsSpan(first + _sources.Length)];
+            lastAffected = Array.FindLastIndex(segments, segment => segment.Transactions.All().Any(entry => entry.FirstOffset < Offsets.ToOffset));
         });
-        var builder = new TransactionIndexBuilder(segments, _log.Config.Compact, Open, new ProducerSnapshots(_services.Disk, _log.Directory, []).TryRead);
-        var index = Array.IndexOf(segments, output);
-        Build(source, entries =>
-        {
-            foreach (var aborted in entries)
-                output.Transactions.Append(aborted);
-        });
-        while (++index < segments.Length - 1 && builder.IsExact && (index <= lastAffected || builder.HasOpenTransactionBefore(Offsets.ToOffset)))
-            Build(segments[index], segments[index].Transactions.Replace);
+        var snapshots = new ProducerSnapshots(_services.Disk, _log.Directory, []);
+        var builder = new TransactionIndexBuilder(segments, _log.Config.Compact, FileWindow.Of, snapshots.TryRead);
+        var index = first;
+        // Entries can refer to batches that retention has removed, so a single replacement starts from those of its source.
+        for (; index < first + _outputs.Count; index++)
+            Build(_replacesAll ? segments[index] : _sources[0]);
+        for (; index < segments.Length - 1 && builder.IsExact && (index <= lastAffected || builder.HasOpenTransactionBefore(Offsets.ToOffset)); index++)
+            Build(segments[index]);
 
-        void Build(LogSegment stored, Action<IReadOnlyList<AbortedTransaction>> store)
+        void Build(LogSegment stored)
         {
             IReadOnlyList<AbortedTransaction> entries = [];
             Step(() => entries = stored.Transactions.All());
             using var steps = builder.Steps(index, entries).GetEnumerator();
             for (var hasMore = true; hasMore; )
                 Step(() => hasMore = steps.MoveNext());
-            if (stored == source || !entries.SequenceEqual(builder.Entries))
-                Step(() => store(builder.Entries));
+            Step(() => segments[index].Transactions.Replace(builder.Entries, builder.IsExact));
         }
-
-        bool BeginsBeforeEnd(AbortedTransaction entry) => entry.FirstOffset < Offsets.ToOffset;
-
-        static FileWindow Open(LogSegment segment) =>
-            new((buffer, position) => segment.LogFile().Read(buffer, position), segment.Size, SegmentVerifier.WindowBytes);
     }
 
     // A single segment is never split, so that it has one transaction index.
     private bool IsFull(BatchHeader next, int pendingBytes) =>
-        _openTransactions is not null
+        _replacesAll
         && _outputs[^1] is var output
         && _nextOffset > output.BaseOffset
         && ((long)output.Size + pendingBytes + next.SizeInBytes > _log.Config.SegmentBytes || !output.Offsets.CanAppendOffset(next.LastOffset));
@@ -232,26 +223,5 @@ internal sealed class SegmentRewrite
     {
         _outputs[^1].FinishCleaned(_sources[^1].LastModifiedMs);
         _outputs[^1].ReleaseFile();
-    }
-
-    private void IndexTransaction(ReadOnlyMemory<byte> batch)
-    {
-        var header = new BatchHeader(batch.Span);
-        _hasTransactions |= header.IsTransactional;
-        if (_openTransactions is not { } open || !header.IsTransactional)
-            return;
-        if (!header.IsControl)
-        {
-            open.TryAdd(header.ProducerId, header.BaseOffset);
-            return;
-        }
-
-        if (!open.Remove(header.ProducerId, out var firstOffset))
-            return;
-        foreach (ref readonly var record in new RecordBatch(batch).Records())
-        {
-            if (ControlRecords.ReadType(record.KeyBytes.Span) == ControlRecordType.Abort)
-                _outputs[^1].Transactions.Append(new(header.ProducerId, firstOffset, header.LastOffset, open.Values.Append(header.NextOffset).Min()));
-        }
     }
 }

@@ -12,7 +12,8 @@ internal readonly record struct ScannedBatch(
     int Epoch,
     long MaxTimestamp,
     long MarkerProducerId,
-    long TransactionalProducerId
+    long TransactionalProducerId,
+    short ProducerEpoch
 );
 
 /// <summary>Bytes of a segment file that hold no valid batch, and the offsets between the valid batches around them.</summary>
@@ -125,7 +126,8 @@ internal sealed class SegmentScan(FileWindow file, int size, long baseOffset, lo
             header.PartitionLeaderEpoch,
             header.MaxTimestamp,
             marker,
-            transactional
+            transactional,
+            header.ProducerEpoch
         );
         (crc, isSparse) = (header.Crc, header.LeavesGapAfter(header.BaseOffset));
         return header.IsWellFormed(size - position) && header.BaseOffset >= NextOffset && header.BaseOffset < endOffset - header.LastOffsetDelta;

@@ -66,7 +66,7 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
     public IEnumerable<int> Scrub()
     {
         bool isIntact;
-        TransactionIndexCheck? transactions;
+        TransactionIndexBuilder.SegmentPass? transactions;
         using (var file = OpenLog(segment.Size, isUncached: true))
         using (var indexes = segment.IsFullyFlushed ? new IndexCheck(segment, local.EndOffsetOf(segment), OpenUncached) : null)
         {
@@ -203,7 +203,7 @@ internal sealed class SegmentVerifier(UnifiedLog log, LocalLog local, LogService
         using var maintenance = log.Maintenance.Enter();
         if (IsStale || sources.Exists(static source => source.IsStale))
             yield break;
-        var isRebuilt = builder.IsExact && local.WriteUnlessDiskFull(() => segment.Transactions.Replace(builder.Entries));
+        var isRebuilt = builder.IsExact && local.WriteUnlessDiskFull(() => segment.Transactions.Replace(builder.Entries, isComplete: true));
         var remedy =
             isRebuilt ? "It was rebuilt from the log."
             : builder.IsExact ? "A later scan rebuilds it, once the disk has free space."

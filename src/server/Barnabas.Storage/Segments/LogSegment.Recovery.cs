@@ -6,8 +6,7 @@ namespace Barnabas.Storage.Segments;
 internal sealed partial class LogSegment
 {
     /// <summary>
-    /// Verifies the batches up to the first invalid one and rebuilds the indexes from them. The log file is not changed.
-    /// Aborted transactions are indexed by the replay of producer state that follows.
+    /// Verifies the batches up to the first invalid one and rebuilds the offset and time indexes from them. The log file is not changed.
     /// </summary>
     /// <param name="isMetadataLog">Whether offsets must be consecutive and epochs must not decrease.</param>
     /// <param name="epochs">The cache that receives the batches' leader epochs.</param>
@@ -22,7 +21,6 @@ internal sealed partial class LogSegment
     )
     {
         ResetIndexes();
-        Transactions.Reset();
         var (next, valid, lastGap) = (BaseOffset, 0, -1L);
         using var scanner = Scan();
         while (scanner.MoveNext() && scanner.IsCrcValid())

@@ -91,8 +91,13 @@ internal sealed record SegmentDamage(int Position, int End, bool IsBlank, int? N
         return (end, contentEnd == position);
     }
 
+    // The damage can extend into the base offset, which the checksum does not cover. The offsets of one segment are never that far apart.
     private static bool IsPlausible(BatchHeader header, int bytesLeft, long minOffset) =>
-        header.IsWellFormed(bytesLeft) && header.BaseOffset >= minOffset && header.RecordCount >= 0 && header.RecordCount - 1 <= header.LastOffsetDelta;
+        header.IsWellFormed(bytesLeft)
+        && header.BaseOffset >= minOffset
+        && header.BaseOffset - minOffset <= int.MaxValue
+        && header.RecordCount >= 0
+        && header.RecordCount - 1 <= header.LastOffsetDelta;
 
     private static bool IsValidBatchAt(LogSegment segment, int position, long minOffset)
     {

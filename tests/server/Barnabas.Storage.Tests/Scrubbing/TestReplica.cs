@@ -30,6 +30,11 @@ internal sealed class TestReplica : IDisposable
 
     public ManualTime Time => _fixture.Time;
 
+    public RecordingLogger Logger { get; } = new();
+
+    /// <summary>The other copies of the log, as the next <see cref="Start"/> sees them.</summary>
+    public Redundancy Redundancy { get; set; } = Redundancy.InSyncReplica;
+
     public LogServices Services { get; private set; } = null!;
 
     public LogManager Manager { get; private set; } = null!;
@@ -54,15 +59,30 @@ internal sealed class TestReplica : IDisposable
 
     public void Start()
     {
-        Services = StorageFixture.ServicesOn(Observed, Time, _fixture.Decompression, new StorageWorkers(Time, NullLogger.Instance, 0));
+        Services = StorageFixture.ServicesOn(Observed, Time, _fixture.Decompression, new StorageWorkers(Time, NullLogger.Instance, 0), logger: Logger);
         var options = new LogManagerOptions
         {
             LogDirs = [StorageFixture.LogDir],
             DefaultConfig = _config,
             RecoveryThreadsPerDataDir = 0,
         };
-        Manager = new(options, Services) { AssignmentOf = static _ => new ReplicaAssignment(StorageFixture.TopicId, Redundancy.InSyncReplica) };
+        Manager = new(options, Services) { AssignmentOf = _ => new ReplicaAssignment(StorageFixture.TopicId, Redundancy) };
         Manager.Startup();
+    }
+
+    /// <summary>Shuts down cleanly, or ends the process.</summary>
+    public void Stop(bool isClean)
+    {
+        if (isClean)
+            Manager.Shutdown();
+        else
+            Manager.Dispose();
+    }
+
+    public void DeleteFiles(Func<string, bool> isNameSelected)
+    {
+        foreach (var file in Disk.List("/data/t-0").Where(file => isNameSelected(file.Name)))
+            Disk.DeleteFile($"/data/t-0/{file.Name}");
     }
 
     public DirectoryScrubber NewScrubber(long intervalMs, long bytesPerSecond = long.MaxValue) =>

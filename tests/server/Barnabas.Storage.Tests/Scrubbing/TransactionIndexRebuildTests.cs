@@ -1,3 +1,4 @@
+using Barnabas.Storage.Checkpoints;
 using Barnabas.Storage.Indexes;
 using Barnabas.Storage.Tests.Support;
 using static Barnabas.Storage.Tests.Scrubbing.TestReplica;
@@ -40,6 +41,8 @@ public sealed class TransactionIndexRebuildTests : IDisposable
     public void Dispose() => _replica.Dispose();
 
     [Theory]
+    [InlineData(true, ".txnindex")]
+    [InlineData(false, ".txnindex")]
     [InlineData(true, "index")]
     [InlineData(false, "index")]
     [InlineData(true, "index", ".snapshot")]
@@ -47,7 +50,7 @@ public sealed class TransactionIndexRebuildTests : IDisposable
     [InlineData(true, "07.timeindex", "07.txnindex")]
     [InlineData(true, "07.index", "07.txnindex", "07.snapshot")]
     [InlineData(true, "10.index", "10.txnindex", "10.snapshot")]
-    public void Loading_rebuilds_the_transaction_index_with_the_other_indexes(bool isClean, params string[] suffixes)
+    public void Loading_rebuilds_a_deleted_transaction_index(bool isClean, params string[] suffixes)
     {
         Assert.Equal(Expected, Entries);
         if (isClean)
@@ -68,9 +71,10 @@ public sealed class TransactionIndexRebuildTests : IDisposable
     [InlineData(-1, true)]
     [InlineData(0, false)]
     [InlineData(34, true)]
-    public void The_scrubber_rebuilds_a_deleted_or_truncated_index(int length, bool hasSnapshots)
+    public void The_scrubber_rebuilds_a_deleted_or_truncated_index_without_a_manifest(int length, bool hasSnapshots)
     {
         _replica.Manager.Shutdown();
+        Delete(SegmentManifest.FileName);
         var (path, intact) = (PathOf(7, ".txnindex"), _replica.Disk.ReadAllBytes(PathOf(7, ".txnindex")));
         if (length < 0)
             _replica.Disk.DeleteFile(path);
@@ -107,7 +111,7 @@ public sealed class TransactionIndexRebuildTests : IDisposable
     public void The_scrubber_derives_no_entries_from_damaged_segments()
     {
         _replica.Manager.Shutdown();
-        Delete("07.txnindex");
+        Delete("07.txnindex", SegmentManifest.FileName);
         _replica.Start();
         _replica.Disk.FlipBit(PathOf(3), 70);
         _replica.Scrub();
@@ -121,9 +125,5 @@ public sealed class TransactionIndexRebuildTests : IDisposable
     private void End(long producerId, bool commit = false) =>
         _replica.Log.AppendAsLeader(Batches.Marker(commit, producerId, 0, _replica.Time.NowMs), 0, AppendOrigin.Coordinator);
 
-    private void Delete(params string[] suffixes)
-    {
-        foreach (var file in _replica.Disk.List("/data/t-0").Where(file => suffixes.Any(suffix => file.Name.EndsWith(suffix, StringComparison.Ordinal))))
-            _replica.Disk.DeleteFile("/data/t-0/" + file.Name);
-    }
+    private void Delete(params string[] suffixes) => _replica.DeleteFiles(name => suffixes.Any(suffix => name.EndsWith(suffix, StringComparison.Ordinal)));
 }
