@@ -134,6 +134,10 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.instance }} fails to delete expired segments from remote storage" }
+      - alert: KafkaRemoteStorageConflict
+        expr: barnabas_tiered_storage_ownership_conflict > 0
+        labels: { severity: critical }
+        annotations: { summary: "{{ $labels.instance }} shares its tiered storage location with a copy of itself; barnabas cluster health has the remedy" }
       - alert: KafkaRemoteMetadataNotLoaded
         expr: barnabas_tiered_storage_unloaded_metadata_partitions > 0
         for: 10m

@@ -73,8 +73,8 @@ public sealed class TieredStorageTests
         }
     }
 
-    // A node that is killed during its startup check can leave its test object.
-    private static bool IsTopicObject(string key) => !key.StartsWith(Prefix + ".barnabas-check-", StringComparison.Ordinal);
+    // The owner markers remain, and a node that is killed during its startup check can leave its test object.
+    private static bool IsTopicObject(string key) => !key.StartsWith(Prefix + ".barnabas-", StringComparison.Ordinal);
 
     private static void Configure(ClusterNode node, MinioServer store)
     {

@@ -140,6 +140,9 @@ public sealed partial class AdminClient
             directory.TotalBytes < 0 ? null : directory.TotalBytes,
             directory.UsableBytes < 0 ? null : directory.UsableBytes,
             directory.IsCordoned
-        );
+        )
+        {
+            Store = StoreStatus.Read(directory.UnknownTaggedFields),
+        };
     }
 }

@@ -89,7 +89,11 @@ public sealed record LogDirectory(
     long? TotalBytes,
     long? UsableBytes,
     bool IsCordoned
-);
+)
+{
+    /// <summary>The state of the broker's tiered storage location, if it was requested and this is the first directory of a Barnabas broker.</summary>
+    internal StoreStatus? Store { get; init; }
+}
 
 /// <summary>A producer that recently wrote to a partition.</summary>
 /// <param name="ProducerId">The producer id.</param>

@@ -39,6 +39,7 @@ internal static class HealthChecks
             .. CheckReplication(cluster),
             .. CheckPlacement(cluster),
             .. TieringChecks.Run(cluster),
+            .. RemoteLocationChecks.Run(cluster),
             .. cluster.HangingTransactions.Select(Describe),
         ];
 

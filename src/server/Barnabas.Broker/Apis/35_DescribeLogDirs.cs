@@ -1,5 +1,6 @@
 // DescribeLogDirs, versions 0-5. Null topics mean all; a directory that is offline is listed with KAFKA_STORAGE_ERROR.
-// If the request has TierStatus.RequestTag, each tiered partition that this broker leads has its status in tagged fields.
+// If the request has TierStatus.RequestTag, each tiered partition that this broker leads has its status in tagged fields, and the first directory has
+// the StoreStatus.
 using Barnabas.Broker.Cache;
 using Barnabas.Broker.Replication;
 using Barnabas.Broker.Requests;
@@ -40,7 +41,10 @@ internal sealed class DescribeLogDirsApi(LogManager logs, MetadataCache metadata
             }
             AddTopics(result, directory.Logs, requested, logs);
             if (request.UnknownTaggedFields?.Exists(field => field.Tag == TierStatus.RequestTag) == true)
+            {
                 result.Topics.ForEach(AddTiers);
+                result.UnknownTaggedFields = response.Results.Count == 0 ? replicas.Tiering?.StoreStatus.ToTags() : null;
+            }
             response.Results.Add(result);
         }
         return new(response);

@@ -54,6 +54,11 @@ internal static class TieringMetrics
                 "Partitions of the remote log metadata topic that this broker has not loaded.",
                 context.Segments.UnloadedCount
             ),
+            Gauge(
+                "barnabas_tiered_storage_ownership_conflict",
+                "1 if this broker deletes no remote segments because a node with a copy of its data uses the same location.",
+                context.Ownership.Status.Role is LocationRole.Contested or LocationRole.Displaced ? 1 : 0
+            ),
         ];
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Barnabas.Metadata.Publishing;
 using Barnabas.Protocol;
 using Barnabas.Protocol.Threading;
 using Barnabas.Tiering.Metadata;
@@ -6,88 +7,108 @@ using Barnabas.Tiering.Metadata;
 namespace Barnabas.Broker.Tiering;
 
 /// <summary>
-/// Deletes the objects of deleted topics. As in Kafka, a partition's last leader does so at once. That broker may be down, and a former leader may still be
-/// uploading, so the leader of the metadata partition later deletes whatever is left and records the end of the cleanup. Runs one loop.
+/// Deletes the objects of deleted topics, and never those of a topic that is merely absent. A snapshot erases the <c>RemoveTopicRecord</c>, so the brokers
+/// that have replayed it first mark the partitions in <c>__remote_log_metadata</c>. As in Kafka, a partition's last leader deletes its segments at once. That
+/// broker may be down, and a former leader may still be uploading, so another later deletes whatever is left and records the end of the cleanup.
 /// </summary>
-internal sealed class DeletedTopicCleaner(TieringContext context, SegmentDeleter deleter)
+internal sealed class DeletedTopicCleaner(TieringContext context, SegmentDeleter deleter, RemovedTopics removed)
 {
     /// <summary>Longer than an isolated controller can believe that it is active.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
-    private readonly Signal _wake = new(context.Time);
-    private readonly ConcurrentQueue<TopicIdPartition> _formerlyLed = new();
-    private Dictionary<TopicIdPartition, long> _missingSince = [];
+    // The leader of the metadata partition acts first. It may be an Apache Kafka broker, or may have missed the deletion, so the other brokers follow.
+    private static readonly TimeSpan MarkDelayOfOthers = CheckInterval;
+    private static readonly TimeSpan GracePeriodOfOthers = TimeSpan.FromSeconds(80);
 
-    /// <summary>Called when a topic has been deleted, for each of its partitions that this broker led.</summary>
-    public void OnDeleted(TopicIdPartition partition)
+    private readonly Signal _mark = new(context.Time);
+    private readonly Signal _delete = new(context.Time);
+    private readonly ConcurrentQueue<TopicIdPartition> _formerlyLed = new();
+
+    /// <summary>Called when a topic has disappeared from the metadata, for each of its partitions that has remote segments.</summary>
+    public void OnAbsent(TopicIdPartition partition, bool wasLeader)
     {
-        _formerlyLed.Enqueue(partition);
-        _wake.Set();
+        if (!removed.Contains(partition.TopicId))
+            return;
+        if (wasLeader)
+            _formerlyLed.Enqueue(partition);
+        Wake();
     }
 
-    public async Task RunAsync(CancellationToken stopping)
+    public void Wake()
     {
+        _mark.Set();
+        _delete.Set();
+    }
+
+    /// <summary>Records the deletions. This loop does not use the store, so an outage cannot delay it.</summary>
+    public async Task MarkAsync(CancellationToken stopping)
+    {
+        var waiting = new Waiting(context, TimeSpan.Zero, MarkDelayOfOthers);
         while (!stopping.IsCancellationRequested)
         {
-            for (var count = _formerlyLed.Count; count > 0 && _formerlyLed.TryDequeue(out var partition); count--)
+            foreach (var partition in waiting.FindDue((catalog, id) => !catalog.IsMarkedForDeletion(id) && removed.Contains(id.TopicId)))
             {
-                if (!await TryAsync(partition, () => DeleteSegmentsAsync(partition, stopping)))
-                    _formerlyLed.Enqueue(partition);
+                var record = RemoteLogRecords.PartitionMarked(partition, context.LocalId, context.NowMs);
+                await TryAsync("record the deletion of", partition, () => context.Segments.AppendAsync(partition, [record], stopping));
             }
-            foreach (var partition in FindOrphans())
-            {
-                // The next attempt would most likely fail in the same way, and take as long.
-                if (!await TryAsync(partition, () => FinishAsync(partition, stopping)))
-                    _missingSince[partition] = context.Time.GetTimestamp();
-            }
-            await _wake.PauseAsync(CheckInterval, stopping);
+            await _mark.PauseAsync(CheckInterval, stopping);
         }
     }
 
-    private async Task<bool> TryAsync(TopicIdPartition partition, Func<Task> cleanup)
+    public async Task DeleteAsync(CancellationToken stopping)
+    {
+        const string action = "delete the remote segments of the deleted partition";
+        var waiting = new Waiting(context, GracePeriod, GracePeriodOfOthers);
+        while (!stopping.IsCancellationRequested)
+        {
+            for (var count = _formerlyLed.Count; count > 0 && !context.Ownership.PausesDeletions && _formerlyLed.TryDequeue(out var partition); count--)
+            {
+                if (!await TryAsync(action, partition, () => DeleteSegmentsAsync(partition, stopping)))
+                    _formerlyLed.Enqueue(partition);
+            }
+            foreach (var partition in waiting.FindDue(static (catalog, id) => catalog.IsMarkedForDeletion(id)))
+            {
+                if (context.Ownership.PausesDeletions)
+                    break;
+                // The next attempt would most likely fail in the same way, and take as long.
+                if (!await TryAsync(action, partition, () => FinishAsync(partition, stopping)))
+                    waiting.Restart(partition);
+            }
+            await _delete.PauseAsync(CheckInterval, stopping);
+        }
+    }
+
+    private async Task<bool> TryAsync(string action, TopicIdPartition partition, Func<Task> step)
     {
         try
         {
-            await cleanup();
+            await step();
             return true;
         }
         catch (Exception error) when (TieringContext.IsExpected(error))
         {
-            context.ReportFailure("delete the remote segments of the deleted partition", partition.TopicPartition, error);
+            context.ReportFailure(action, partition.TopicPartition, error);
             return false;
         }
     }
 
-    /// <summary>Returns the partitions that this broker is responsible for, and whose topics have been missing for the grace period.</summary>
-    private List<TopicIdPartition> FindOrphans()
-    {
-        var topics = context.Metadata.Image.Topics;
-        _missingSince = context
-            .Segments.Replays.Where(replay => replay.IsLoaded && topics.FindPartition(replay.Id.TopicId, replay.Id.Partition)?.Leader == context.LocalId)
-            .SelectMany(static replay => replay.Catalog.Partitions)
-            .Where(partition => topics.Find(partition.Id.TopicId) is null)
-            .ToDictionary(static partition => partition.Id, partition => _missingSince.GetValueOrDefault(partition.Id, context.Time.GetTimestamp()));
-        return
-        [
-            .. _missingSince
-                .Where(entry => context.Time.GetElapsedTime(entry.Value) >= GracePeriod)
-                .Select(static entry => entry.Key)
-                .OrderBy(static partition => (partition.TopicId, partition.Partition)),
-        ];
-    }
-
     private async Task FinishAsync(TopicIdPartition partition, CancellationToken stopping)
     {
-        // A topic is also missing if it is so new that this broker's metadata lacks it.
-        if ((await context.FetchCurrentImageAsync(stopping)).Topics.Find(partition.TopicId) is not null)
+        // Another broker may have finished meanwhile. The topic exists again if the metadata was restored from before its deletion.
+        if (
+            !context.Segments.Replays.Any(replay => replay.Catalog.IsMarkedForDeletion(partition))
+            || (await context.FetchCurrentImageAsync(stopping)).Topics.Find(partition.TopicId) is not null
+        )
             return;
         await DeleteSegmentsAsync(partition, stopping);
         var (store, prefix) = (context.Layout.Store, context.Layout.PrefixOf(partition));
         foreach (var name in await store.ListAsync(prefix, stopping))
         {
-            if (!name.EndsWith('/'))
-                await store.DeleteAsync(prefix + name, stopping);
+            if (name.EndsWith('/'))
+                continue;
+            await context.Ownership.ConfirmDeletionAsync(stopping);
+            await store.DeleteAsync(prefix + name, stopping);
         }
         await context.Segments.AppendAsync(partition, [RemoteLogRecords.PartitionDeleted(partition, context.LocalId, context.NowMs)], stopping);
     }
@@ -96,5 +117,29 @@ internal sealed class DeletedTopicCleaner(TieringContext context, SegmentDeleter
     {
         while ((context.Segments.Find(partition) ?? throw new IOException("its remote log metadata is not loaded yet")) is { Usage.Count: > 0 } remote)
             await deleter.DeleteSomeAsync(partition, [.. remote.Unreadable(), .. remote.Readable()], stopping);
+    }
+
+    /// <summary>Tracks how long the partitions of absent topics have needed a step. Belongs to one loop.</summary>
+    private sealed class Waiting(TieringContext context, TimeSpan delayOfLeader, TimeSpan delayOfOthers)
+    {
+        private Dictionary<TopicIdPartition, long> _since = [];
+
+        public List<TopicIdPartition> FindDue(Func<RemoteCatalog, TopicIdPartition, bool> needsStep)
+        {
+            var (topics, now) = (context.Metadata.Image.Topics, context.Time.GetTimestamp());
+            var pending = (
+                from replay in context.Segments.Replays
+                where replay.IsLoaded
+                from remote in replay.Catalog.Partitions
+                where topics.Find(remote.Id.TopicId) is null && needsStep(replay.Catalog, remote.Id)
+                let isLeader = topics.FindPartition(replay.Id.TopicId, replay.Id.Partition)?.Leader == context.LocalId
+                orderby remote.Id.TopicId, remote.Id.Partition
+                select (remote.Id, Delay: isLeader ? delayOfLeader : delayOfOthers)
+            ).ToList();
+            _since = pending.ToDictionary(static entry => entry.Id, entry => _since.GetValueOrDefault(entry.Id, now));
+            return [.. pending.Where(entry => context.Time.GetElapsedTime(_since[entry.Id], now) >= entry.Delay).Select(static entry => entry.Id)];
+        }
+
+        public void Restart(TopicIdPartition partition) => _since[partition] = context.Time.GetTimestamp();
     }
 }

@@ -34,6 +34,7 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
     private readonly CopyLimits _copyLimits;
     private readonly SegmentDeleter _deleter;
     private readonly DeletedTopicCleaner _cleaner;
+    private readonly UnexplainedObjectScan _scan;
     private readonly Signal _wake;
     private readonly CancellationTokenSource _stopping = new();
 
@@ -73,6 +74,7 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
             Time = time,
             Logger = logger,
         };
+        Context.Ownership = new(Context, options.KeyPrefix, core.Environment.Disk, Path.GetFullPath(core.Config.MetadataLogDir));
         var cacheBytes = MemoryBudgets.OfProcess.RemoteCache(core.Config);
         _cache = new(cacheBytes, time);
         var segments = new SegmentReader(new(Context.Layout, _cache, _stopping.Token));
@@ -82,9 +84,13 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         Restorer = new(Context, segments, brokers);
         _copyLimits = new(new(() => core.DynamicConfig.Current.GetInt("remote.log.manager.copier.thread.pool.size")), CopyQuotaOf(core.Config, time));
         _deleter = new(Context);
-        _cleaner = new(Context, _deleter);
+        _cleaner = new(Context, _deleter, core.Quorum.Loader.RemovedTopics);
+        _scan = new(Context, options, core.Quorum.Loader.RemovedTopics);
         _wake = new(time);
         Context.Segments.Loaded += RequestScan;
+        Context.Segments.Loaded += _cleaner.Wake;
+        Context.Ownership.Changed += RequestScan;
+        Context.Ownership.Changed += _cleaner.Wake;
         replicas.RoleChanged += Update;
         replicas.ReplicaStopped += Remove;
     }
@@ -94,6 +100,8 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
     public RemoteReads Reads { get; }
 
     public ReplicaRestorer Restorer { get; }
+
+    public Client.Admin.StoreStatus StoreStatus => new(Context.Ownership.Status, _scan.Topics);
 
     /// <summary>The replicas that are tiered or still have remote segments.</summary>
     public List<TieredReplica> Replicas
@@ -128,7 +136,10 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         lock (_tiered)
             _isStarted = true;
         Run("remote log metadata replay", Context.Segments.RunAsync);
-        Run("cleanup of deleted tiered topics", _cleaner.RunAsync);
+        Run("tiered storage ownership", Context.Ownership.RunAsync);
+        Run("recording of deleted tiered topics", _cleaner.MarkAsync);
+        Run("cleanup of deleted tiered topics", _cleaner.DeleteAsync);
+        Run("search for unexplained remote segments", _scan.RunAsync);
         Run("tiered storage", SuperviseAsync);
 
         void Run(string name, Func<CancellationToken, Task> loop)
@@ -166,8 +177,8 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         {
             foreach (var (index, registration) in topic.Partitions)
             {
-                if (registration.Leader == Context.LocalId && Context.Segments.Find(new(topic.Id, topic.Name, index)) is { Usage.Count: > 0 } remote)
-                    _cleaner.OnDeleted(remote.Id);
+                if (Context.Segments.Find(new(topic.Id, topic.Name, index)) is { Usage.Count: > 0 } remote)
+                    _cleaner.OnAbsent(remote.Id, wasLeader: registration.Leader == Context.LocalId);
             }
         }
     }

@@ -66,6 +66,7 @@ internal sealed class SegmentCopier(Partition partition, TieringContext context,
         try
         {
             await _history.BeforeUploadAsync(partition, cancellation);
+            await context.Ownership.ConfirmUploadAsync(cancellation);
             var upload = Attempt is { IsWritten: true } ? null : await PrepareAsync(log, view.Log, local, cancellation);
             Attempt ??= new(NewSegment(view.Log, local, upload!), local, view);
             var segment = Attempt.Segment;

@@ -24,6 +24,7 @@ internal sealed class SegmentDeleter(TieringContext context)
             await RecordAsync(RemoteSegmentState.DeleteStarted, segments.FindAll(static segment => segment.State < RemoteSegmentState.DeleteStarted));
             if (segments is [.., var last])
                 await _history.BeforeDeletionAsync(last, cancellation);
+            await context.Ownership.ConfirmDeletionAsync(cancellation);
             // A full store rejects the marker until the objects are gone, so its failure does not prevent their deletion.
             var isMarked = await TryUpdateMarkerAsync();
             foreach (var segment in segments)

@@ -26,6 +26,15 @@ internal sealed class StoreHistoryCheck(TieringContext context)
             await EnsureAnyAsync(AllWitnesses(), cancellation);
     }
 
+    /// <summary>Precedes the replacement of a missing owner marker, which can happen before any metadata is loaded.</summary>
+    public Task BeforeClaimAsync(CancellationToken cancellation) =>
+        AllWitnesses() is var witnesses && witnesses.Count == 0 && context.LocalPartitions().Any(MayHaveRemoteRecords)
+            ? throw new IOException("the remote log metadata is not loaded yet")
+            : EnsureAnyAsync(witnesses, cancellation);
+
+    private bool MayHaveRemoteRecords(Partition replica) =>
+        replica.Log is var log && log.LogStartOffset < log.LocalLogStartOffset && context.Segments.Find(replica.Id) is null;
+
     private async Task EnsureAnyAsync(List<Partition> witnesses, CancellationToken cancellation)
     {
         // The newest segments are the least likely to have been removed by a lifecycle rule.

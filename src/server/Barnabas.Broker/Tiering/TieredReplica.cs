@@ -103,6 +103,8 @@ internal sealed class TieredReplica
             HasMetadataTopic = _context.Segments.HasTopic,
             IsLeader = wasLeader && _partition.IsLeader,
             LeaderEpoch = leaderEpoch,
+            AreUploadsPaused = _context.Ownership.PausesUploads,
+            AreDeletionsPaused = _context.Ownership.PausesDeletions,
             NowMs = _context.NowMs,
             Elapsed = _context.Elapsed,
             TaskInterval = _context.TaskInterval,

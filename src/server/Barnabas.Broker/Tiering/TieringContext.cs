@@ -46,6 +46,9 @@ internal sealed class TieringContext
 
     public required ILogger Logger { get; init; }
 
+    /// <summary>Set once, right after construction.</summary>
+    public LocationOwnership Ownership { get; set; } = null!;
+
     public TieringTraffic Traffic { get; } = new();
 
     /// <summary>Limits the searches for lost objects, each of which holds the names of a partition's objects in memory.</summary>

@@ -1,5 +1,6 @@
 using Barnabas.Metadata.Image;
 using Barnabas.Protocol;
+using Barnabas.Protocol.Messages;
 using Barnabas.Protocol.Threading;
 using Barnabas.Raft;
 using Barnabas.Raft.Snapshots;
@@ -63,6 +64,8 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
     /// <summary>The event loop, exposed for callers that run its events themselves instead of using a dedicated thread.</summary>
     public EventLoop Loop => _loop;
 
+    internal RemovedTopics RemovedTopics { get; } = new();
+
     /// <summary>Adds a publisher. Its first update contains the complete state.</summary>
     public void InstallPublisher(IMetadataPublisher publisher, IMetadataPublisher? insteadOf = null) =>
         _loop.Post(() =>
@@ -107,7 +110,11 @@ public sealed class MetadataLoader : IRaftListener, IAsyncDisposable
                         _transactions.Add(MetadataRecordSerde.Deserialize(batch.Records[i]), batch.BaseOffset + i, visible);
                         // Replay immediately, so that the decoded records of a large commit do not survive a garbage collection.
                         foreach (var (record, offset) in visible)
+                        {
                             delta.Replay(record, offset);
+                            if (record is RemoveTopicRecord removal)
+                                RemovedTopics.Add(removal.TopicId);
+                        }
                         visible.Clear();
                     }
                 }

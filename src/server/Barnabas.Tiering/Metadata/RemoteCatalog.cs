@@ -12,12 +12,16 @@ internal sealed class RemoteCatalog
     private static readonly SearchValues<char> TopicCharacters = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
 
     private readonly ConcurrentDictionary<(Uuid TopicId, int Partition), RemotePartition> _partitions = new();
+    private readonly ConcurrentDictionary<(Uuid TopicId, int Partition), bool> _marked = new();
 
     /// <summary>The partitions that have had a segment, including those of deleted topics until their cleanup is recorded.</summary>
     public ICollection<RemotePartition> Partitions => _partitions.Values;
 
     /// <summary>Returns a partition's segments. If it has never had any, the result is empty and does not receive later records.</summary>
     public RemotePartition Of(TopicIdPartition partition) => _partitions.GetValueOrDefault((partition.TopicId, partition.Partition)) ?? new(partition);
+
+    /// <summary>Whether the deletion of a partition's topic is recorded, and the end of its cleanup is not.</summary>
+    public bool IsMarkedForDeletion(TopicIdPartition partition) => _marked.ContainsKey((partition.TopicId, partition.Partition));
 
     /// <summary>Applies the value of a record.</summary>
     /// <exception cref="MalformedMessageException">The value is not valid remote log metadata, and can be skipped.</exception>
@@ -36,6 +40,11 @@ internal sealed class RemoteCatalog
                 break;
             case RemotePartitionDeleteMetadataRecord { RemotePartitionDeleteState: RemoteLogRecords.PartitionDeleteFinished, TopicIdPartition: var deleted }:
                 _partitions.TryRemove((deleted.Id, deleted.Partition), out _);
+                _marked.TryRemove((deleted.Id, deleted.Partition), out _);
+                break;
+            case RemotePartitionDeleteMetadataRecord { RemotePartitionDeleteState: RemoteLogRecords.PartitionDeleteMarked, TopicIdPartition: var marked }:
+                if (_partitions.ContainsKey((marked.Id, marked.Partition)))
+                    _marked[(marked.Id, marked.Partition)] = true;
                 break;
         }
     }

@@ -9,6 +9,7 @@ namespace Barnabas.Tiering.Metadata;
 internal static class RemoteLogRecords
 {
     public const string Topic = "__remote_log_metadata";
+    public const sbyte PartitionDeleteMarked = 0;
     public const sbyte PartitionDeleteFinished = 2;
 
     private const int FrameVersion = 1;
@@ -89,22 +90,11 @@ internal static class RemoteLogRecords
             }
         );
 
+    public static byte[] PartitionMarked(TopicIdPartition partition, int brokerId, long nowMs) =>
+        PartitionStateChanged(partition, PartitionDeleteMarked, brokerId, nowMs);
+
     public static byte[] PartitionDeleted(TopicIdPartition partition, int brokerId, long nowMs) =>
-        Encode(
-            2,
-            new RemotePartitionDeleteMetadataRecord
-            {
-                TopicIdPartition = new()
-                {
-                    Name = partition.Topic,
-                    Id = partition.TopicId,
-                    Partition = partition.Partition,
-                },
-                BrokerId = brokerId,
-                EventTimestampMs = nowMs,
-                RemotePartitionDeleteState = PartitionDeleteFinished,
-            }
-        );
+        PartitionStateChanged(partition, PartitionDeleteFinished, brokerId, nowMs);
 
     /// <exception cref="MalformedMessageException">The value is not remote log metadata.</exception>
     /// <exception cref="UnsupportedVersionException">The record has a later format.</exception>
@@ -118,6 +108,23 @@ internal static class RemoteLogRecords
         message.Read(ref reader, Version);
         return message;
     }
+
+    private static byte[] PartitionStateChanged(TopicIdPartition partition, sbyte state, int brokerId, long nowMs) =>
+        Encode(
+            2,
+            new RemotePartitionDeleteMetadataRecord
+            {
+                TopicIdPartition = new()
+                {
+                    Name = partition.Topic,
+                    Id = partition.TopicId,
+                    Partition = partition.Partition,
+                },
+                BrokerId = brokerId,
+                EventTimestampMs = nowMs,
+                RemotePartitionDeleteState = state,
+            }
+        );
 
     private static RawTaggedField EncodeCrc(uint crc)
     {

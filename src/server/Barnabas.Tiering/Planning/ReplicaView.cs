@@ -27,6 +27,12 @@ internal sealed record ReplicaView
 
     public required int LeaderEpoch { get; init; }
 
+    /// <summary>Whether the location may belong to another copy of this broker.</summary>
+    public bool AreUploadsPaused { get; init; }
+
+    /// <summary>Whether another copy of this broker may need the location's objects.</summary>
+    public bool AreDeletionsPaused { get; init; }
+
     /// <summary>Unix epoch milliseconds, for retention.</summary>
     public required long NowMs { get; init; }
 

@@ -68,7 +68,7 @@ internal sealed class TierPlanner
                 return null;
             if (attempt is not null && !(isDue && next == attempt.Source && CanContinue(view, attempt)))
                 return PlanAbandonment(view.Remote, attempt);
-            return isDue && view.HasMetadataTopic ? new TierAction.Upload(next) : null;
+            return isDue && view is { HasMetadataTopic: true, AreUploadsPaused: false } ? new TierAction.Upload(next) : null;
         }
     }
 
@@ -114,7 +114,8 @@ internal sealed class TierPlanner
 
     /// <summary>A former leader may not know that tiered storage has been enabled again, and would delete its successor's uploads.</summary>
     public TierAction.DeleteSegments? PlanDeletion(ReplicaView view) =>
-        view.IsLeader && RemoteRetention.Deletable(view.Remote, view.Log, view.Config, view.LeaderEpoch, IsDamaged) is { Count: > 0 } segments
+        view is { IsLeader: true, AreDeletionsPaused: false }
+        && RemoteRetention.Deletable(view.Remote, view.Log, view.Config, view.LeaderEpoch, IsDamaged) is { Count: > 0 } segments
             ? new(segments, RequiresDisabledTopic: !view.IsTiered)
             : null;
 

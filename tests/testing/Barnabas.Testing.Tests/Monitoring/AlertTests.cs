@@ -5,6 +5,7 @@ using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Protocol;
 using Barnabas.Storage;
+using Barnabas.Tiering.Ownership;
 
 namespace Barnabas.Testing.Tests.Monitoring;
 
@@ -34,6 +35,7 @@ public sealed class AlertTests
         (StallCompaction, ["KafkaLogCleanerStalled"]),
         (BreakRemoteStorage, ["KafkaRemoteUploadsStalled", "KafkaRemoteReadsFailing", "KafkaRemoteDeletesFailing"]),
         (ExpireRemoteObject, ["KafkaRemoteRecordsLost"]),
+        (ClaimRemoteStorageAsAnEarlierCopy, ["KafkaRemoteStorageConflict"]),
         (RestartWithoutRemoteLogMetadata, ["KafkaRemoteMetadataNotLoaded", "KafkaPartitionsWithoutLeader", "KafkaQuorumDegraded"]),
     ];
 
@@ -301,6 +303,18 @@ public sealed class AlertTests
         cluster.Observe(5);
         Assert.Equal(["remote-records-lost"], cluster.FindProblems());
         Assert.Equal(1, cluster.Scenario.Metric(1, "lost_offsets", TieredMonitoring.Topic));
+        return cluster;
+    }
+
+    private static MonitoredCluster ClaimRemoteStorageAsAnEarlierCopy()
+    {
+        var cluster = WithRemoteRecords();
+        var disk = cluster[1].Disk;
+        var path = "/remote/" + disk.List("/remote").Single(entry => entry.Name.StartsWith(OwnerMarker.NamePrefix, StringComparison.Ordinal)).Name;
+        var own = OwnerMarker.Parse(disk.ReadAllText(path))!;
+        disk.WriteAtomically(path, (own with { Incarnation = new(1, 1), Generation = 0, Seen = [own.Incarnation] }).ToText());
+        cluster.Observe(2);
+        Assert.Equal(["remote-storage-not-owned"], cluster.FindProblems());
         return cluster;
     }
 

@@ -14,9 +14,9 @@ internal sealed class SimulatedStore(World world) : IRemoteStore
 
     internal SortedDictionary<string, byte[]> Objects { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The keys without the test objects of the startup check.</summary>
+    /// <summary>The keys without the markers and the test objects of the startup check.</summary>
     internal List<string> SegmentKeys =>
-        [.. Objects.Keys.Where(key => !key.Contains(".barnabas-check", StringComparison.Ordinal) && Path.GetFileName(key) != DeletionMarker.Name)];
+        [.. Objects.Keys.Where(key => !key.Contains(".barnabas-", StringComparison.Ordinal) && Path.GetFileName(key) != DeletionMarker.Name)];
 
     /// <summary>A request takes between half of this time and all of it.</summary>
     internal TimeSpan Latency { get; set; } = TimeSpan.FromMilliseconds(5);

@@ -1,0 +1,68 @@
+using Barnabas.Client.Admin;
+using Barnabas.Operations.Snapshots;
+
+namespace Barnabas.Operations.Health;
+
+/// <summary>Finds the brokers that share their tiered storage with a copy of themselves, and the stored segments that the metadata does not explain.</summary>
+internal static class RemoteLocationChecks
+{
+    private const string Separate = "Stop the copy, or copy the objects to another location and set its barnabas.tiered.storage to that.";
+    private const string RestoreOrPrune =
+        "To recover their records, run: barnabas tiered-storage restore. To delete them, run: barnabas tiered-storage prune, first with --dry-run";
+
+    public static IEnumerable<Finding?> Run(ClusterState cluster)
+    {
+        var brokers = (
+            from broker in cluster.Brokers.Values
+            from directory in broker.Directories.Values
+            where directory.Store is not null
+            orderby broker.Id
+            select (broker.Id, Status: directory.Store!)
+        ).ToList();
+        var contested = brokers.FindAll(static broker => broker.Status.Ownership.Role == LocationRole.Contested);
+        yield return Finding.ForNodes(
+            Severity.Warning,
+            "remote-storage-contested",
+            "Brokers that delete no remote segments, because a node with a copy of their data uses the same tiered storage location",
+            contested.Select(static broker => broker.Id),
+            $"{Separate} Deletions then resume. The other nodes are: {Summaries.Of(contested.Select(static broker => broker.Status.Ownership.Rival))}."
+        );
+        var displaced = brokers.FindAll(static broker => broker.Status.Ownership.Role == LocationRole.Displaced);
+        yield return Finding.ForNodes(
+            Severity.Warning,
+            "remote-storage-not-owned",
+            "Brokers that neither upload nor delete remote segments, because a node with a copy of their data owned the tiered storage location first",
+            displaced.Select(static broker => broker.Id),
+            $"{Separate} To make these brokers the owners, stop the other nodes permanently, and delete: "
+                + Summaries.Of(displaced.Select(static broker => broker.Status.Ownership.Marker))
+        );
+
+        var topics = brokers.SelectMany(static broker => broker.Status.Unexplained).DistinctBy(static topic => topic.Id).ToLookup(static topic => topic.Reason);
+        yield return Describe(
+            Severity.Warning,
+            "remote-topics-missing",
+            "Topics whose remote segments are kept, because the cluster has neither the topic nor a record of its deletion",
+            topics[UnexplainedReason.MissingTopic],
+            RestoreOrPrune
+        );
+        yield return Describe(
+            Severity.Warning,
+            "remote-segments-unlisted",
+            $"Topics with remote segments that are kept, although {TierReader.MetadataTopic} does not list them",
+            topics[UnexplainedReason.UnlistedSegments],
+            RestoreOrPrune
+        );
+        yield return Describe(
+            Severity.Info,
+            "remote-topics-unknown",
+            "Topics in tiered storage that this cluster does not know, and whose segments are kept",
+            topics[UnexplainedReason.UnknownTopic],
+            $"They belong to another cluster, or were created after the backup that this one was restored from. {RestoreOrPrune} --topic-id ID"
+        );
+    }
+
+    private static Finding? Describe(Severity severity, string code, string title, IEnumerable<UnexplainedTopic> topics, string remedy) =>
+        Summaries.Of(topics.Select(static topic => $"{topic.Name} (ID {topic.Id}, {Summaries.Count(topic.Segments, "segment")})")) is { Length: > 0 } names
+            ? new(severity, code, $"{title}: {names}.", remedy)
+            : null;
+}

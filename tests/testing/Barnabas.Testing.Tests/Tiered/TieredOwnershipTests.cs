@@ -1,0 +1,220 @@
+using Barnabas.Client.Admin;
+using Barnabas.Operations.Health;
+using Barnabas.Operations.Snapshots;
+using Barnabas.Protocol;
+using Barnabas.Storage;
+using Barnabas.Testing.Worlds;
+using Barnabas.Tiering.Ownership;
+using static Barnabas.Testing.Tests.Tiered.TieredScenario;
+
+namespace Barnabas.Testing.Tests.Tiered;
+
+/// <summary>Objects are deleted only for a recorded reason, and only by the owner of their location.</summary>
+public sealed class TieredOwnershipTests
+{
+    private const string Data = "/data";
+    private const string MetadataLog = "/data/__cluster_metadata-0";
+
+    [Theory]
+    [InlineData(MetadataLog, "remote-topics-missing")]
+    [InlineData(Data, "remote-topics-unknown")]
+    public void A_backup_that_predates_a_topic_keeps_and_reports_its_objects_even_if_its_name_is_reused(string restored, string code)
+    {
+        var scenario = new TieredScenario(1);
+        scenario.Create("early", [1], 1, "remote.storage.enable=true");
+        scenario.Advance(2);
+        var backup = BackUp(scenario, restored);
+        scenario.CreateOffloaded([1], 4);
+        var objects = scenario.Store.SegmentKeys;
+
+        Restore(scenario, restored, backup);
+        scenario.Await(() => scenario.HasLogged($"Keeping 3 remote segments of the topic {Topic}"));
+        scenario.CreateTiered([1]);
+        scenario.Append(2);
+        scenario.Await(() => scenario.StoredOffsets.Count == 4);
+        scenario.Delete(Topic);
+        scenario.Advance(100);
+
+        Assert.Equal(objects, scenario.Store.SegmentKeys);
+        Assert.Contains(Topic, Assert.Single(Findings(scenario, scenario.Cluster), finding => finding.Code == code).Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_deletion_is_carried_out_after_an_outage_although_a_snapshot_has_replaced_its_record()
+    {
+        var scenario = new TieredScenario(1, "metadata.log.max.snapshot.interval.ms=1000");
+        scenario.CreateOffloaded([1], 4);
+        scenario.Store.IsHung = true;
+        scenario.Delete(Topic);
+        var deletedOffset = scenario.Cluster.Image!.Provenance.LastContainedOffset;
+        scenario.Advance(3);
+        scenario.Create("later", [1]);
+        scenario.Await(() =>
+            scenario
+                .Cluster.Nodes[0]
+                .Disk.List(MetadataLog)
+                .Any(file => file.Name.EndsWith(".checkpoint", StringComparison.Ordinal) && string.CompareOrdinal(file.Name, $"{deletedOffset + 1:D20}") > 0)
+        );
+
+        scenario.Cluster.Nodes[0].Kill();
+        scenario.Store.Heal();
+        scenario.Start(scenario.Cluster.Nodes[0]);
+
+        scenario.Await(() => scenario.Store.SegmentKeys.Count == 0, seconds: 90);
+    }
+
+    [Fact]
+    public void A_deletion_is_carried_out_if_the_broker_is_killed_as_soon_as_it_is_committed()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 4);
+        _ = scenario.StartAdmin(admin => admin.DeleteTopicsAsync([Topic]));
+        scenario.Await(() => scenario.Node(1).Core.Quorum.Loader.Image.Topics.Find(Topic) is null);
+
+        scenario.Cluster.Nodes[0].Kill();
+        scenario.Start(scenario.Cluster.Nodes[0]);
+
+        Assert.Equal(3, scenario.StoredOffsets.Count);
+        scenario.Await(() => scenario.Store.SegmentKeys.Count == 0, seconds: 90);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_copy_of_a_node_neither_deletes_nor_uploads_and_both_report_it(bool isCopiedWhileRunning)
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 4);
+        var objects = scenario.Store.SegmentKeys;
+        var files = isCopiedWhileRunning ? Read(scenario.Cluster.Nodes[0].Disk, Data) : BackUp(scenario, Data);
+        scenario.Advance(0.1);
+
+        var copy = StartCopy(scenario, files);
+        var everything = new Dictionary<TopicPartition, long> { [new(Topic, 0)] = 4 };
+        Admin(scenario, copy, async admin => Assert.Null((await admin.DeleteRecordsAsync(everything)).Values.Single().Error));
+        scenario.Advance(15);
+
+        Assert.Equal(objects, scenario.Store.SegmentKeys);
+        Assert.Contains(Findings(scenario, scenario.Cluster), finding => finding.Code == "remote-storage-contested");
+        Assert.Contains(Findings(scenario, copy), finding => finding.Code == "remote-storage-not-owned");
+
+        // The original's downtime does not let the copy take over.
+        scenario.Stop(scenario.Cluster.Nodes[0]);
+        Admin(scenario, copy, async admin => Assert.Null((await admin.DeleteTopicsAsync([Topic]))[Topic].Error));
+        scenario.Advance(70);
+        scenario.Start(scenario.Cluster.Nodes[0]);
+        Assert.Equal(Range(0, 4), scenario.Consume());
+
+        scenario.Stop(copy.Nodes[0]);
+        scenario.DeleteRecords(2);
+        scenario.Await(() => scenario.StoredOffsets is [2]);
+        Assert.DoesNotContain(Findings(scenario, scenario.Cluster), finding => finding.Code.StartsWith("remote-", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_moved_node_takes_over_and_the_original_that_returns_is_displaced()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 4);
+        scenario.Stop(scenario.Cluster.Nodes[0]);
+
+        var moved = StartCopy(scenario, Read(scenario.Cluster.Nodes[0].Disk, Data));
+        Admin(scenario, moved, admin => admin.DeleteRecordsAsync(new Dictionary<TopicPartition, long> { [new(Topic, 0)] = 1 }));
+        scenario.Await(() => scenario.StoredOffsets is [1, 2]);
+        scenario.Start(scenario.Cluster.Nodes[0]);
+        scenario.DeleteRecords(3);
+        scenario.Append(2);
+        scenario.Advance(15);
+
+        Assert.Equal([1, 2], scenario.StoredOffsets);
+        Assert.True(scenario.HasLogged("owned the tiered storage location first"));
+    }
+
+    [Fact]
+    public void Unrelated_clusters_with_the_same_cluster_ID_share_a_prefix()
+    {
+        var scenario = new TieredScenario(1);
+        scenario.CreateOffloaded([1], 4);
+        var other = StartCopy(scenario, files: null);
+        var topic = new NewTopic
+        {
+            Name = Topic,
+            Configs = new Dictionary<string, string?> { ["remote.storage.enable"] = "true" },
+        };
+        Admin(scenario, other, admin => admin.CreateTopicsAsync([topic]));
+        scenario.Advance(12);
+
+        scenario.DeleteRecords(2);
+
+        scenario.Await(() => scenario.StoredOffsets is [2], seconds: 2);
+        Assert.Equal(2, scenario.Store.Objects.Keys.Count(key => key.Contains(OwnerMarker.NamePrefix, StringComparison.Ordinal)));
+        Assert.DoesNotContain(Findings(scenario, other), finding => finding.Severity > Severity.Info);
+    }
+
+    /// <summary>Starts a cluster with the same settings and host name in a separate network, as a clone of a virtual machine is.</summary>
+    private static SimulatedCluster StartCopy(TieredScenario scenario, Dictionary<string, byte[]>? files)
+    {
+        var cluster = new SimulatedCluster(scenario.World, 1, scenario.Cluster.Nodes[0].Config.StaticProperties);
+        var node = cluster.Nodes[0];
+        if (files is not null)
+            Write(node.Disk, Data, files);
+        scenario.Store.Attach(node);
+        scenario.Start(node);
+        return cluster;
+    }
+
+    private static void Admin(TieredScenario scenario, SimulatedCluster cluster, Func<AdminClient, Task> work)
+    {
+        var process = scenario.World.NewProcess("operator");
+        var environment = cluster.Environment(process, cluster.Network.Add($"operator-{scenario.World.Now}"));
+        scenario.Await(
+            process.RunAsync(async () =>
+            {
+                await using var admin = new AdminClient(new AdminClientOptions { BootstrapServers = cluster.BootstrapServers }, environment);
+                await work(admin);
+            })
+        );
+    }
+
+    private static List<Finding> Findings(TieredScenario scenario, SimulatedCluster cluster)
+    {
+        var (findings, time) = (new List<Finding>(), scenario.World.NewProcess("health").Time);
+        Admin(scenario, cluster, async admin =>
+            findings = HealthChecks.Run(await new SnapshotReader(admin, time, TimeSpan.FromSeconds(10)).ReadAsync(default))
+        );
+        return findings;
+    }
+
+    private static Dictionary<string, byte[]> BackUp(TieredScenario scenario, string directory)
+    {
+        var node = scenario.Cluster.Nodes[0];
+        scenario.Stop(node);
+        var files = Read(node.Disk, directory);
+        scenario.Start(node);
+        return files;
+    }
+
+    private static void Restore(TieredScenario scenario, string directory, Dictionary<string, byte[]> files)
+    {
+        var node = scenario.Cluster.Nodes[0];
+        scenario.Stop(node);
+        Write(node.Disk, directory, files);
+        scenario.Start(node);
+    }
+
+    private static Dictionary<string, byte[]> Read(IDisk disk, string directory) =>
+        disk.List(directory)
+            .Select(entry => (entry.IsDirectory, Path: $"{directory}/{entry.Name}"))
+            .SelectMany(entry => entry.IsDirectory ? Read(disk, entry.Path) : new() { [entry.Path] = disk.ReadAllBytes(entry.Path) })
+            .ToDictionary();
+
+    private static void Write(IDisk disk, string directory, Dictionary<string, byte[]> files)
+    {
+        disk.DeleteDirectory(directory);
+        foreach (var (path, content) in files)
+        {
+            disk.CreateDurableDirectory(path[..path.LastIndexOf('/')]);
+            disk.WriteAtomically(path, content);
+        }
+    }
+}
