@@ -101,7 +101,7 @@ internal static class NodeRunner
         }
     }
 
-    /// <summary>Validates a configuration as startup does, without starting the node or writing a file.</summary>
+    /// <summary>Validates a configuration as startup does, without starting the node. It writes only the test object of tiered storage.</summary>
     /// <exception cref="HostException">The configuration was rejected.</exception>
     public static async Task CheckAsync(HostContext context, BrokerConfig config, string source)
     {
@@ -123,23 +123,24 @@ internal static class NodeRunner
     public static string LogFileOf(HostContext context) => Path.Combine(context.LogDirectory, "server.log");
 
     // Returns null for a directory, which the broker opens itself. The AWS SDK is loaded only if the location is a bucket.
-    private static IRemoteStore? OpenRemoteStore(HostContext context, BrokerConfig config, RemoteStorageOptions options)
+    private static IRemoteStore? OpenRemoteStore(HostContext context, BrokerConfig config, RemoteStorageOptions options, ILogger logger)
     {
         options.EnsureOutside([.. config.LogDirs, config.MetadataLogDir], Installation.Resolve);
-        return options.Bucket is null ? null : S3RemoteStore.Create(options, context.Time);
+        return options.Bucket is null ? null : TieredBucket.Open(options, context.Time, logger);
     }
 
     private static async Task CheckRemoteStorageAsync(HostContext context, BrokerConfig config, RemoteStorageOptions options)
     {
         if (File.Exists(options.Directory))
             throw new ConfigException($"Tiered storage cannot use {options.Directory}, which is a file. Choose a directory");
-        using var store = OpenRemoteStore(context, config, options);
+        using var bucket = OpenRemoteStore(context, config, options, NullLogger.Instance);
         if (RemoteStorageOptions.FindIneffectiveKeys(config, options) is { Count: > 0 } ignored)
             context.Error.WriteLine($"Warning: These settings have no effect on the built-in tiered storage: {string.Join(", ", ignored)}.");
-        if (store is null)
-            return;
+        var disk = new PhysicalDisk();
+        using var workers = new StorageWorkers(context.Time, NullLogger.Instance, 1);
+        var store = bucket ?? RemoteStore.OfDirectory(disk, RemoteStoreCheck.FindTestDirectory(options, disk), workers);
         var check = new RemoteStoreCheck(options, store, config.NodeId, context.Time, NullLogger.Instance);
-        if (await check.DryRunAsync(new PhysicalDisk(), TieringActivation.MarkerPath(config), context.Stop) is { } problem)
+        if (await check.DryRunAsync(disk, TieringActivation.MarkerPath(config), context.Stop) is { } problem)
             context.Error.WriteLine($"Warning: {config.Resolved.Redact(problem)}.");
     }
 
@@ -202,7 +203,10 @@ internal static class NodeRunner
             return;
         }
 
-        environment = environment with { OpenRemoteStore = options => OpenRemoteStore(context, config, options) };
+        environment = environment with
+        {
+            OpenRemoteStore = options => OpenRemoteStore(context, config, options, loggers.CreateLogger("Barnabas.TieredStorage")),
+        };
         var node = await BrokerNode.StartInAsync(config, environment, context.Stop);
         try
         {

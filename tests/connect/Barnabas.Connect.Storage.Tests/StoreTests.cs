@@ -155,6 +155,7 @@ public sealed class StoreTests(Servers servers) : IDisposable
         await using var server = await StartServerAsync(context =>
         {
             requests.Add($"{context.Request.Method} {context.Request.Path} {context.Request.Headers.ContentMD5}".TrimEnd());
+            context.Response.Headers.ETag = "\"1\"";
             if (context.Request.Method == "HEAD")
                 context.Response.StatusCode = 404;
             if (context.Request.Headers.ContainsKey("x-amz-copy-source"))

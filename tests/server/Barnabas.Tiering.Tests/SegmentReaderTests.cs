@@ -216,7 +216,7 @@ public sealed class SegmentReaderTests : IDisposable
     private async Task UploadAsync(bool isLocal)
     {
         _disk.CreateDirectory("/remote");
-        var store = new DirectoryStore(_disk, "/remote", _workers);
+        var store = RemoteStore.OfDirectory(_disk, "/remote", _workers);
         _layout = isLocal ? new LocalTieredStorageLayout(store) : new AivenLayout(store, "old/", 1024, Enum.GetValues<CustomMetadataField>());
         var services = new LogServices
         {

@@ -88,7 +88,7 @@ internal sealed class StorageSinkConnector(SinkFlavor flavor, TimeProvider time)
     )
     {
         var config = new StorageConfig(flavor, configs);
-        using var store = config.OpenStore(time);
+        using var store = config.OpenStore(time, NullLogger.Instance);
         var root = config.Layout.CommitDirectory(configs["name"]);
         Dictionary<string, (long Offset, bool IsReplayCertain)> logs = [];
         foreach (var (partition, offset) in offsets)

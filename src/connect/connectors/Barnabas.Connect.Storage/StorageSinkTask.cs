@@ -43,7 +43,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
     public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
         var config = new StorageConfig(flavor, configs);
-        _store = store ?? config.OpenStore(context.Time);
+        _store = store ?? config.OpenStore(context.Time, context.Logger);
         var format = config.CreateFormat(_store);
         var takeover = config.OriginalLogsDirectory is { } logs
             ? new HdfsTakeover(_store, config, context.ConnectorName, logs, format.Extension, context.Logger)

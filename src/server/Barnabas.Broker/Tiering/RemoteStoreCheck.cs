@@ -16,15 +16,29 @@ internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStor
     private const int MaxWrites = 3;
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
-    private string TestKey => string.Create(CultureInfo.InvariantCulture, $"{options.KeyPrefix}.barnabas-check-{nodeId}");
+    private string TestName => string.Create(CultureInfo.InvariantCulture, $".barnabas-check-{nodeId}");
 
-    /// <summary>Like <see cref="RunAsync"/>, but only reads from the store. Returns a failure that would not stop the node, or null.</summary>
+    private string TestKey => options.KeyPrefix + TestName;
+
+    /// <summary>Returns the nearest existing directory of a location, in which a dry run can write without creating any.</summary>
+    public static string FindTestDirectory(RemoteStorageOptions options, IDisk disk)
+    {
+        var directory = options.Location;
+        while (!disk.DirectoryExists(directory) && Path.GetDirectoryName(directory) is { } parent)
+            directory = parent;
+        return directory;
+    }
+
+    /// <summary>
+    /// Like <see cref="RunAsync"/>, but leaves nothing behind. For a directory, the store's root must be <see cref="FindTestDirectory"/>. Returns a failure
+    /// that would not stop the node, or null.
+    /// </summary>
     /// <exception cref="ConfigException">The location is new, and the store rejects the settings.</exception>
     public async Task<string?> DryRunAsync(IDisk disk, string markerPath, CancellationToken cancellation)
     {
         try
         {
-            await store.SizeAsync(TestKey, cancellation).WaitAsync(MaxWait, time, cancellation);
+            await ProbeAsync(options.Directory is null ? TestKey : TestName, cancellation).WaitAsync(MaxWait, time, cancellation);
             return null;
         }
         catch (RemoteStoreSetupException error) when (ReadMarker(disk, markerPath) != options.Location)
@@ -44,13 +58,13 @@ internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStor
         var used = ReadMarker(disk, markerPath);
         if (used == options.Location)
         {
-            _ = ReportAsync(ProbeAsync(cancellation));
+            _ = ReportAsync(ProbeAsync(TestKey, cancellation));
             return;
         }
 
         if (options.Directory is { } directory)
             Create(disk, directory);
-        var probe = ProbeAsync(cancellation);
+        var probe = ProbeAsync(TestKey, cancellation);
         await probe.Joined().WaitAsync(MaxWait, time, cancellation).Ended();
         if (probe.Exception?.InnerException is RemoteStoreSetupException setup)
             throw new ConfigException($"Tiered storage cannot use {options.Location}. {setup.Message}");
@@ -76,9 +90,8 @@ internal sealed class RemoteStoreCheck(RemoteStorageOptions options, IRemoteStor
         }
     }
 
-    private async Task ProbeAsync(CancellationToken cancellation)
+    private async Task ProbeAsync(string key, CancellationToken cancellation)
     {
-        var key = TestKey;
         // After a quick restart, a delayed request of the previous process can delete the object.
         for (var writes = 1; !await WriteAndReadAsync(key, cancellation); writes++)
         {

@@ -176,7 +176,11 @@ internal static class ResourceConfigValidation
         }
         if (!node.GetBoolean(RemoteStorageSystem) && node.GetString("barnabas.tiered.storage").Length == 0)
         {
-            throw new ConfigException("Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.");
+            var role = node.IsBroker ? "broker" : "controller";
+            throw new ConfigException(
+                $"Tiered Storage functionality is disabled in the {role}. Topic cannot be configured with remote log storage. "
+                    + $"Set barnabas.tiered.storage on every controller and broker; node {node.NodeId} lacks it."
+            );
         }
         TieredTopicRules.Check(TopicConfig.Resolve(node, configs));
     }

@@ -2,7 +2,8 @@ namespace Barnabas.Tiering.Stores;
 
 /// <summary>
 /// The bucket or directory of tiered storage. Keys are separated by slashes. Thread-safe, and never blocks the caller. Every failure is an
-/// <see cref="IOException"/> that names the object, after which the operation may or may not have taken effect.
+/// <see cref="IOException"/> that names the object, after which the operation may or may not have taken effect. A bucket has already retried a read,
+/// listing or size request that fails.
 /// </summary>
 internal interface IRemoteStore : IDisposable
 {
@@ -15,7 +16,7 @@ internal interface IRemoteStore : IDisposable
     /// <summary>Durably writes or replaces an object from a seekable stream, and verifies that the store has received all of it.</summary>
     Task WriteAsync(string key, Stream content, CancellationToken cancellation);
 
-    /// <summary>Fills the buffers in order with one request, or until the object ends. They are not used after the task has completed.</summary>
+    /// <summary>Fills the buffers in order, or until the object ends. They are not used after the task has completed.</summary>
     /// <returns>The number of bytes read, or null if the object does not exist.</returns>
     Task<int?> ReadAsync(string key, long position, IReadOnlyList<Memory<byte>> buffers, CancellationToken cancellation);
 

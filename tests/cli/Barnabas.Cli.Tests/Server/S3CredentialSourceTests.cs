@@ -1,5 +1,5 @@
 using Barnabas.Cli.Tests.Support;
-using Barnabas.Server.S3;
+using Barnabas.Server;
 using Barnabas.Testing;
 using Barnabas.Tests.Support.Processes;
 
@@ -20,12 +20,12 @@ public sealed class S3CredentialSourceTests
         Amazon.AWSConfigs.AWSProfilesLocation = file.Path;
         try
         {
-            var source = new S3CredentialSource(S3RemoteStoreTests.Options("s3://bucket", provider), time);
+            var source = new TieredBucket(S3RemoteStoreTests.Options("s3://bucket", provider), _ => null).ReadOptions().Credentials;
             foreach (var key in (string[])["first", "second"])
             {
                 await File.WriteAllTextAsync(file.Path, $"[default]\naws_access_key_id={key}\naws_secret_access_key=secret\n", token);
                 time.Advance(TimeSpan.FromMinutes(1));
-                await source.RefreshAsync(token);
+                await source.RefreshAsync(time, token);
                 Assert.Equal(key, (await source.GetCredentialsAsync()).AccessKey);
             }
         }

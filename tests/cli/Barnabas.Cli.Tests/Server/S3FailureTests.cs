@@ -61,6 +61,8 @@ public sealed class S3FailureTests
     [InlineData(403, "AccessDenied", "s3:DeleteObject")]
     [InlineData(403, "InvalidObjectState", "The object is archived")]
     [InlineData(301, "PermanentRedirect", "rsm.config.storage.s3.region or AWS_REGION")]
+    [InlineData(400, "KMS.DisabledException", "Enable the bucket's KMS key")]
+    [InlineData(400, "KMS.NotFoundException", "KMS key exists")]
     [InlineData(404, null, "host and port of the S3 API")]
     public async Task A_rejected_request_is_an_error_with_a_remedy(int status, string? code, string remedy)
     {
@@ -70,6 +72,20 @@ public sealed class S3FailureTests
 
         foreach (var operation in operations)
             Assert.Contains(remedy, (await Assert.ThrowsAsync<RemoteStoreSetupException>(operation)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_write_requests_the_KMS_key_and_a_denial_names_its_permissions()
+    {
+        const string denial = "<Error><Code>AccessDenied</Code><Message>The user is not authorized to perform: kms:GenerateDataKey</Message></Error>";
+        await using var server = new ScriptedHttpServer(_ => Response(403, denial));
+        using var store = Open(server, "storage.s3.sse.kms.key.id=key-1");
+
+        var error = await Assert.ThrowsAsync<RemoteStoreSetupException>(() => store.WriteAsync("a", new MemoryStream([1]), Token));
+
+        Assert.Contains("Grant kms:GenerateDataKey and kms:Decrypt", error.Message, StringComparison.Ordinal);
+        var headers = Assert.Single(server.Requests).Headers;
+        Assert.Equal(("aws:kms", "key-1"), (headers["x-amz-server-side-encryption"], headers["x-amz-server-side-encryption-aws-kms-key-id"]));
     }
 
     [Theory]
@@ -83,7 +99,7 @@ public sealed class S3FailureTests
 
         var error = await Assert.ThrowsAsync<IOException>(() => store.ReadAsync("a", 0, new byte[9], Token).WaitAsync(TimeSpan.FromSeconds(50), Token));
 
-        Assert.Equal("Failed to read s3://lake/a: the request timed out", error.Message);
+        Assert.StartsWith("Failed to read s3://lake/a: the request timed out after 0.5 s", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -97,7 +113,7 @@ public sealed class S3FailureTests
         var cancelled = store.WriteAsync("a", new MemoryStream([1]), cancellation.Token);
         var error = await Assert.ThrowsAsync<IOException>(() => impatient.WriteAsync("a", new MemoryStream([1]), Token));
 
-        Assert.Equal("Failed to write s3://lake/a: the request timed out", error.Message);
+        Assert.StartsWith("Failed to write s3://lake/a: the request timed out", error.Message, StringComparison.Ordinal);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
     }
 

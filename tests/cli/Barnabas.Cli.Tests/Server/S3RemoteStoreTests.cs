@@ -3,6 +3,7 @@ using Barnabas.Cli.Tests.Support;
 using Barnabas.Server;
 using Barnabas.Tests.Support.Processes;
 using Barnabas.Tiering.Stores;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Cli.Tests.Server;
 
@@ -18,9 +19,10 @@ public sealed class S3RemoteStoreTests(MinioFixture minio)
     [InlineData(1, false)]
     [InlineData(9_000_001, false)]
     [InlineData(3_000_001, true)]
+    [InlineData(6_000_001, true)]
     public async Task An_object_is_read_back_in_parallel_ranges(int size, bool usesMd5)
     {
-        using var store = await OpenAsync($"storage.s3.legacy.md5.plugin.enabled={usesMd5}");
+        using var store = await OpenAsync($"storage.s3.legacy.md5.plugin.enabled={usesMd5}", "storage.s3.multipart.upload.part.size=5242880");
         var (key, content) = (_prefix + "a topic+é/0.log", new byte[size]);
         new Random(size).NextBytes(content);
 
@@ -115,7 +117,8 @@ public sealed class S3RemoteStoreTests(MinioFixture minio)
         Assert.Null(await store.SizeAsync(_prefix + "a", Token));
     }
 
-    internal static IRemoteStore Open(string location, params string[] settings) => S3RemoteStore.Create(Options(location, settings), TimeProvider.System);
+    internal static IRemoteStore Open(string location, params string[] settings) =>
+        TieredBucket.Open(Options(location, settings), TimeProvider.System, NullLogger.Instance);
 
     internal static RemoteStorageOptions Options(string location, params string[] settings) =>
         new(location, settings.Select(setting => setting.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]));

@@ -2,7 +2,7 @@ using Barnabas.Broker.Tiering;
 using Barnabas.Cli.Tests.Support;
 using Barnabas.Configuration;
 using Barnabas.Configuration.Brokers;
-using Barnabas.Server.S3;
+using Barnabas.Server;
 using Barnabas.Tests.Support.Processes;
 
 namespace Barnabas.Cli.Tests.Server;
@@ -41,6 +41,9 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
     [InlineData($"{Storage}aws.credentials.provider.class=com.example.Provider", "providers are supported")]
     [InlineData($"{Storage}s3.storage.class=GLACIER", "cannot be read until they are restored")]
     [InlineData($"{Storage}s3.api.call.timeout=1s", "a positive number of milliseconds")]
+    [InlineData($"{Storage}s3.ssea.name=aes", "it must be AES256, aws:kms or aws:kms:dsse")]
+    [InlineData($"{Storage}s3.ssea.name=AES256\n{Storage}s3.sse.kms.key.id=key", "needs aws:kms")]
+    [InlineData($"{Storage}s3.sse.kms.key.id=key", "Configure a KMS on the server")]
     public async Task The_check_and_startup_reject_a_wrong_setting_with_its_remedy(string lines, string remedy)
     {
         var file = await WriteForMinioAsync(lines);
@@ -51,14 +54,14 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
     }
 
     [Fact]
-    public async Task The_check_only_reads_and_lists_the_settings_without_effect()
+    public async Task The_check_removes_its_test_object_and_lists_the_settings_without_effect()
     {
-        await using var server = new ScriptedHttpServer(_ => ScriptedHttpServer.Response(404, "<Error><Code>NoSuchKey</Code></Error>"));
+        await using var server = ServeOneObject(deniedMethod: null);
         var file = Write(
             $"""
             barnabas.tiered.storage=s3://lake/a
             {Storage}s3.endpoint.url={server.Url}
-            {Storage}s3.multipart.upload.part.size=5242880
+            {Storage}s3.multipart.upload.part.size=1024
             {Storage}aws.checksum.check.enabled=false
             rsm.config.key.prefix=b/
             rsm.config.chunk.size=1024
@@ -73,8 +76,19 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
             $"rlmm.config.remote.log.metadata.consume.wait.ms, rsm.config.key.prefix, "
             + $"{Storage}aws.checksum.check.enabled, {Storage}s3.multipart.upload.part.size";
         Assert.Equal((0, $"Warning: These settings have no effect on the built-in tiered storage: {ignored}."), (run.Status, run.Error.TrimEnd()));
-        Assert.Equal(["HEAD", "GET"], server.Requests.Select(request => request.Method));
+        Assert.Equal(["PUT", "GET", "DELETE", "HEAD", "GET"], server.Requests.Select(request => request.Method));
         Assert.False(Directory.Exists(Data));
+    }
+
+    [Theory]
+    [InlineData("PUT")]
+    [InlineData("DELETE")]
+    public async Task The_check_rejects_a_new_location_without_the_permission_to_write_or_delete(string method)
+    {
+        await using var server = ServeOneObject(method);
+        var file = Write($"barnabas.tiered.storage=s3://lake/a\n{Storage}s3.endpoint.url={server.Url}");
+
+        await AssertRejectedAsync("s3:PutObject, s3:GetObject and s3:DeleteObject", "kafka-server-start", file, "--check");
     }
 
     [Fact]
@@ -154,7 +168,7 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
         static (string?, string, bool) Read(string[] variables, params string[] settings)
         {
             var values = variables.Select(variable => variable.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]);
-            var client = new S3Settings(S3RemoteStoreTests.Options("s3://lake", settings), values.GetValueOrDefault).Client;
+            var client = new TieredBucket(S3RemoteStoreTests.Options("s3://lake", settings), values.GetValueOrDefault).ReadOptions();
             return (client.ServiceUrl, client.Region, client.UsesPathStyle);
         }
     }
@@ -169,6 +183,23 @@ public sealed class TieredStorageSetupTests(MinioFixture minio) : IDisposable
         string[] keys = [Storage + "aws.access.key.id", Storage + "aws.secret.access.key"];
         Assert.Equal(keys, RemoteStorageOptions.FindIneffectiveKeys(config, RemoteStorageOptions.Of(config)));
         Assert.Equal(keys.Prepend("rsm.config.chunk.size"), RemoteStorageOptions.FindIneffectiveKeys(config, null));
+    }
+
+    private static ScriptedHttpServer ServeOneObject(string? deniedMethod)
+    {
+        var exists = false;
+        return new(request =>
+        {
+            if (request.Method == deniedMethod)
+                return ScriptedHttpServer.Response(403, "<Error><Code>AccessDenied</Code></Error>");
+            exists = request.Method == "PUT" || (exists && request.Method != "DELETE");
+            return request.Method switch
+            {
+                "PUT" => ScriptedHttpServer.Response(200, "", $"x-amz-checksum-crc32c: {request.Headers["x-amz-checksum-crc32c"]}"),
+                "DELETE" => ScriptedHttpServer.Response(204),
+                _ => exists ? ScriptedHttpServer.Response(200, "1") : ScriptedHttpServer.Response(404, "<Error><Code>NoSuchKey</Code></Error>"),
+            };
+        });
     }
 
     private static async Task AssertRejectedAsync(string message, params string[] arguments)

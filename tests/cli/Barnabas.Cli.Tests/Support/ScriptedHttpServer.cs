@@ -82,6 +82,8 @@ internal sealed class ScriptedHttpServer : IAsyncDisposable
                 if (method == "HEAD" && response.IndexOf("\r\n\r\n", StringComparison.Ordinal) is >= 0 and var end)
                     response = response[..(end + 4)];
                 await stream.WriteAsync(Encoding.ASCII.GetBytes(response), _stopping.Token);
+                if (response.Contains("\r\nConnection: close\r\n", StringComparison.Ordinal))
+                    return;
             }
         }
         catch (Exception error) when (error is IOException or OperationCanceledException or AuthenticationException)

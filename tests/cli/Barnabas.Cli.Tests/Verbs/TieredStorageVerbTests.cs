@@ -14,6 +14,7 @@ using Barnabas.Server;
 using Barnabas.Testing;
 using Barnabas.Tests.Support.Processes;
 using Barnabas.Tiering.Restore;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Barnabas.Cli.Tests.Verbs;
 
@@ -65,7 +66,7 @@ public sealed class TieredStorageVerbTests(TieredStorageVerbTests.Clusters clust
             ["storage.s3.region"] = MinioServer.Region,
         };
         await File.WriteAllLinesAsync(file, settings.Select(setting => $"rsm.config.{setting.Key}={setting.Value}"), Cancellation);
-        using var store = S3RemoteStore.Create(new RemoteStorageOptions(location, settings, "rsm.config."), TimeProvider.System);
+        using var store = TieredBucket.Open(new RemoteStorageOptions(location, settings, "rsm.config."), TimeProvider.System, NullLogger.Instance);
         foreach (var path in Directory.EnumerateFiles(clusters.Remote, "*", SearchOption.AllDirectories))
         {
             await using var content = File.OpenRead(path);

@@ -4,6 +4,7 @@ using Barnabas.Connect.Storage.Settings;
 using Barnabas.Connect.Storage.Tests.Support;
 using Barnabas.ObjectStores;
 using Barnabas.Tests.Support;
+using Microsoft.Extensions.Logging.Abstractions;
 
 [assembly: AssemblyFixture(typeof(Servers))]
 
@@ -62,7 +63,7 @@ public sealed class Servers : IAsyncDisposable
     }
 
     internal static IFileStore Open(SinkFlavor flavor, string[] settings) =>
-        new StorageConfig(flavor, TaskDriver.Config(settings)).OpenStore(TimeProvider.System);
+        new StorageConfig(flavor, TaskDriver.Config(settings)).OpenStore(TimeProvider.System, NullLogger.Instance);
 
     [ModuleInitializer]
     internal static void IsolateAwsSdk() => MinioServer.IsolateAwsSdk();

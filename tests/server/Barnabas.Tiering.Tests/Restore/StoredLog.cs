@@ -27,7 +27,7 @@ internal sealed class StoredLog : IDisposable
     public StoredLog(bool hasLocalLayout = false, string keyPrefix = "")
     {
         Disk.CreateDirectory("/remote");
-        var store = new DirectoryStore(Disk, "/remote", _workers);
+        var store = RemoteStore.OfDirectory(Disk, "/remote", _workers);
         Layout = hasLocalLayout ? new LocalTieredStorageLayout(store) : new AivenLayout(store, keyPrefix, 1024, []);
     }
 

@@ -10,6 +10,7 @@ using Barnabas.Connect.Storage.Hive;
 using Barnabas.Connect.Storage.Partitioning;
 using Barnabas.Connect.Storage.Schemas;
 using Barnabas.ObjectStores;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Storage.Settings;
 
@@ -51,7 +52,7 @@ internal sealed class StorageConfig
 
     public SinkFlavor Flavor { get; }
 
-    public Func<TimeProvider, IFileStore> OpenStore { get; }
+    public Func<TimeProvider, ILogger, IFileStore> OpenStore { get; }
 
     public Func<IFileStore, FileFormat> CreateFormat { get; }
 

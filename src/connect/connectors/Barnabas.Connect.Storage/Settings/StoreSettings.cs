@@ -2,6 +2,8 @@ using Barnabas.Configuration;
 using Barnabas.Connect.Config;
 using Barnabas.Connect.Storage.Stores;
 using Barnabas.ObjectStores;
+using Barnabas.ObjectStores.S3;
+using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.Storage.Settings;
 
@@ -36,7 +38,7 @@ internal static class StoreSettings
         {
             if (url.Host.Length > 0)
                 throw new ConfigException(key, text, "A file URL needs three slashes and an absolute path, such as file:///data/lake");
-            return new(_ => new LocalStore(url.LocalPath), () => $"file://{url.LocalPath.TrimEnd('/')}");
+            return new((_, _) => DirectoryStore.OfLocal(url.LocalPath), () => $"file://{url.LocalPath.TrimEnd('/')}");
         }
 
         return flavor == SinkFlavor.S3 ? ParseS3(url, values) : ParseHdfs(key, url, values, layout);
@@ -60,6 +62,10 @@ internal static class StoreSettings
         var assumesRole = UnsupportedKeys.SimpleName(Find(UnsupportedKeys.ProviderKey) ?? "") == UnsupportedKeys.AssumeRoleProvider;
         if (assumesRole && Find(role + "arn") is null)
             throw new ConfigException(role + "arn", null, $"{UnsupportedKeys.AssumeRoleProvider} needs a role");
+        const string keys = "aws.access.key.id and aws.secret.access.key";
+        var credentials = Find("aws.access.key.id") is { } id
+            ? S3CredentialSource.OfKeys(() => (id, values.GetString("aws.secret.access.key"), null), $"Check {keys}")
+            : S3CredentialSource.OfDefaultChain($"Set {keys}, or give the worker credentials through its environment or an IAM role");
         var options = new S3Options
         {
             Bucket = bucket,
@@ -71,10 +77,14 @@ internal static class StoreSettings
             Encryption = Find("s3.ssea.name"),
             KmsKey = Find("s3.sse.kms.key.id"),
             CannedAcl = Find("s3.acl.canned"),
-            AccessKey = Find("aws.access.key.id") is { } id ? (id, values.GetString("aws.secret.access.key")) : null,
-            Role = assumesRole ? (Find(role + "arn")!, values.GetString(role + "session.name"), Find(role + "external.id")) : null,
+            Credentials = assumesRole
+                ? credentials.AssumeRole(Find(role + "arn")!, values.GetString(role + "session.name"), Find(role + "external.id"))
+                : credentials,
+            Names = new("store.url", "s3.region", "s3.ssea.name", "s3.sse.kms.key.id"),
+            SignsPayloads = true,
+            IsDeleteOptional = true,
         };
-        return new(time => new S3Store(options, time), () => $"s3a://{bucket}");
+        return new((time, logger) => new S3Store(options, time, logger), () => $"s3a://{bucket}");
 
         string? Find(string name) => values.FindString(name) is { Length: > 0 } value ? value : null;
     }
@@ -88,12 +98,8 @@ internal static class StoreSettings
         // The files are read when a task starts, because the worker that validates may not have them.
         var files = new Lazy<HadoopConfiguration>(() => HadoopConfiguration.Read(directory, "core-site.xml", "hdfs-site.xml"));
         return new(
-            time => new WebHdfsStore(
-                NameNodes.Resolve(Root(), files.Value, values.GetInt("hdfs.http.port"), values.IsGiven("hdfs.http.port")),
-                user,
-                layout,
-                time
-            ),
+            (time, _) =>
+                new WebHdfsStore(NameNodes.Resolve(Root(), files.Value, values.GetInt("hdfs.http.port"), values.IsGiven("hdfs.http.port")), user, layout, time),
             () => Uri.UnescapeDataString(Root().OriginalString).TrimEnd('/')
         );
 
@@ -104,4 +110,4 @@ internal static class StoreSettings
 /// <summary>A store that has not been opened.</summary>
 /// <param name="Open">Opens the store.</param>
 /// <param name="HadoopUrl">Returns the root as Hadoop's file systems address it, without a trailing slash.</param>
-internal sealed record StoreAddress(Func<TimeProvider, IFileStore> Open, Func<string> HadoopUrl);
+internal sealed record StoreAddress(Func<TimeProvider, ILogger, IFileStore> Open, Func<string> HadoopUrl);

@@ -17,25 +17,25 @@ namespace Barnabas.Connect.Storage.Stores;
 /// <param name="time">The clock.</param>
 internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLayout layout, TimeProvider time) : IFileStore
 {
-    private const int RefreshedPerCall = 16;
-
     private readonly string _rootPath = Uri.UnescapeDataString(roots[0].AbsolutePath).TrimEnd('/');
-    private readonly RemoteCalls _calls = new(roots[0].AbsoluteUri.TrimEnd('/'), time, error =>
+    private readonly RemoteCalls _calls = new(roots[0].AbsoluteUri.TrimEnd('/'), error =>
         error is JsonException or KeyNotFoundException or UnauthorizedAccessException
     );
 
     private readonly HttpClient _http = new(
-        new SocketsHttpHandler
-        {
-            ConnectCallback = SocketConnector.ConnectHttpAsync,
-            AllowAutoRedirect = false,
-            ConnectTimeout = TimeSpan.FromSeconds(10),
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        }
+        new StallHandler(
+            new SocketsHttpHandler
+            {
+                ConnectCallback = SocketConnector.ConnectHttpAsync,
+                AllowAutoRedirect = false,
+                ConnectTimeout = TimeSpan.FromSeconds(10),
+                PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+            },
+            time
+        )
     )
     {
         Timeout = Timeout.InfiniteTimeSpan,
-        MaxResponseContentBufferSize = IFileStore.MaxReadBytes,
     };
 
     // The index of the NameNode that responded last.
@@ -50,7 +50,7 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
     public async Task<IReadOnlyList<StoreEntry>> ListAsync(string directory, CancellationToken cancellationToken)
     {
         var entries = new List<StoreEntry>();
-        while (await RunAsync("list", directory, 0, AddPageAsync, cancellationToken))
+        while (await RunAsync("list", directory, AddPageAsync, cancellationToken))
             cancellationToken.ThrowIfCancellationRequested();
         return entries;
 
@@ -81,7 +81,6 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
         RunAsync<long?>(
             "inspect",
             path,
-            0,
             async token =>
             {
                 var response = await SendAsync(HttpMethod.Get, Url(path, "GETFILESTATUS"), token);
@@ -98,7 +97,6 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
         RunAsync(
             "write",
             path,
-            content.Length,
             async token =>
             {
                 await Directories.PrepareAsync(layout.StateDirectoriesOf(path), token);
@@ -117,7 +115,7 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
         try
         {
             await WriteAsync(temporary, new MemoryStream(content), cancellationToken);
-            if (await RunAsync("create", path, 0, RenameAsync, cancellationToken))
+            if (await RunAsync("create", path, RenameAsync, cancellationToken))
                 return true;
         }
         catch (IOException error)
@@ -143,31 +141,29 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
         RenameAsync(source, target, replaces: false, cancellationToken);
 
     public Task DeleteAsync(string path, CancellationToken cancellationToken) =>
-        RunAsync("delete", path, 0, async token => (await SendAsync(HttpMethod.Delete, Url(path, "DELETE"), token)).EnsureSuccess(), cancellationToken);
+        RunAsync("delete", path, async token => (await SendAsync(HttpMethod.Delete, Url(path, "DELETE"), token)).EnsureSuccess(), cancellationToken);
 
     /// <summary>Applies the current permissions of <c>topics.dir</c> to the shared state directories that the user owns, for all topics.</summary>
     public Task RefreshPermissionsAsync(ILogger logger, CancellationToken cancellationToken)
     {
         return RefreshAsync(layout.TopicsDirectory, [layout.StateRoot]);
 
-        async Task RefreshAsync(string parent, IEnumerable<string> children)
+        async Task RefreshAsync(string parent, string[] children)
         {
-            // Each chunk has its own deadline.
-            foreach (var chunk in children.Chunk(RefreshedPerCall))
+            if (children.Length == 0)
+                return;
+            try
             {
-                try
-                {
-                    await _calls.RunAsync("update the permissions below", parent, 0, token => UpdateAsync(parent, chunk, token), cancellationToken);
-                }
-                catch (IOException error) when (error.IsAccessDenied())
-                {
-                    StorageLogMessages.PermissionsNotUpdated(logger, error.Message);
-                    return;
-                }
-
-                foreach (var child in chunk.Where(layout.HasSharedChildren))
-                    await RefreshAsync(child, await ListSubdirectoriesAsync(child));
+                await _calls.RunAsync("update the permissions below", parent, token => UpdateAsync(parent, children, token), cancellationToken);
             }
+            catch (IOException error) when (error.IsAccessDenied())
+            {
+                StorageLogMessages.PermissionsNotUpdated(logger, error.Message);
+                return;
+            }
+
+            foreach (var child in children.Where(layout.HasSharedChildren))
+                await RefreshAsync(child, [.. await ListSubdirectoriesAsync(child)]);
         }
 
         async Task<bool> UpdateAsync(string parent, string[] children, CancellationToken token)
@@ -193,11 +189,11 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
     public void Dispose() => _http.Dispose();
 
     // Only the superuser can change an owner, so the connector cannot take over the state of a previous hdfs.user.
-    private async Task<T> RunAsync<T>(string action, string path, long bytes, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    private async Task<T> RunAsync<T>(string action, string path, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
         try
         {
-            return await _calls.RunAsync(action, path, bytes, call, cancellationToken);
+            return await _calls.RunAsync(action, path, call, cancellationToken);
         }
         catch (IOException error) when (error.IsAccessDenied() && path.StartsWith($"{layout.StateRoot}/", StringComparison.Ordinal))
         {
@@ -213,7 +209,6 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
         RunAsync(
             "read",
             path,
-            0,
             async token =>
             {
                 var response = await SendAsync(HttpMethod.Get, Url(path, operation), token);
@@ -228,7 +223,6 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
         RunAsync(
             "publish",
             target,
-            0,
             async token =>
             {
                 (await SendAsync(HttpMethod.Put, Url(StorePaths.Parent(target), "MKDIRS"), token)).EnsureSuccess();
@@ -289,7 +283,7 @@ internal sealed class WebHdfsStore(IReadOnlyList<Uri> roots, string user, FileLa
                 _active = index;
                 return response;
             }
-            catch (Exception error) when (error is HttpRequestException or OperationCanceledException)
+            catch (Exception error) when (error is HttpRequestException or OperationCanceledException or StalledException)
             {
                 _active = (index + 1) % roots.Count;
                 if (

@@ -16,6 +16,8 @@ internal sealed class SourceStore : IDisposable
     private const string SettingsPrefix = "rsm.config.";
     private const int Threads = 8;
 
+    private static readonly TimeSpan RetryTime = TimeSpan.FromMinutes(5);
+
     private readonly CancellationTokenSource _stopping;
     private readonly StorageWorkers _workers;
     private readonly BlockCache _cache;
@@ -35,10 +37,11 @@ internal sealed class SourceStore : IDisposable
         if (configFile is not null && settings.Count == 0)
             context.Error.WriteLine($"Warning: {configFile} has no keys that start with {SettingsPrefix}");
         var options = Parse(location, settings);
-        _workers = new(context.Time, ToolEnvironment.Loggers(context).CreateLogger("Barnabas.TieredStorage"), Threads);
+        var logger = ToolEnvironment.Loggers(context).CreateLogger("Barnabas.TieredStorage");
+        _workers = new(context.Time, logger, Threads);
         _store = options.Directory is { } directory
-            ? new DirectoryStore(new PhysicalDisk { IsReadOnly = true }, RootOf(directory), _workers)
-            : S3RemoteStore.Create(options, context.Time);
+            ? RemoteStore.OfDirectory(new PhysicalDisk { IsReadOnly = true }, RootOf(directory), _workers)
+            : TieredBucket.Open(options, context.Time, logger, RetryTime);
         _keyPrefix = options.KeyPrefix;
         _cache = new(RestoreSource.CacheBytes, context.Time);
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(context.Stop);

@@ -3,7 +3,7 @@ using Amazon.Runtime.Internal;
 using Amazon.S3;
 using Amazon.S3.Model;
 
-namespace Barnabas.Server.S3;
+namespace Barnabas.ObjectStores.S3;
 
 /// <summary>
 /// An S3 client that signs the checksum header of an upload instead of its content. Otherwise the SDK would block a thread while it computes the SHA-256 of a
@@ -21,7 +21,7 @@ internal sealed class UnsignedPayloadClient(AWSCredentials credentials, AmazonS3
     {
         public override Task<T> InvokeAsync<T>(IExecutionContext executionContext)
         {
-            if (executionContext.RequestContext.OriginalRequest is PutObjectRequest)
+            if (executionContext.RequestContext.OriginalRequest is PutObjectRequest or UploadPartRequest)
                 executionContext.RequestContext.Request.PrecomputedContentSha256 = "UNSIGNED-PAYLOAD";
             return base.InvokeAsync<T>(executionContext);
         }
