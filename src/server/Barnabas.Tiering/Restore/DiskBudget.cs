@@ -14,14 +14,14 @@ internal sealed class DiskBudget
     private readonly Dictionary<string, long> _reserves = [];
 
     /// <summary>Returns the number of bytes that may be written, or 0 if the restore must wait for free space.</summary>
-    /// <param name="disks">The log directories that have replicas of the topic.</param>
-    public long Grant(IEnumerable<(string Name, long TotalBytes, long UsableBytes)> disks)
+    /// <param name="disks">The log directories that have replicas of the topic, with the size of those.</param>
+    public long Grant(IEnumerable<(string Name, long TotalBytes, long UsableBytes, long TopicBytes)> disks)
     {
         var bytes = MaxBytes;
-        foreach (var (name, total, usable) in disks)
+        foreach (var (name, total, usable, topicBytes) in disks)
         {
             // A fifth of the disk stays free, unless other data had already filled most of it.
-            _reserves.TryAdd(name, Math.Min(Math.Max(total / 5, MinReserveBytes), usable / 2));
+            _reserves.TryAdd(name, Math.Min(Math.Max(total / 5, MinReserveBytes), (usable + topicBytes) / 2));
             bytes = Math.Min(bytes, usable > _reserves[name] ? usable / 8 : 0);
         }
         return bytes;

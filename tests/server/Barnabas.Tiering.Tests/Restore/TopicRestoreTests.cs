@@ -94,8 +94,9 @@ public sealed class TopicRestoreTests : IDisposable
         Assert.Equal(0, GrantMib(empty: 2000, used: 800));
         Assert.Equal(0, GrantMib(empty: 8000, used: 400));
         Assert.Equal(60, GrantMib(empty: 2001, used: 480));
+        Assert.Equal(0, new DiskBudget().Grant([("filled by an earlier run", 10_000L * Mib, 2000L * Mib, 8000L * Mib)]));
 
-        long GrantMib(long empty, long used) => budget.Grant([("empty", 10_000L * Mib, empty * Mib), ("used", 10_000L * Mib, used * Mib)]) / Mib;
+        long GrantMib(long empty, long used) => budget.Grant([("empty", 10_000L * Mib, empty * Mib, 0), ("used", 10_000L * Mib, used * Mib, 0)]) / Mib;
     }
 
     [Fact]

@@ -46,11 +46,11 @@ internal sealed class DiskPacer(AdminClient admin, string topic, TimeProvider ti
 
     public void Dispose() => _checking.Dispose();
 
-    private async Task<List<(string, long, long)>> DescribeDisksAsync(CancellationToken cancellation)
+    private async Task<List<(string, long, long, long)>> DescribeDisksAsync(CancellationToken cancellation)
     {
         var partitions = (await admin.DescribeTopicsAsync([topic], cancellationToken: cancellation))[topic];
         int[] brokers = partitions.Error is null ? [.. partitions.Value.Partitions.SelectMany(p => p.InSyncReplicas).Select(node => node.Id).Distinct()] : [];
-        List<(string, long, long)> disks = [];
+        List<(string, long, long, long)> disks = [];
         // The brokers may not know a new topic yet.
         if (brokers.Length == 0)
             brokers = [.. (await admin.DescribeClusterAsync(cancellationToken: cancellation)).Nodes.Select(static node => node.Id)];
@@ -64,8 +64,9 @@ internal sealed class DiskPacer(AdminClient admin, string topic, TimeProvider ti
             var hosting = directories.Value.Where(entry => entry.Value.Replicas.Keys.Any(replica => replica.Topic == topic)).ToList();
             foreach (var (path, directory) in hosting.Count > 0 ? hosting : [.. directories.Value])
             {
+                var topicBytes = directory.Replicas.Where(replica => replica.Key.Topic == topic).Sum(static replica => replica.Value.SizeInBytes);
                 if (directory is { TotalBytes: { } total, UsableBytes: { } usable })
-                    disks.Add(($"{broker}:{path}", total, usable));
+                    disks.Add(($"{broker}:{path}", total, usable, topicBytes));
             }
         }
         return disks;
