@@ -54,7 +54,7 @@ internal sealed class RemoteLogManager : IMetadataPublisher, IAsyncDisposable
         var store = core.Environment.OpenRemoteStore?.Invoke(options)
             ?? (
                 options.Directory is { } directory
-                    ? new DirectoryStore(core.Environment.Disk, directory, _storeWorkers)
+                    ? RemoteStore.OfDirectory(core.Environment.Disk, directory, _storeWorkers)
                     : throw new ConfigException($"{options.Location} cannot be used: S3 is available only in the barnabas executable. Use a directory")
             );
         if (RemoteStorageOptions.FindIneffectiveKeys(core.Config, options) is { Count: > 0 } ignored)

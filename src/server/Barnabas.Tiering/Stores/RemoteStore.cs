@@ -4,12 +4,12 @@ using Barnabas.Storage;
 namespace Barnabas.Tiering.Stores;
 
 /// <summary>Adapts a bucket or directory to tiered storage, which must not block its caller.</summary>
-internal class RemoteStore : IRemoteStore
+internal sealed class RemoteStore : IRemoteStore
 {
     private readonly IRangedStore _store;
     private readonly StorageWorkers? _workers;
 
-    protected RemoteStore(IRangedStore store, int readAheadBytes, StorageWorkers? workers) =>
+    private RemoteStore(IRangedStore store, int readAheadBytes, StorageWorkers? workers) =>
         (_store, ReadAheadBytes, _workers) = (store, readAheadBytes, workers);
 
     public int ReadAheadBytes { get; }
@@ -18,7 +18,8 @@ internal class RemoteStore : IRemoteStore
     /// <param name="disk">The file system.</param>
     /// <param name="root">The full path of the directory.</param>
     /// <param name="workers">The threads for the blocking calls, which the caller owns.</param>
-    public static RemoteStore OfDirectory(IDisk disk, string root, StorageWorkers workers) => new DirectoryStore(disk, root, workers);
+    public static RemoteStore OfDirectory(IDisk disk, string root, StorageWorkers workers) =>
+        new(new DirectoryStore(disk, root, createsRoot: false), 2 * 1024 * 1024, workers);
 
     /// <summary>Takes ownership of a store whose calls do not block.</summary>
     public static RemoteStore OfBucket(IRangedStore bucket) => new(bucket, 64 * 1024 * 1024, workers: null);
