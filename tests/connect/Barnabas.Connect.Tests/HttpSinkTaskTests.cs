@@ -191,11 +191,10 @@ public sealed class HttpSinkTaskTests : IErrantRecordReporter, IAsyncDisposable
         do
         {
             var before = hook.Requests.Count;
-            _context!.DurableRecords = null;
             await PutAsync(values);
             Assert.InRange(hook.Requests.Count - before, 0, maxRequestsPerPut);
             Assert.InRange(hook.Requests.Count, 0, 2 * expected.Count);
-        } while (_context.DurableRecords is not null);
+        } while (_context!.IsPutIncomplete);
         Assert.Equal(expected, hook.Requests.Skip(expected.Count).Select(request => request.Body));
         Assert.Equal(["!1", "!2", "!3", "!4"], _reported.Select(record => record.Value));
     }
@@ -332,8 +331,7 @@ public sealed class HttpSinkTaskTests : IErrantRecordReporter, IAsyncDisposable
             Value = value,
         };
 
-    private Task PutAsync(params string[] values) =>
-        _task!.PutAsync([.. values.Select((value, index) => Record(index, value))], TestContext.Current.CancellationToken);
+    private Task PutAsync(params string[] values) => _task!.PutOrRetryAsync(_context!, values.Select((value, index) => Record(index, value)));
 
     private Task StartAsync(string url, params (string Key, string Value)[] more) => StartAsync(url, null, more);
 

@@ -152,7 +152,7 @@ public sealed class MqttRecoveryTests : IOffsetReader, IErrantRecordReporter
         await sink.StartAsync(context, config, Token);
         Exception? error;
         var attempts = 0;
-        do error = await Record.ExceptionAsync(() => sink.PutAsync(records, Token));
+        do error = await Record.ExceptionAsync(() => sink.PutOrRetryAsync(context, records));
         while (error is RetriableException && ++attempts < 15);
         await sink.StopAsync();
         return error;

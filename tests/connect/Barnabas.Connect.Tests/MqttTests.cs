@@ -248,7 +248,7 @@ public sealed class MqttTests
         await sink.StartAsync(context, config, TestContext.Current.CancellationToken);
         var records = Enumerable.Range(0, 100).Select(offset => Record(offset, "a", new string('x', 50))).ToList();
         var losses = 0;
-        for (; await Xunit.Record.ExceptionAsync(() => sink.PutAsync(records, TestContext.Current.CancellationToken)) is { } error; losses++)
+        for (; await Xunit.Record.ExceptionAsync(() => sink.PutOrRetryAsync(context, records)) is { } error; losses++)
             Assert.IsType<RetriableException>(error);
         Assert.True(losses > 6, $"Only {losses} connections were lost.");
         await sink.StopAsync();
@@ -277,12 +277,12 @@ public sealed class MqttTests
         await using var server = await MqttServer.StartAsync();
         var messages = await server.SubscribeAsync("k/#", 2, 1);
         var sink = new MqttSinkTask();
-        await StartAsync(sink, server, null);
+        var context = await StartAsync(sink, server, null);
         // Mosquitto closes the connection if a topic has more than 200 levels.
         SinkRecord[] records = [Record(0, "a", "1"), Record(1, string.Concat(Enumerable.Repeat("x/", 300)), "2"), Record(2, "b", "3")];
         ConnectException? last = null;
         for (var i = 0; i < 10 && last is null or RetriableException; i++)
-            last = await Assert.ThrowsAnyAsync<ConnectException>(() => sink.PutAsync(records, TestContext.Current.CancellationToken));
+            last = await Assert.ThrowsAnyAsync<ConnectException>(() => sink.PutOrRetryAsync(context, records));
         Assert.StartsWith(
             "The record at t-0@1 cannot be published over MQTT: unspecified error the server ends the connection when it gets this message",
             last!.Message,
@@ -372,19 +372,20 @@ public sealed class MqttTests
             Value = value,
         };
 
-    private static Task StartAsync(MqttSinkTask sink, MqttServer server, IErrantRecordReporter? errants) =>
-        sink.StartAsync(
-            new SinkTaskContext
-            {
-                ConnectorName = "c",
-                TaskNumber = 0,
-                Errants = errants,
-                Time = TimeProvider.System,
-                Logger = NullLogger.Instance,
-            },
-            Login(server).Append(("mqtt.topic", "k/${key}")).ToDictionary(pair => pair.Item1, pair => pair.Item2),
-            TestContext.Current.CancellationToken
-        );
+    private static async Task<SinkTaskContext> StartAsync(MqttSinkTask sink, MqttServer server, IErrantRecordReporter? errants)
+    {
+        var context = new SinkTaskContext
+        {
+            ConnectorName = "c",
+            TaskNumber = 0,
+            Errants = errants,
+            Time = TimeProvider.System,
+            Logger = NullLogger.Instance,
+        };
+        var config = Login(server).Append(("mqtt.topic", "k/${key}")).ToDictionary(pair => pair.Item1, pair => pair.Item2);
+        await sink.StartAsync(context, config, TestContext.Current.CancellationToken);
+        return context;
+    }
 
     private static (string, string)[] Login(MqttServer server) => [("mqtt.server.uri", server.Url), ("mqtt.username", "device"), ("mqtt.password", "secret")];
 

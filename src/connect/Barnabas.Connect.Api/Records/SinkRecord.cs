@@ -20,4 +20,7 @@ public sealed record SinkRecord : ConnectRecord
 
     /// <summary>The original Kafka record, if the dead letter queue may need it. Copies of this record retain it.</summary>
     internal ConsumedRecord? Original { get; init; }
+
+    /// <summary>The size of the original key and value.</summary>
+    internal int SizeInBytes { get; init; }
 }

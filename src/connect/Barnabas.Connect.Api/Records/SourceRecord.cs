@@ -12,6 +12,15 @@ public sealed record SourceRecord : ConnectRecord
     /// <summary>The position at which reading resumes after this record; null removes the partition's stored offset.</summary>
     public IReadOnlyDictionary<string, object?>? SourceOffset { get; init; }
 
+    /// <summary>
+    /// The reason why this is a bad record, or null. Such a record is neither transformed nor sent to its topic: it fails the task, or with
+    /// <c>errors.tolerance=all</c> is skipped or written to the dead letter topic. Set its value to the raw input, as text or bytes.
+    /// </summary>
+    public string? Defect { get; init; }
+
+    /// <summary>The reason why the connector addresses this record to its own dead letter topic, or null. It is sent like any other record.</summary>
+    internal string? DeadLetterReason { get; init; }
+
     /// <summary>Whether only the offset is committed: the record is neither transformed nor sent.</summary>
     internal bool IsOffsetOnly { get; init; }
 
@@ -20,9 +29,6 @@ public sealed record SourceRecord : ConnectRecord
 
     /// <summary>Whether the offset does not cover the record, so that a restarted task would send it again.</summary>
     internal bool IsUnresumable { get; init; }
-
-    /// <summary>The reason why the connector could not read the record, or null. The worker applies <c>errors.tolerance</c> to it.</summary>
-    internal string? Defect { get; init; }
 
     /// <summary>Whether the record's poll needs a separate transaction, because Kafka may reject it. Set on the last record of the poll.</summary>
     internal bool IsIsolated { get; init; }

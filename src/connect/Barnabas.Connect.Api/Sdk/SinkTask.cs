@@ -6,14 +6,20 @@ namespace Barnabas.Connect.Sdk;
 /// <summary>Writes the records of its assigned partitions to an external system. Delivery is at least once.</summary>
 public abstract class SinkTask : ConnectTask
 {
+    /// <summary>Whether records may not be durable when their put returns. A sink that overrides neither method has no way to flush them later.</summary>
+    internal virtual bool MayBuffer => IsOverridden(FlushAsync) || IsOverridden(PreCommitAsync);
+
+    /// <summary>Whether <see cref="PreCommitAsync"/> returns only durable offsets even after another call has failed or was cancelled.</summary>
+    internal virtual bool CanPreCommitAfterFailure => !MayBuffer;
+
     /// <summary>Called once, before any other method.</summary>
     /// <exception cref="Errors.ConnectException">The task cannot run; its status becomes FAILED with the message.</exception>
     public abstract Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken);
 
     /// <summary>Accepts records, in order per partition. An idle task receives an empty list about twice per second.</summary>
     /// <exception cref="Errors.RetriableException">
-    /// The records are put again after <see cref="SinkTaskContext.RetryDelay"/>, except those of partitions that were closed or repositioned meanwhile.
-    /// Until then, the task's status shows the message.
+    /// The records are put again after <see cref="SinkTaskContext.RetryDelay"/>, except acknowledged ones and those of partitions that were closed or
+    /// repositioned meanwhile. Until then, the task's status shows the message.
     /// </exception>
     public abstract Task PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken);
 
@@ -40,6 +46,8 @@ public abstract class SinkTask : ConnectTask
         await FlushAsync(cancellationToken);
         return offsets;
     }
+
+    private static bool IsOverridden(Delegate method) => method.Method.DeclaringType != typeof(SinkTask);
 }
 
 /// <summary>Handles records that a sink cannot write, according to the connector's <c>errors.*</c> settings (KIP-610).</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using Barnabas.Client;
 using Barnabas.Connect.Errors;
+using Barnabas.Connect.Records;
 using Barnabas.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -13,6 +14,7 @@ public sealed class SinkTaskContext
     private readonly Lock _gate = new();
     private readonly Dictionary<TopicPartition, long> _seeks = [];
     private readonly HashSet<TopicPartition> _paused = [];
+    private readonly HashSet<(string Topic, int Partition, long Offset)> _acknowledged = [];
 
     // Replaced, never modified, so that the task can keep a reference.
     private volatile HashSet<TopicPartition> _assignment = [];
@@ -37,14 +39,24 @@ public sealed class SinkTaskContext
     /// <summary>Whether the partitions passed to the current <see cref="SinkTask.PreCommitAsync"/> call will be closed after that call.</summary>
     internal bool IsFinalPreCommit { get; set; }
 
-    /// <summary>The time after which a sink that sets <see cref="DurableRecords"/> should return from a put, so that the worker can poll and commit.</summary>
+    /// <summary>The time after which a sink that sets <see cref="IsPutIncomplete"/> should return from a put, so that the worker can poll and commit.</summary>
     internal TimeSpan PutTimeSlice { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>Set by a put that returns before it has written its whole batch. The worker puts the batch again after <see cref="RetryDelay"/>.</summary>
+    internal bool IsPutIncomplete { get; set; }
+
+    /// <summary>The worker's record counts; null if the task has no worker.</summary>
+    internal ISinkLedger? Ledger { get; init; }
+
+    /// <summary>Whether failed records are written to a dead letter topic, so that reporting a record does not discard it.</summary>
+    public bool HasDeadLetterTopic { get; init; }
+
     /// <summary>
-    /// The number of records at the start of the batch that are durable, so that the worker can commit their offsets. A put sets this if it returns or throws
-    /// before it has written its whole batch. Unless the task ends, the worker puts the whole batch again after <see cref="RetryDelay"/>.
+    /// Set it before a put throws <see cref="RetriableException"/> if only later records can show whether a record or the destination is at fault. The
+    /// worker then keeps consuming, up to a limit, and appends the new records to the retry, which can come before <see cref="RetryDelay"/> has passed.
+    /// The worker resets it before each put.
     /// </summary>
-    internal int? DurableRecords { get; set; }
+    public bool IsReadAheadRequested { get; set; }
 
     /// <summary>The clock.</summary>
     public required TimeProvider Time { get; init; }
@@ -147,6 +159,57 @@ public sealed class SinkTaskContext
         }
     }
 
+    /// <summary>
+    /// Reports that a record of the current put needs no further work: it is durable in the destination, or was reported or skipped. A retry of the put omits
+    /// it. If the put fails the task, the offsets of each partition's leading acknowledged records are still committed, unless the task overrides
+    /// <see cref="SinkTask.FlushAsync"/> or <see cref="SinkTask.PreCommitAsync"/>. A put that returns need not acknowledge its records.
+    /// </summary>
+    public void Acknowledge(SinkRecord record)
+    {
+        ArgumentNullException.ThrowIfNull(record);
+        lock (_gate)
+            _acknowledged.Add(IdOf(record));
+        Ledger?.Deliver(record);
+    }
+
+    /// <summary>Counts a record that the sink ignores on purpose, such as a tombstone. Report a bad record to <see cref="Errants"/> instead.</summary>
+    /// <param name="record">A record that the task has received and not yet flushed.</param>
+    /// <param name="reason">A sentence for the task's status. It should name the responsible setting, and must not quote the record.</param>
+    public void Skip(SinkRecord record, string reason)
+    {
+        ArgumentNullException.ThrowIfNull(record);
+        ArgumentNullException.ThrowIfNull(reason);
+        Ledger?.Skip(record, reason);
+    }
+
+    /// <summary>
+    /// Counts the records of all earlier puts as delivered, which a sink that buffers otherwise gets only from its next pre-commit. It commits no offset.
+    /// </summary>
+    public void ReportDelivered() => Ledger?.DeliverAccepted();
+
+    /// <summary>Sets the event that writes the buffered records, such as "1000 records (flush.size)". The status shows it while records are buffered.</summary>
+    public void BufferWaitsFor(string? condition) => Ledger?.BufferWaitsFor(condition);
+
+    /// <summary>Whether the current put has acknowledged a record.</summary>
+    internal bool IsAcknowledged(SinkRecord record)
+    {
+        lock (_gate)
+            return _acknowledged.Count > 0 && _acknowledged.Contains(IdOf(record));
+    }
+
+    /// <summary>Ends a put, and returns the records that it has not acknowledged: the same list if it has acknowledged none.</summary>
+    internal IReadOnlyList<SinkRecord> EndPut(IReadOnlyList<SinkRecord> records)
+    {
+        lock (_gate)
+        {
+            if (_acknowledged.Count == 0)
+                return records;
+            List<SinkRecord> remaining = [.. records.Where(record => !_acknowledged.Contains(IdOf(record)))];
+            _acknowledged.Clear();
+            return remaining;
+        }
+    }
+
     /// <summary>Completes a rebalance: adds the newly assigned partitions, and clears the paused state of partitions that moved to other tasks.</summary>
     internal void Assign(IReadOnlyCollection<TopicPartition> added)
     {
@@ -183,9 +246,25 @@ public sealed class SinkTaskContext
         }
     }
 
+    private static (string Topic, int Partition, long Offset) IdOf(SinkRecord record) => (record.OriginalTopic, record.OriginalPartition, record.Offset);
+
     private void RequireAssigned(IEnumerable<TopicPartition> partitions, string action)
     {
         if (partitions.Except(_assignment).ToList() is { Count: > 0 } unassigned)
             throw new ConnectException($"SinkTasks may not {action} partitions that are not currently assigned to them: {string.Join(", ", unassigned)}");
     }
+}
+
+/// <summary>Receives a sink's reports about its records. A record that already has an outcome is not counted again. Thread-safe.</summary>
+internal interface ISinkLedger
+{
+    void Deliver(SinkRecord record);
+
+    void DeliverBefore(TopicPartition partition, long offset);
+
+    void DeliverAccepted();
+
+    void Skip(SinkRecord record, string reason);
+
+    void BufferWaitsFor(string? condition);
 }

@@ -101,6 +101,12 @@ public sealed record SourceTaskContext
     /// </summary>
     public Action<string?> WaitsFor { get; init; } = _ => { };
 
+    /// <summary>
+    /// Counts one item that the task has read and does not return from a poll. The argument is a sentence for the task's status, which should name the
+    /// responsible setting and must not quote the item. Return a bad record with <see cref="SourceRecord.Defect"/> instead. Thread-safe.
+    /// </summary>
+    public Action<string> Skip { get; init; } = _ => { };
+
     /// <summary>Pauses a source partition that cannot proceed while the others continue.</summary>
     public SourcePartitions Partitions { get; init; } = new();
 

@@ -138,6 +138,10 @@ internal static class PluginProxies
 
     private sealed class SinkTaskProxy(SinkTask inner, PluginInstance instance, PluginMonitor monitor) : SinkTask
     {
+        internal override bool MayBuffer => inner.MayBuffer;
+
+        internal override bool CanPreCommitAfterFailure => inner.CanPreCommitAfterFailure;
+
         public override Task StartAsync(SinkTaskContext context, Configs configs, CancellationToken cancellationToken) =>
             instance.StartAsync(token => inner.StartAsync(context, configs, token), cancellationToken);
 

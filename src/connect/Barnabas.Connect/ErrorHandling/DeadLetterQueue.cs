@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.ErrorHandling;
 
-/// <summary>Writes failed records, unchanged, to <c>errors.deadletterqueue.topic.name</c>. Thread-safe.</summary>
+/// <summary>Writes failed records to <c>errors.deadletterqueue.topic.name</c>. Thread-safe.</summary>
 /// <param name="topic">The topic, with the settings to create it if it does not exist.</param>
 /// <param name="hasContext">Whether to add headers that describe where and why a record failed.</param>
 /// <param name="task">The task whose records these are.</param>
@@ -67,21 +67,23 @@ public sealed class DeadLetterQueue(
             throw new ConnectException($"Could not initialize dead letter queue with topic={topic.Name}: {outcome.Error.Message}", outcome.Error);
     }
 
-    /// <summary>Completes when the record is stored, or has been logged as too large for the topic.</summary>
+    /// <summary>Returns true when the record is stored, or false if it was logged as too large for the topic.</summary>
     /// <exception cref="ConnectException">It could not be written.</exception>
-    internal async Task WriteAsync(ConsumedRecord record, RecordFailure failure, CancellationToken cancellationToken)
+    internal async Task<bool> WriteAsync(DeadLetter record, RecordFailure failure, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _pendingWrites);
         try
         {
             // The record fit into its original topic, so it may fit with less context. An error message can quote the whole value.
             if (hasContext && (await TrySendAsync(isShort: false) || await TrySendAsync(isShort: true)))
-                return;
+                return true;
             await SendAsync(record, [.. record.Headers], cancellationToken);
+            return true;
         }
         catch (KafkaException error) when (error.ErrorCode == ErrorCode.MessageTooLarge)
         {
             TaskLogMessages.DeadLetterTooLarge(logger, task, record.Location, topic.Name, error.Message);
+            return false;
         }
         catch (KafkaException error)
         {
@@ -113,19 +115,20 @@ public sealed class DeadLetterQueue(
     internal Task AbortAsync() => producer.CloseAsync(TimeSpan.Zero);
 
     // The producer's token only ends a wait for metadata or buffer space, not the wait for the acknowledgement.
-    private Task SendAsync(ConsumedRecord record, List<RecordHeader> headers, CancellationToken cancellationToken)
+    private Task SendAsync(DeadLetter record, List<RecordHeader> headers, CancellationToken cancellationToken)
     {
+        // A failed send would abort a transaction.
+        producer.RequireSize(RecordSizes.RecordSizeUpperBound(record.Key?.Length ?? -1, record.Value?.Length ?? -1, headers));
         var letter = new ProducerRecord<byte[]?, byte[]?>(topic.Name, record.Key, record.Value) { Timestamp = record.Timestamp, Headers = headers };
         return producer.ProduceAsync(letter, cancellationToken).Joined().WaitAsync(cancellationToken);
     }
 
-    private List<RecordHeader> WithContext(ConsumedRecord record, RecordFailure failure, bool isShort)
+    private List<RecordHeader> WithContext(DeadLetter record, RecordFailure failure, bool isShort)
     {
         List<RecordHeader> headers = [.. record.Headers];
         var message = Mask.Apply(failure.Error.Message);
-        Add(headers, "topic", record.Topic);
-        Add(headers, "partition", record.Partition.ToString(CultureInfo.InvariantCulture));
-        Add(headers, "offset", record.Offset.ToString(CultureInfo.InvariantCulture));
+        foreach (var (name, text) in record.Origin)
+            Add(headers, name, name.StartsWith("source.", StringComparison.Ordinal) ? Mask.Apply(text) : text);
         Add(headers, "connector.name", task.Connector);
         Add(headers, "task.id", task.Task.ToString(CultureInfo.InvariantCulture));
         Add(headers, "stage", ErrorStages.NameOf(failure.Stage));

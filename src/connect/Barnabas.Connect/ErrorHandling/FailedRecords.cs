@@ -14,8 +14,10 @@ namespace Barnabas.Connect.ErrorHandling;
 /// <param name="task">The task's id.</param>
 /// <param name="taskClass">The class name of the sink's task.</param>
 /// <param name="setup">The task's error options, converters and dead letter queue.</param>
-/// <param name="skipped">Counts and logs the records.</param>
-internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, SinkTaskSetup setup, SkippedRecords skipped) : IErrantRecordReporter
+/// <param name="skipped">Logs the records.</param>
+/// <param name="ledger">Counts the records.</param>
+internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, SinkTaskSetup setup, SkippedRecords skipped, SinkLedger ledger)
+    : IErrantRecordReporter
 {
     private const long MaxPendingBytes = 16 * 1024 * 1024;
 
@@ -50,9 +52,18 @@ internal sealed class FailedRecords(ConnectorTaskId task, string taskClass, Sink
     /// <exception cref="ConnectException">It cannot be written.</exception>
     public async Task SkipAsync(ConsumedRecord record, RecordFailure failure, CancellationToken cancellationToken)
     {
+        ledger.Take(new TopicPartition(record.Topic, record.Partition), record.Offset);
         skipped.Add(record.Location, failure);
-        if (setup.DeadLetters is not null)
-            await setup.DeadLetters.WriteAsync(record, failure, cancellationToken);
+        try
+        {
+            var isStored = setup.DeadLetters is { } queue && await queue.WriteAsync(DeadLetter.Of(record), failure, cancellationToken);
+            ledger.Records.Settle(isStored ? RecordOutcome.DeadLettered : RecordOutcome.Skipped);
+        }
+        catch
+        {
+            ledger.Records.Release(1);
+            throw;
+        }
     }
 
     /// <summary>Whether the task must call <see cref="SettleAsync"/> before it polls again: a report has failed, or too many are pending.</summary>

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Barnabas.Connect.ErrorHandling;
 
-/// <summary>Counts and logs the records that one task skips, so that no skip is silent. Thread-safe.</summary>
-internal sealed class SkippedRecords(ConnectorTaskId task, ErrorOptions options, TimeProvider time, ILogger logger)
+/// <summary>Logs the bad records that one task tolerates, and explains them in its status, so that no skip is silent. Thread-safe.</summary>
+internal sealed class SkippedRecords(ConnectorTaskId task, ErrorOptions options, RecordLedger records, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
@@ -21,6 +21,7 @@ internal sealed class SkippedRecords(ConnectorTaskId task, ErrorOptions options,
     public void Add(string record, RecordFailure failure)
     {
         var (stage, count) = (ErrorStages.NameOf(failure.Stage), Interlocked.Increment(ref _count));
+        records.Explain(Describe(record, failure));
         if (options is { IsLogged: true, LogsMessages: true })
             TaskLogMessages.NamedRecordSkipped(logger, task, record, stage, failure.PluginName, failure.Error.Message);
         else if (options.IsLogged)
@@ -33,6 +34,15 @@ internal sealed class SkippedRecords(ConnectorTaskId task, ErrorOptions options,
     {
         if (Volatile.Read(ref _count) is > 0 and var count)
             TaskLogMessages.SkippedTotal(logger, task, count);
+    }
+
+    // More users can read a status than a log, so it quotes a record only with both settings.
+    private string Describe(string record, RecordFailure failure)
+    {
+        var step = $"{ErrorStages.NameOf(failure.Stage)} by {failure.PluginName}";
+        return options is { IsLogged: true, LogsMessages: true }
+            ? $"{step} failed for the record {record}: {failure.Error.Message}"
+            : $"{step} failed with {failure.Error.GetType().Name}. For the record and the error, set errors.log.enable and errors.log.include.messages to true.";
     }
 
     private bool IsWarningDue()

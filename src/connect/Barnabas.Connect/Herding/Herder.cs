@@ -70,7 +70,8 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
         _writer = new ConfigWriter(configs, group, logger);
         _leader = new LeaderClient(configs, group, _writer, others, options, _loop, _requests);
         _fencing = new ZombieFencing(plugins, configs, group, worker, secrets, _writer, _leader, _requests, options.IsExactlyOnce, logger);
-        _queries = new ConnectorQueries(plugins, configs, status, secrets, worker.Overrides, options);
+        var counts = new LocalCounts();
+        _queries = new ConnectorQueries(plugins, configs, status, counts, secrets, worker.Overrides, options);
         _topics = new ActiveTopics(configs, status, options);
         _connectors = new ConnectorRequests(configs, group, _queries, _writer, _loop, _requests, time);
         _offsetRequests = new OffsetRequests(plugins, configs, worker, secrets, _writer, _loop, _requests, options.IsExactlyOnce);
@@ -79,7 +80,7 @@ public sealed class Herder : ITaskListener, IAsyncDisposable
             _declared = new DeclaredConnectors(dedicated.Connectors, _loop, configs, _writer, _requests, time, logger);
         _rebalances = new RebalanceListener(_loop, _duties, configs, status, time, logger, _stopping.Token);
         var connectors = new ConnectorRunner(_loop, worker, secrets, _leader, time, logger);
-        var tasks = new TaskRunner(_loop, worker, secrets, _fencing, _topics.Record, time, logger);
+        var tasks = new TaskRunner(_loop, worker, secrets, _fencing, _topics.Record, counts, time, logger);
         _executor = new ActionExecutor(connectors, tasks, status, group, options.WorkerId, logger);
     }
 

@@ -138,6 +138,8 @@ internal static class RestJson
             json.WriteString("version", status.Version);
         if (status.Progress is not null)
             json.WriteString("progress", status.Progress);
+        if (status.Records is { } counts)
+            Counts(json, counts);
         if (status.Waiting is not { } waiting)
             return;
         json.WriteString("waits_for", waiting.Reason);
@@ -151,6 +153,20 @@ internal static class RestJson
             false => "sink",
             null => "unknown",
         };
+
+    private static void Counts(Utf8JsonWriter json, RecordCounts counts)
+    {
+        json.WriteStartObject("records");
+        foreach (var (name, value) in counts.ToFields())
+        {
+            if (value is long number)
+                json.WriteNumber(name, number);
+            else
+                json.WriteString(name, (string)value);
+        }
+
+        json.WriteEndObject();
+    }
 
     private static void Write(HttpAnswer response, int status, Action<Utf8JsonWriter> write)
     {

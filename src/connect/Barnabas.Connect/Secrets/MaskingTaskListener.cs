@@ -11,4 +11,7 @@ internal sealed class MaskingTaskListener(ITaskListener inner, SecretMask mask) 
     public void OnTopic(ConnectorTaskId task, string topic) => inner.OnTopic(task, topic);
 
     void ITaskListener.OnProgress(ConnectorTaskId task, string? progress) => inner.OnProgress(task, progress);
+
+    // RecordLedger has masked the reasons.
+    void ITaskListener.OnCounts(ConnectorTaskId task, RecordCounts counts, bool precedesState) => inner.OnCounts(task, counts, precedesState);
 }

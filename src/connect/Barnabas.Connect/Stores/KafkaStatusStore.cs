@@ -21,6 +21,7 @@ public sealed class KafkaStatusStore : IStatusStore
     private const string TopicPrefix = "status-topic-";
     private const string TopicSeparator = ":connector-";
     private const string Progress = "progress";
+    private const string Records = "records";
     private const string WaitsFor = "waits_for";
     private const string WaitsSince = "waits_since";
 
@@ -123,6 +124,8 @@ public sealed class KafkaStatusStore : IStatusStore
         };
         if (status.Progress is not null)
             value[Progress] = status.Progress;
+        if (status.Records is { } counts)
+            value[Records] = counts.ToFields().ToDictionary(object (field) => field.Name, object? (field) => field.Value);
         if (status.Waiting is { } waiting)
         {
             value[WaitsFor] = waiting.Reason;
@@ -183,6 +186,7 @@ public sealed class KafkaStatusStore : IStatusStore
         {
             Version = Text("version"),
             Progress = Text(Progress),
+            Records = value.GetValueOrDefault(Records) is IReadOnlyDictionary<object, object?> counts ? RecordCounts.Parse(counts) : null,
             Waiting = Text(WaitsFor) is { } reason ? Waiting.Parse(reason, Text(WaitsSince)) : null,
         };
 

@@ -41,8 +41,12 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     {
         Source = task;
         Setup = setup;
-        _skipped = new SkippedRecords(id, setup.Errors, time, logger);
-        Conversion = new SourceRecordConversion(setup, Uses, _skipped) { WaitsFor = Waits.Retrying };
+        _skipped = new SkippedRecords(id, setup.Errors, Records, time, logger);
+        Conversion = new SourceRecordConversion(setup, Uses, _skipped, Records)
+        {
+            WaitsFor = Waits.Retrying,
+            WriteDeadLetter = setup.DeadLetters is null ? null : WatchDeadLetterAsync,
+        };
         setup.Topics.Watch = topic => Watch("the topic {0} to be created", topic);
         WantsRecordCommits = IsOverridden(task.CommitRecordAsync);
         WantsCommits = IsOverridden(task.CommitAsync);
@@ -51,7 +55,8 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     /// <inheritdoc/>
     protected sealed override ConnectTask Inner => Source;
 
-    private protected sealed override IEnumerable<Client.Networking.ClusterClient> Clients => [Setup.Producer.Cluster];
+    private protected sealed override IEnumerable<Client.Networking.ClusterClient> Clients =>
+        Setup.DeadLetters is { } queue ? [Setup.Producer.Cluster, queue.Cluster] : [Setup.Producer.Cluster];
 
     // An at-least-once task can continue without the worker's offsets topic, and its restart would not create that topic again.
     private protected sealed override string? FatalProblem => (Setup.Transactions is null ? ConnectorOffsets : (Offsets as ProtectedOffsetStore)?.Inner)?.Loss;
@@ -158,6 +163,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
                 return;
             if (records.Count > 0)
                 Conversion.ReportTopicsAgain();
+            Records.Read(CountOf(records));
             using (AllowTimeToFinish())
             using (Watch("a batch of records to be transformed and converted"))
                 await SendAsync(records);
@@ -173,7 +179,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     {
         _skipped.LogTotal();
         await ReleaseAsync(() => FinishAsync(error));
-        await ReleaseAsync(() => Setup.Producer.CloseAsync(TimeSpan.Zero));
+        await ReleaseAsync(CloseProducersAsync);
         await ReleaseAsync(() => ConnectorOffsets?.CloseAsync(ShutdownStepTimeout) ?? Task.CompletedTask);
         lock (_deadlineGate)
             _sendDeadline?.Dispose();
@@ -183,12 +189,16 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
     {
         using (Watch("the connector's offsets topic to be created and read"))
             Offsets = await Setup.Offsets(Stopping);
+        if (Setup.DeadLetters is not { } deadLetters)
+            return;
+        using (Watch("Kafka to find or create the dead letter topic {0}", deadLetters.Topic))
+            await deadLetters.StartAsync(Stopping);
     }
 
     private protected override async Task AbandonAsync()
     {
         await ReleaseAsync(() => ConnectorOffsets?.CloseAsync(TimeSpan.Zero) ?? Task.CompletedTask);
-        await Setup.Producer.CloseAsync(TimeSpan.Zero);
+        await CloseProducersAsync();
     }
 
     private protected override Task DisposePipelineAsync() =>
@@ -227,6 +237,20 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
 
     /// <summary>Commits or discards the outstanding work before the producer is closed.</summary>
     private protected abstract Task FinishAsync(Exception? error);
+
+    /// <summary>Completes when Kafka has acknowledged a dead letter, and counts its record.</summary>
+    private protected abstract Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure);
+
+    /// <summary>The number of records in a poll, including those of forwarded batches.</summary>
+    private protected static int CountOf(IReadOnlyList<SourceRecord> records)
+    {
+        var count = 0;
+        for (var i = 0; i < records.Count; i++)
+            count += CountOf(records[i]);
+        return count;
+    }
+
+    private protected static int CountOf(SourceRecord record) => record.IsOffsetOnly ? 0 : record.Batch?.Records.RecordCount ?? 1;
 
     // An invalid topic name or a missing ACL affects every record of a topic, so skipping would lose all of them.
     private protected static bool IsCausedByRecord(KafkaException error) =>
@@ -296,6 +320,24 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
 
     private static bool IsOverridden(Delegate method) => method.Method.DeclaringType != typeof(SourceTask);
 
+    private Task CloseProducersAsync() =>
+        Setup is { Transactions: null, DeadLetters: { } queue }
+            ? Task.WhenAll(Setup.Producer.CloseAsync(TimeSpan.Zero).Joined(), queue.AbortAsync().Joined())
+            : Setup.Producer.CloseAsync(TimeSpan.Zero);
+
+    private async Task WatchDeadLetterAsync(DeadLetter letter, RecordFailure failure)
+    {
+        using (Watch("Kafka to store a record in the dead letter topic {0}", Setup.DeadLetters!.Topic))
+            await WriteDeadLetterAsync(letter, failure);
+    }
+
+    private void CountSkipped(string reason)
+    {
+        Records.Explain(reason);
+        Records.Read(1);
+        Records.Settle(RecordOutcome.Skipped);
+    }
+
     private SourceTaskContext CreateContext()
     {
         var context = new SourceTaskContext
@@ -309,6 +351,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
             IsExactlyOnce = Setup.Producer.Options.TransactionalId is not null,
             WaitsFor = Waits.SetPluginReason,
             Warns = Waits.Warn,
+            Skip = CountSkipped,
             ReportsProgress = ReportProgress,
             RegistersSchemas = Setup.Pipeline.ValueConverter is IDescribedConverter,
             Partitions = new()
@@ -322,7 +365,7 @@ public abstract class AbstractWorkerSourceTask : WorkerTask
                 if (Setup.Transactions is null && RetryingJournal is not null)
                     Setup.Producer.SetFailure(partition, error);
             },
-            Forwarding = Setup.Pipeline.PreservesBytes && !WantsRecordCommits ? Setup.Producer.CreateForwarding() : null,
+            Forwarding = Setup.Pipeline.PreservesBytes && !WantsRecordCommits && Setup.DeadLetters is null ? Setup.Producer.CreateForwarding() : null,
         };
         return Services is { } services ? context with { ClientEnvironment = services.Clients, Metrics = services.Metrics } : context;
     }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Barnabas.Client.Producer;
+using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
@@ -29,6 +30,9 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
     private readonly Queue<SentRecord> _sent = [];
     private TransactionState _state;
     private bool _isBatchIncomplete;
+
+    // The records of the open transaction, which are counted when it ends.
+    private (long Records, long DeadLetters) _uncommitted;
     private long _begunAt;
     private long _lastCommit;
     private ConnectException? _rejection;
@@ -47,6 +51,7 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
     {
         _transactions = transactions;
         _context = transactions.Boundary == TransactionBoundary.Connector ? new TransactionContext() : null;
+        Records.BufferWaitsFor("their transaction to be committed (transaction.boundary)");
     }
 
     private enum TransactionState
@@ -139,6 +144,10 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
                 if ((converted?.Topic ?? record.Topic) == _transactions.OffsetsTopic)
                     throw new ConnectException("Source tasks may not produce to their own offsets topics when exactly-once support is enabled");
                 Begin();
+                if (record.DeadLetterReason is null)
+                    _uncommitted.Records += CountOf(record);
+                else
+                    _uncommitted.DeadLetters++;
                 try
                 {
                     if (converted is { } single)
@@ -177,6 +186,15 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
         )
             await CommitAsync(Sending);
         await ConvertOffsetsAsync();
+    }
+
+    private protected override async Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure)
+    {
+        Begin();
+        if (await Setup.DeadLetters!.WriteAsync(letter, failure, Sending))
+            _uncommitted.DeadLetters++;
+        else
+            Records.Settle(RecordOutcome.Skipped);
     }
 
     // An open transaction would block read_committed consumers until it times out. Only the connector can end one whose boundaries it defines.
@@ -247,6 +265,9 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
             await AbortAsync(Sending);
             foreach (var sent in _sent)
                 sent.Drop();
+            Records.Explain("The connector aborted their transaction.");
+            Records.Settle(RecordOutcome.Skipped, _uncommitted.Records + _uncommitted.DeadLetters);
+            _uncommitted = default;
             TaskLogMessages.TransactionAborted(Logger, Id);
         }
 
@@ -274,6 +295,10 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
         _batchOffsets.MoveTo(_offsets, Id.Connector, _keys);
         _offsets.Clear();
         _isBatchIncomplete = false;
+        _uncommitted = default;
+
+        // This includes the rest of an interrupted poll.
+        Records.Release(Records.Snapshot().Buffered);
         RetryingJournal!.OnAborted();
     }
 
@@ -351,6 +376,9 @@ public sealed class ExactlyOnceWorkerSourceTask : AbstractWorkerSourceTask, IDel
         }
 
         _state = TransactionState.None;
+        Records.Settle(RecordOutcome.Delivered, _uncommitted.Records);
+        Records.Settle(RecordOutcome.DeadLettered, _uncommitted.DeadLetters);
+        _uncommitted = default;
         _offsets.Clear();
         ConnectorOffsets?.Mirror(records);
         Journal?.OnWritten(null);

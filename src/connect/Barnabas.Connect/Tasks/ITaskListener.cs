@@ -16,4 +16,7 @@ public interface ITaskListener
 
     /// <summary>Called when a task's description of its progress changes; null clears it.</summary>
     internal void OnProgress(ConnectorTaskId task, string? progress) { }
+
+    /// <summary>Called with a task's record counts before each <see cref="OnState"/>, and at a limited rate when they have changed.</summary>
+    internal void OnCounts(ConnectorTaskId task, RecordCounts counts, bool precedesState) { }
 }

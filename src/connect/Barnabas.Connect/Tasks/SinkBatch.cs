@@ -3,7 +3,7 @@ using Barnabas.Protocol;
 
 namespace Barnabas.Connect.Tasks;
 
-/// <summary>The converted records of one poll, until the sink accepts them. Not thread-safe.</summary>
+/// <summary>The converted records of one poll, and any that were read ahead, until the sink accepts them. Not thread-safe.</summary>
 internal sealed class SinkBatch
 {
     private readonly Dictionary<TopicPartition, long> _next = [];
@@ -16,12 +16,17 @@ internal sealed class SinkBatch
     /// <summary>The offset after the last polled record of each partition, before any transform.</summary>
     public IReadOnlyDictionary<TopicPartition, long> Next => _next;
 
-    /// <summary>Like <see cref="Next"/>, but covers only the given number of records at the start of the batch.</summary>
-    public Dictionary<TopicPartition, long> NextAfter(int count)
+    /// <summary>Keeps only the records that the sink has not acknowledged, and returns the offset of each partition's first remaining record.</summary>
+    public Dictionary<TopicPartition, long> Retain(IReadOnlyList<SinkRecord> remaining)
     {
-        var next = new Dictionary<TopicPartition, long>();
-        foreach (var record in Records.Take(count))
-            next[new TopicPartition(record.OriginalTopic, record.OriginalPartition)] = record.Offset + 1;
+        Records = remaining;
+        var next = new Dictionary<TopicPartition, long>(_next);
+        foreach (var record in remaining)
+        {
+            var partition = new TopicPartition(record.OriginalTopic, record.OriginalPartition);
+            next[partition] = Math.Min(next[partition], record.Offset);
+        }
+
         return next;
     }
 

@@ -5,10 +5,10 @@ using Barnabas.Protocol;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>
-/// Keeps a sink task's consumer, context, offsets and pending batch consistent through assignments, seeks, rewinds and pauses. Calls no plugin code and
-/// never waits. Used by the task's loop.
+/// Keeps a sink task's consumer, context, offsets, counts and pending batch consistent through assignments, seeks, rewinds and pauses. Calls no plugin code
+/// and never waits. Used by the task's loop.
 /// </summary>
-internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTaskContext context, SinkOffsets offsets, SinkBatch batch)
+internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTaskContext context, SinkOffsets offsets, SinkBatch batch, SinkLedger ledger)
 {
     private (bool PausesAll, int Version) _appliedPauses;
 
@@ -58,10 +58,18 @@ internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTa
         offsets.FindStarts(consumer.KnownPositionAndEpoch);
     }
 
+    /// <summary>Records that the sink has accepted all records before these offsets.</summary>
+    public void Accept(IReadOnlyDictionary<TopicPartition, long> next)
+    {
+        offsets.Accept(next);
+        ledger.Accept(next);
+    }
+
     public void Remove(IReadOnlyCollection<TopicPartition> partitions)
     {
         offsets.Close(partitions);
         batch.Remove(partitions);
+        ledger.Close(partitions);
         context.Unassign(partitions);
     }
 
@@ -77,6 +85,7 @@ internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTa
             offsets.SetTopicId(partition, consumer.FetchedTopicId(partition));
             consumer.SeekInTopic(partition, offset, leaderEpoch: -1, offsets.TopicIdOf(partition));
             offsets.Seek(partition, offset);
+            ledger.Seek(partition, offset);
         }
 
         batch.Remove([.. seeks.Select(seek => seek.Key)]);
@@ -99,7 +108,11 @@ internal sealed class SinkPartitions(Consumer<byte[]?, byte[]?> consumer, SinkTa
     public void Rewind()
     {
         foreach (var (partition, position) in offsets.Rewind())
+        {
             consumer.SeekInTopic(partition, position.Offset, position.LeaderEpoch, offsets.TopicIdOf(partition));
+            ledger.Seek(partition, position.Offset);
+        }
+
         batch.Clear();
     }
 }

@@ -7,7 +7,7 @@ using Barnabas.Connect.Records;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>Converts consumed records to sink records: converters first, then transforms. Belongs to one task's loop.</summary>
-internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords failures) : IRecordConversion<SinkRecord>
+internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords failures, SinkLedger ledger) : IRecordConversion<SinkRecord>
 {
     private readonly TaskPipeline _pipeline = setup.Pipeline;
     private readonly string _keyConverterName = setup.Pipeline.KeyConverter.GetType().FullName!;
@@ -31,10 +31,11 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
         _progress = new Progress { Consumed = result };
         var record = await setup.Tolerance.ExecuteAsync(this, cancellationToken);
         _progress = default;
-        if (setup.Tolerance.Failure is not { } failure)
-            return record;
-        await failures.SkipAsync(ConsumedRecord.Of(result), failure, cancellationToken);
-        return null;
+        if (setup.Tolerance.Failure is { } failure)
+            await failures.SkipAsync(ConsumedRecord.Of(result), failure, cancellationToken);
+        else if (record is null)
+            ledger.Filter(result.TopicPartition, result.Offset);
+        return record;
     }
 
     public string DescribeRecord() => ConsumedRecord.FormatLocation(_progress.Consumed.Topic, _progress.Consumed.Partition, _progress.Consumed.Offset);
@@ -79,6 +80,7 @@ internal sealed class SinkRecordConversion(SinkTaskSetup setup, FailedRecords fa
             Offset = result.Offset,
             Headers = result.Headers.Count == 0 ? ConnectHeaders.Empty : ConvertHeaders(result),
             Original = failures.KeepsOriginals ? ConsumedRecord.Of(result) : null,
+            SizeInBytes = (result.Key?.Length ?? 0) + (result.Value?.Length ?? 0),
         };
 
     private ConnectHeaders ConvertHeaders(ConsumeResult<byte[]?, byte[]?> result)

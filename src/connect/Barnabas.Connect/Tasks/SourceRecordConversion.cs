@@ -10,7 +10,7 @@ using Barnabas.Protocol.Records;
 namespace Barnabas.Connect.Tasks;
 
 /// <summary>Converts source records to producer records (transforms first, then converters) and creates missing topics. Belongs to one task's loop.</summary>
-internal sealed class SourceRecordConversion(SourceTaskSetup setup, Action<string> uses, SkippedRecords skipped)
+internal sealed class SourceRecordConversion(SourceTaskSetup setup, Action<string> uses, SkippedRecords skipped, RecordLedger records)
     : IRecordConversion<ProducerRecord<byte[]?, byte[]?>?>
 {
     private readonly HashSet<string> _existingTopics = [];
@@ -31,6 +31,9 @@ internal sealed class SourceRecordConversion(SourceTaskSetup setup, Action<strin
 
     public IDeliveryJournal? Journal { get; set; }
 
+    /// <summary>Writes a dead letter for the loop, and counts it. Set if the task has a dead letter queue.</summary>
+    public Func<DeadLetter, RecordFailure, Task>? WriteDeadLetter { get; init; }
+
     /// <summary>Returns the record for Kafka, or null if it has only an offset, or if a transform or a tolerated error dropped it.</summary>
     /// <exception cref="ConnectException">The conversion failed, and errors are not tolerated.</exception>
     public async ValueTask<ProducerRecord<byte[]?, byte[]?>?> ConvertAsync(SourceRecord record, CancellationToken cancellationToken)
@@ -39,11 +42,28 @@ internal sealed class SourceRecordConversion(SourceTaskSetup setup, Action<strin
             return null;
         _progress = new Progress { Polled = record, Record = record };
         var result = await setup.Tolerance.ExecuteAsync(this, cancellationToken);
+        var reached = _progress.Record;
         _progress = default;
         if (setup.Tolerance.Failure is { } failure)
+        {
             ReportSkipped(RecordOrigin.Of(record), failure);
+
+            // The record as it reached the failed step, so that earlier transforms have removed the fields that must not be in Kafka.
+            if (WriteDeadLetter is not null)
+                await WriteDeadLetter(DeadLetter.Of(RecordOrigin.Of(record), reached ?? record), failure);
+            else
+                records.Settle(RecordOutcome.Skipped);
+        }
         else if (result is null)
+        {
             Journal?.OnDropped(record.SourceOffset, null);
+            records.Settle(RecordOutcome.Filtered);
+        }
+        else if (record.DeadLetterReason is { } reason)
+        {
+            records.Explain(reason);
+        }
+
         if (result is { Topic: var topic } && !_reportedTopics.Contains(topic))
             await UseTopicAsync(topic, cancellationToken);
         return result;

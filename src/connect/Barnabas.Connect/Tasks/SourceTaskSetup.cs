@@ -25,6 +25,9 @@ public sealed record SourceTaskSetup
     /// <summary>The producer, which the task closes.</summary>
     public required Producer<byte[]?, byte[]?> Producer { get; init; }
 
+    /// <summary>Stores failed records; null without a dead letter queue. It uses <see cref="Producer"/> if the task uses transactions.</summary>
+    internal DeadLetterQueue? DeadLetters { get; init; }
+
     /// <summary>Creates missing topics.</summary>
     public required TopicCreation Topics { get; init; }
 

@@ -13,6 +13,9 @@ public sealed record Status(RunState State, string WorkerId, int Generation, str
     /// <summary>Why the connector or task is blocked, or null if it is not blocked.</summary>
     public Waiting? Waiting { get; init; }
 
+    /// <summary>A task's record counts; null for a connector, for a task that is not running on any worker, and if its worker does not count.</summary>
+    public RecordCounts? Records { get; init; }
+
     /// <summary>A task's description of its progress, or null.</summary>
     internal string? Progress { get; init; }
 }

@@ -15,7 +15,9 @@ public sealed record Waiting(string Reason, DateTimeOffset Since)
     internal bool IsPartial { get; init; }
 
     /// <summary>The time in ISO 8601, to the second.</summary>
-    public string SinceText => Since.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    public string SinceText => Format(Since);
+
+    internal static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
     /// <summary>Parses a status that another worker wrote; null if the time is invalid.</summary>
     internal static Waiting? Parse(string reason, string? since) =>

@@ -20,6 +20,9 @@ namespace Barnabas.Connect.Tasks;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
 {
+    private const string Acceptance = "the sink to write them";
+    private const string NextFlush = "the sink's next flush (offset.flush.interval.ms)";
+
     private static readonly TimeSpan MinPollTime = TimeSpan.FromMilliseconds(1);
     private static readonly TimeSpan MaxPollTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan PutTimeSlice = TimeSpan.FromSeconds(1);
@@ -35,6 +38,9 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     private readonly SinkCommitter _committer;
     private readonly SinkProblems _problems;
     private readonly PollSize _pollSize;
+    private readonly PutRetry _retry;
+    private readonly SinkLedger _ledger;
+    private readonly bool _mayBuffer;
     private readonly SinkOffsets _offsets = new();
     private readonly SinkBatch _batch = new();
 
@@ -55,9 +61,6 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     // Converters, transforms and dead letters count towards max.poll.interval.ms, as the put does.
     private (int Count, long EndedAt) _lastPoll;
 
-    // When the last put ended without accepting its whole batch; null while the sink accepts its batches.
-    private long? _unfinishedPutAt;
-
     // Whether a put, open or close has thrown or was cancelled. It may have dropped the sink's buffer, so a later flush proves nothing.
     private bool _isInterrupted;
 
@@ -67,21 +70,21 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     {
         _task = task;
         _setup = setup;
-        _skipped = new SkippedRecords(id, setup.Errors, time, logger);
-        _failures = new FailedRecords(id, task.GetType().FullName!, setup, _skipped);
+        _skipped = new SkippedRecords(id, setup.Errors, Records, time, logger);
+        _ledger = new SinkLedger(Records);
+        _retry = new PutRetry(time);
+        _mayBuffer = task.MayBuffer;
+        _failures = new FailedRecords(id, task.GetType().FullName!, setup, _skipped, _ledger);
         _committer = new SinkCommitter(id, setup, _offsets, time, logger, _abandoned.Token);
         _pollSize = new PollSize(setup.MaxPollInterval);
         _problems = new SinkProblems(setup, Waits, time);
-        _conversion = new SinkRecordConversion(setup, _failures) { WaitsFor = Waits.Retrying };
+        _conversion = new SinkRecordConversion(setup, _failures, _ledger) { WaitsFor = Waits.Retrying };
     }
 
     /// <inheritdoc/>
     protected override ConnectTask Inner => _task;
 
-    // A sink that overrides neither method has made its records durable by the time that a put returns.
-    private bool MayBuffer => IsOverridden(_task.FlushAsync) || IsOverridden(_task.PreCommitAsync);
-
-    private TimeSpan UntilRetry => _unfinishedPutAt is { } endedAt ? _context.RetryDelay - Time.GetElapsedTime(endedAt) : TimeSpan.Zero;
+    private TimeSpan UntilRetry => _retry.Remaining(_context.RetryDelay);
 
     /// <inheritdoc/>
     ValueTask IRebalanceListener.OnPartitionsAssignedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken) =>
@@ -119,7 +122,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         foreach (var converter in new[] { _setup.Pipeline.KeyConverter, _setup.Pipeline.ValueConverter }.OfType<IDescribedConverter>())
             converter.Warn = warning => TaskLogMessages.ConverterChangesValues(Logger, Id, warning);
         _context = CreateContext();
-        _partitions = new SinkPartitions(_setup.Consumer, _context, _offsets, _batch);
+        _partitions = new SinkPartitions(_setup.Consumer, _context, _offsets, _batch, _ledger);
         using (Watch("the task's StartAsync call to return"))
             await _task.StartAsync(_context, _setup.TaskConfigs, Stopping);
         ThrowIfStopping();
@@ -140,7 +143,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             }
 
             await PollAsync(isPaused);
-            if (_unfinishedPutAt is null || (!isPaused && UntilRetry <= TimeSpan.Zero))
+            if (!_retry.IsPending || (!isPaused && UntilRetry <= TimeSpan.Zero))
                 await PutAsync();
             if (_failures.MustWait())
                 await AwaitReportsAsync(Stopping);
@@ -183,8 +186,6 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             await CloseClientsAsync();
     }
 
-    private static bool IsOverridden(Delegate method) => method.Method.DeclaringType != typeof(SinkTask);
-
     private SinkTaskContext CreateContext() =>
         new()
         {
@@ -192,6 +193,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
             TaskNumber = Id.Task,
             Errants = _setup.Errors.IsTolerant ? _failures : null,
             Reporter = _failures,
+            Ledger = _ledger,
+            HasDeadLetterTopic = _setup.DeadLetters is not null,
             PutTimeSlice = TimeSpan.FromTicks(Math.Min(PutTimeSlice.Ticks, _setup.MaxPollInterval.Ticks / 4)),
             TopicIdOf = _setup.Consumer.FetchedTopicId,
             Time = Time,
@@ -223,12 +226,12 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
 
     private async ValueTask PollAsync(bool isPaused)
     {
-        _partitions.PausesAll = isPaused || _unfinishedPutAt is not null;
+        var capacity = _retry.CapacityOf(_batch.Records);
+        _partitions.PausesAll = isPaused || capacity == 0;
         _partitions.ApplySeeks();
         _partitions.ApplyPauses();
-        var timeout =
-            _unfinishedPutAt is null || isPaused ? MaxPollTime : TimeSpan.FromTicks(Math.Clamp(UntilRetry.Ticks, MinPollTime.Ticks, MaxPollTime.Ticks));
-        await _setup.Consumer.PollIntoAsync(_polled, _pollSize.Limit, timeout, Stopping);
+        var timeout = !_retry.IsPending || isPaused ? MaxPollTime : TimeSpan.FromTicks(Math.Clamp(UntilRetry.Ticks, MinPollTime.Ticks, MaxPollTime.Ticks));
+        await _setup.Consumer.PollIntoAsync(_polled, Math.Clamp(capacity, 1, _pollSize.Limit), timeout, Stopping);
         _lastPoll = (_polled.Count, Time.GetTimestamp());
         if (_polled.Count > 0)
             using (Watch("the converters and transforms to process a record{0}", _problems.DeadLetters))
@@ -241,6 +244,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
     {
         // Before any conversion can fail, because the consumer's positions are already past the whole poll.
         TrackOffsets(polled);
+        _ledger.Read(polled);
+        Records.BufferWaitsFor(_ledger.BufferCondition ?? Acceptance);
         var records = new List<SinkRecord>(polled.Count);
         for (var i = 0; i < polled.Count; i++)
         {
@@ -249,6 +254,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         }
 
         _batch.Add(records);
+        if (records.Count > 0)
+            _retry.OnRecords();
     }
 
     private void TrackOffsets(List<ConsumeResult<byte[]?, byte[]?>> polled)
@@ -278,17 +285,17 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         ThrowIfStopping();
         _problems.PutStarted();
         var count = Math.Max(_batch.Records.Count, _lastPoll.Count);
-        _context.DurableRecords = null;
+        (_context.IsPutIncomplete, _context.IsReadAheadRequested) = (false, false);
+        var offered = _batch.Records;
+        string? retriableError = null;
         try
         {
             using (Watch("the task's PutAsync call to return{0}", _problems.DeadLetters))
-                await _task.PutAsync(_batch.Records, Stopping);
+                await _task.PutAsync(offered, Stopping);
         }
         catch (RetriableException error)
         {
-            _problems.PutEnded(error.Message);
-            OnUnfinishedPut(count);
-            return;
+            retriableError = error.Message;
         }
         catch
         {
@@ -297,28 +304,33 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         }
         finally
         {
-            if (_context.DurableRecords is { } durable)
-                _offsets.Accept(_batch.NextAfter(durable));
+            if (_context.EndPut(offered) is var remaining && remaining.Count < offered.Count)
+                _partitions.Accept(_batch.Retain(remaining));
         }
 
-        _problems.PutEnded(null);
-        if (_context.DurableRecords is not null)
+        _problems.PutEnded(retriableError);
+        if (retriableError is not null || _context.IsPutIncomplete)
         {
-            OnUnfinishedPut(count);
+            OnUnfinishedPut(count, hasProgressed: _batch.Records.Count < offered.Count);
             return;
         }
 
-        _unfinishedPutAt = null;
+        _retry.OnFinished();
         var duration = Time.GetElapsedTime(_lastPoll.EndedAt);
         if (_pollSize.OnPut(count, duration))
             SinkLogMessages.PollsLimited(Logger, Id, count, duration, _pollSize.Limit);
-        _offsets.Accept(_batch.Next);
+        _partitions.Accept(_batch.Next);
+        if (_mayBuffer)
+            Records.BufferWaitsFor(_ledger.BufferCondition ?? NextFlush);
+        else if (!_batch.IsEmpty)
+            _ledger.DeliverAccepted();
         _batch.Clear();
     }
 
-    private void OnUnfinishedPut(int count)
+    private void OnUnfinishedPut(int count, bool hasProgressed)
     {
-        _unfinishedPutAt = Time.GetTimestamp();
+        _retry.OnUnfinished(_context.IsReadAheadRequested, hasProgressed);
+        Records.BufferWaitsFor(Acceptance);
         var duration = Time.GetElapsedTime(_lastPoll.EndedAt);
         if (_pollSize.OnFailedPut(count, duration))
             SinkLogMessages.PollsLimited(Logger, Id, count, duration, _pollSize.Limit);
@@ -340,7 +352,7 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
 
     private async Task PreCommitAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellationToken)
     {
-        if (IsAbandoned || (_isInterrupted && MayBuffer))
+        if (IsAbandoned || (_isInterrupted && !_task.CanPreCommitAfterFailure))
             return;
         _partitions.ApplySeeks();
         _partitions.FindStarts();
@@ -372,6 +384,8 @@ public sealed class WorkerSinkTask : WorkerTask, IRebalanceListener
         {
             if (_offsets.MarkDurable(partition, offset) is { } reason)
                 SinkLogMessages.OffsetIgnored(Logger, Id, offset, partition, reason);
+            else
+                _ledger.DeliverBefore(partition, offset);
         }
 
         _committer.Request();

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Runtime.CompilerServices;
 using Barnabas.Client.Producer;
 using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
@@ -30,6 +31,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
     private SourceOffsetCommitter? _committer;
     private JournalWriter? _journalWriter;
     private Task _commitLoop = Task.CompletedTask;
+    private int _pendingDeadLetters;
     private bool _hasSentOffsetOnly;
     private bool _hasPendingStartOffset;
     private volatile ConnectException? _sendFailure;
@@ -41,6 +43,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
     {
         _progress = new Signal(time);
         _batches = new SubmittedBatches(Math.Max(MinUnacknowledgedBytes, setup.Producer.Options.BufferMemoryBytes), _progress.Set);
+        Records.BufferWaitsFor("Kafka to acknowledge them");
     }
 
     /// <summary>The record for which Kafka has failed this task or its predecessor, or null. Set before the start, and read after a failure.</summary>
@@ -63,6 +66,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         {
             Journal?.OnDelivered(sent.Origin.Offset, report);
             sent.Acknowledge(report);
+            Records.Settle(sent.IsDeadLetter ? RecordOutcome.DeadLettered : RecordOutcome.Delivered);
             _batches.Acknowledge(sent.Batch);
         }
         else if (!_isClosing && !IsAbandoned)
@@ -140,7 +144,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
             _hasPendingStartOffset |= records[i].IsStartOffset;
             if (_unsendable.Count > 0 && _unsendable.TryGetValue((records[i].Topic, records[i].Partition), out var rejection))
             {
-                RejectUnsent(records[i], batch, rejection);
+                RejectUnsent(records[i], batch, rejection, isBuffered: records[i].Batch is not null || _converted[i] is not null);
                 continue;
             }
             if (records[i].Batch is not null)
@@ -159,6 +163,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
             }
 
             sent.Sent = (converted.Topic, RecordShape.Of(converted));
+            (sent.IsDeadLetter, sent.Converted) = (records[i].DeadLetterReason is not null, Setup.DeadLetters is null ? null : new(converted));
             batch.Bytes += (converted.Key?.Length ?? 0) + (converted.Value?.Length ?? 0);
             try
             {
@@ -169,7 +174,7 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
                 if (RetryingJournal is null)
                     OnRejected(sent, error);
                 else
-                    RejectUnsent(records[i], batch, error);
+                    RejectUnsent(records[i], batch, error, isBuffered: true);
             }
         }
         _unsendable.Clear();
@@ -184,6 +189,9 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         _committer!.RequestCommit();
     }
 
+    private protected override async Task WriteDeadLetterAsync(DeadLetter letter, RecordFailure failure) =>
+        Records.Settle(await Setup.DeadLetters!.WriteAsync(letter, failure, Sending) ? RecordOutcome.DeadLettered : RecordOutcome.Skipped);
+
     private protected override ValueTask WhilePausedAsync() => NotifySourceAsync(Sending);
 
     private protected override async Task FinishAsync(Exception? error)
@@ -194,6 +202,8 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         using (Watch("Kafka to acknowledge the task's last records"))
         {
             await Setup.Producer.FlushAsync(flush.Token).Ended();
+            while (Volatile.Read(ref _pendingDeadLetters) > 0 && !flush.IsCancellationRequested)
+                await WaitForProgressAsync(flush.Token).Ended();
             if (_journalWriter is not null)
                 await _journalWriter.FlushAsync(flush.Token);
         }
@@ -218,6 +228,8 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         await base.AbandonAsync();
         await discarding;
     }
+
+    private async Task WaitForProgressAsync(CancellationToken cancellationToken) => await _progress.WaitAsync(Timeout.InfiniteTimeSpan, cancellationToken);
 
     // Offsets cover whole polls, so a poll that failed halfway would be duplicated by every restart.
     private async ValueTask ConvertAllAsync(IReadOnlyList<SourceRecord> records)
@@ -270,13 +282,15 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         {
             if (RetryingJournal is null)
                 throw SendFailure(RecordOrigin.Of(record, 0), error);
-            RejectUnsent(record, batch, error);
+            RejectUnsent(record, batch, error, isBuffered: true);
         }
     }
 
     // The partition's earlier records stay in the producer, and its later ones in this poll are not sent.
-    private void RejectUnsent(SourceRecord record, SubmittedBatches.Batch batch, KafkaException error)
+    private void RejectUnsent(SourceRecord record, SubmittedBatches.Batch batch, KafkaException error, bool isBuffered)
     {
+        if (isBuffered)
+            Records.Release(CountOf(record));
         _unsendable[(record.Topic, record.Partition)] = error;
         for (var i = 0; i < (record.Batch?.Records.RecordCount ?? 1); i++)
         {
@@ -331,12 +345,12 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
         if (RetryingJournal is { } journal && (IsCausedByRecord(error) || IsCausedByTopic(error) || error.IsRetriable))
         {
             journal.OnRejected(sent.Origin.Offset, error);
+            Records.Release(1);
             Drop(sent);
         }
         else if (Setup.Errors.IsTolerant && IsCausedByRecord(error))
         {
-            Conversion.ReportSkipped(sent.Origin, new RecordFailure(ErrorStage.KafkaProduce, typeof(WorkerSourceTask).FullName!, error, 1));
-            Drop(sent);
+            _ = SkipAsync(sent, new RecordFailure(ErrorStage.KafkaProduce, typeof(WorkerSourceTask).FullName!, error, 1));
         }
         else if (_sendFailure is null)
         {
@@ -344,6 +358,32 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
             if (sent.Sent is ({ } topic, var shape) && (IsCausedByRecord(error) || IsCausedByTopic(error)))
                 Rejected = new(topic, shape, error.ErrorCode);
             Fail(_sendFailure);
+        }
+    }
+
+    // The record stays unacknowledged until its dead letter is stored, so that no offset commit can pass it.
+    private async Task SkipAsync(BatchRecord sent, RecordFailure failure)
+    {
+        Interlocked.Increment(ref _pendingDeadLetters);
+        try
+        {
+            Conversion.ReportSkipped(sent.Origin, failure);
+            if (sent.Converted is { } converted)
+                await WriteDeadLetterAsync(DeadLetter.Of(sent.Origin, converted.Value), failure);
+            else
+                Records.Settle(RecordOutcome.Skipped);
+            Drop(sent);
+        }
+        catch (Exception error)
+        {
+            // After a stop, the next task reads the record again.
+            if (!_isClosing && !Sending.IsCancellationRequested)
+                Fail(error);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _pendingDeadLetters);
+            _progress.Set();
         }
     }
 
@@ -359,5 +399,11 @@ public sealed class WorkerSourceTask : AbstractWorkerSourceTask, IDeliveryHandle
 
         /// <summary>The converted record's topic and shape. The topic is null for a forwarded batch.</summary>
         public (string? Topic, RecordShape Shape) Sent { get; set; }
+
+        /// <summary>The converted record, if the dead letter queue may need it.</summary>
+        public StrongBox<ProducerRecord<byte[]?, byte[]?>>? Converted { get; set; }
+
+        /// <summary>Whether the connector has addressed the record to its own dead letter topic.</summary>
+        public bool IsDeadLetter { get; set; }
     }
 }

@@ -18,11 +18,13 @@ public abstract class WorkerTask
 {
     private static readonly TimeSpan AbandonTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ClientCheckPeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SamplePeriod = TimeSpan.FromSeconds(2);
 
     private readonly ITaskListener _listener;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Signal _wake;
     private readonly StallWatchdog _watchdog;
+    private readonly CountsThrottle _throttle = new();
 
     // Also held while the listener is called, so that the last report is the current one.
     private readonly Lock _gate = new();
@@ -43,6 +45,7 @@ public abstract class WorkerTask
         _listener = listener;
         Time = time;
         Logger = logger;
+        Records = new RecordLedger(time);
         Waits = new WaitReport($"Task {id}", time, logger, ReportWaiting);
         _wake = new Signal(time);
         _watchdog = new StallWatchdog(time, OnStall);
@@ -68,6 +71,9 @@ public abstract class WorkerTask
 
     /// <summary>The services for the plugin's context; null if the task was created without a worker. Set before <see cref="Start"/>.</summary>
     internal PluginServices? Services { get; set; }
+
+    /// <summary>The task's record counts.</summary>
+    internal RecordLedger Records { get; }
 
     /// <summary>Whether the task did not stop in time. An abandoned task must not write or commit anything.</summary>
     private protected bool IsAbandoned => _phase == Phase.Abandoned;
@@ -252,6 +258,15 @@ public abstract class WorkerTask
             Waits.KafkaUnreachable(Clients.Select(client => client.Metadata.DescribeOutage()).FirstOrDefault(outage => outage.Length > 0));
     }
 
+    private void SampleCounts()
+    {
+        lock (_gate)
+        {
+            if (_phase < Phase.Closing && Records.Snapshot() is var counts && _throttle.Admit(counts, SamplePeriod))
+                _listener.OnCounts(Id, counts, precedesState: false);
+        }
+    }
+
     private async Task RunAsync()
     {
         PluginThreads.OnAsyncVoidFailure(error =>
@@ -266,6 +281,9 @@ public abstract class WorkerTask
         try
         {
             using var checks = Time.CreateTimer(_ => CheckClients(), null, ClientCheckPeriod, ClientCheckPeriod);
+            using var samples = Time.CreateTimer(_ => SampleCounts(), null, SamplePeriod, SamplePeriod);
+            if (Services is { } services)
+                Records.Publish(services.Metrics);
             if (!_isStopRequested && VerifyAccess is not null)
                 using (Watch("a connection to Kafka"))
                     await VerifyAccess(Stopping);
@@ -312,6 +330,7 @@ public abstract class WorkerTask
     private void DisposeServices()
     {
         _watchdog.Dispose();
+        Records.Close();
         Services?.Dispose();
     }
 
@@ -360,6 +379,7 @@ public abstract class WorkerTask
         if (_reported == (state, waiting))
             return;
         _reported = (state, waiting);
+        _listener.OnCounts(Id, Records.Snapshot(), precedesState: true);
         _listener.OnState(Id, state, state == RunState.Failed ? _failureToReport : null, waiting);
     }
 }

@@ -204,10 +204,11 @@ public sealed class ConnectWorker : IAsyncDisposable
         var inner = plugin.Create().NewTask();
         WorkerTask task = inner switch
         {
-            SourceTask source => _sources.Create(id, source, secrets, configs, clients, preflight, listener, logger),
+            SourceTask source => _sources.Create(id, source, secrets, configs, clients, mask, preflight, listener, logger),
             SinkTask sink => _sinks.Create(id, sink, secrets.Resolved, configs, clients, mask, listener, logger),
             _ => throw new ConnectException($"Tasks must be a subclass of either SourceTask or SinkTask; {plugin.ClassName} created a {inner.GetType()}"),
         };
+        task.Records.Mask = mask;
         task.VerifyAccess = clients.VerifyAccessAsync;
         task.Services = PluginServices.Create(clients.Environment, id.Connector, id.Task, Flow);
         return task;

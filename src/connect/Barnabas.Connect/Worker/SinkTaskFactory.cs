@@ -1,4 +1,3 @@
-using Barnabas.Client.Admin;
 using Barnabas.Client.Consumer;
 using Barnabas.Client.Serialization;
 using Barnabas.Configuration.Validation;
@@ -47,7 +46,7 @@ internal sealed class SinkTaskFactory(WorkerConfig config, PluginCatalog plugins
                 TaskConfigs = configs,
                 Errors = errors,
                 Tolerance = new ToleranceOperator(errors, clients.Environment.Time, clients.Environment.Random),
-                DeadLetters = deadLetters = DeadLetters(id, values, clients, mask),
+                DeadLetters = deadLetters = DeadLetterQueues.Create(id, values, clients, mask),
                 Consumer = consumer,
                 MaxPollInterval = options.MaxPollInterval,
                 Topics = [.. values.GetList("topics").Where(topic => topic.Length > 0).Distinct()],
@@ -66,30 +65,5 @@ internal sealed class SinkTaskFactory(WorkerConfig config, PluginCatalog plugins
             _ = deadLetters?.AbortAsync();
             throw;
         }
-    }
-
-    private static DeadLetterQueue? DeadLetters(ConnectorTaskId id, ConfigValues values, ConnectorClients clients, SecretMask mask)
-    {
-        var name = values.GetString("errors.deadletterqueue.topic.name").Trim();
-        if (name.Length == 0)
-            return null;
-        var topic = new NewTopic
-        {
-            Name = name,
-            PartitionCount = 1,
-            ReplicationFactor = values.GetShort("errors.deadletterqueue.topic.replication.factor"),
-        };
-        var admin = clients.AdminOptionsOf($"connector-dlq-adminclient-{id}");
-        return new DeadLetterQueue(
-            topic,
-            values.GetBoolean("errors.deadletterqueue.context.headers.enable"),
-            id,
-            clients.CreateProducer($"connector-dlq-producer-{id}", transactionalId: null),
-            () => new AdminClient(admin, clients.Environment),
-            clients.Environment.LoggerFactory.CreateLogger("Barnabas.Connect")
-        )
-        {
-            Mask = mask,
-        };
     }
 }

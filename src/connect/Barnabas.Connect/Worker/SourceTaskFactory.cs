@@ -36,12 +36,13 @@ internal sealed class SourceTaskFactory(
         ConnectorSecrets secrets,
         IReadOnlyDictionary<string, string> configs,
         ConnectorClients clients,
+        SecretMask mask,
         TaskPreflight? preflight,
         ITaskListener listener,
         ILogger logger
     )
     {
-        var setup = SourceSetup(id, task, secrets, configs, clients, preflight);
+        var setup = SourceSetup(id, task, secrets, configs, clients, mask, preflight);
         return setup.Transactions is { } transactions
             ? new ExactlyOnceWorkerSourceTask(id, task, setup, transactions, listener, environment.Time, logger)
             : new WorkerSourceTask(id, task, setup, listener, environment.Time, logger);
@@ -143,6 +144,7 @@ internal sealed class SourceTaskFactory(
         ConnectorSecrets secrets,
         IReadOnlyDictionary<string, string> configs,
         ConnectorClients clients,
+        SecretMask mask,
         TaskPreflight? preflight
     )
     {
@@ -166,8 +168,11 @@ internal sealed class SourceTaskFactory(
             isolatesInvalidRecords: preflight is null && errors.IsTolerant,
             copiesRecords: task.ProducesBytes
         );
+        DeadLetterQueue? deadLetters = null;
         try
         {
+            // With exactly-once delivery, dead letters belong to the task's transactions.
+            deadLetters = errors.IsTolerant ? DeadLetterQueues.Create(id, values, clients, mask, preflight is null ? null : producer) : null;
             return new SourceTaskSetup
             {
                 TaskConfigs = configs,
@@ -175,6 +180,7 @@ internal sealed class SourceTaskFactory(
                 Tolerance = new ToleranceOperator(errors, environment.Time, environment.Random),
                 Topics = topics,
                 Producer = producer,
+                DeadLetters = deadLetters,
                 Offsets = cancellationToken => OpenForTaskAsync(id.Connector, secrets, cancellationToken),
                 Transactions = transactions,
                 FlushInterval = flushInterval,
@@ -185,6 +191,7 @@ internal sealed class SourceTaskFactory(
         catch
         {
             _ = producer.CloseAsync(TimeSpan.Zero);
+            _ = deadLetters?.AbortAsync();
             throw;
         }
     }

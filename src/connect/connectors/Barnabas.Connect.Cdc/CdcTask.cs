@@ -28,7 +28,12 @@ internal sealed class CdcTask(DatabaseKind kind) : SourceTask, IDisposable
     {
         _context = context;
         var config = new CdcConfig(kind, configs);
-        var status = new CaptureStatus(context.Time, context.Logger) { Warns = context.Warns, ReportsProgress = context.ReportsProgress };
+        var status = new CaptureStatus(context.Time, context.Logger)
+        {
+            Warns = context.Warns,
+            ReportsProgress = context.ReportsProgress,
+            Skip = context.Skip,
+        };
         status.Publish(context.Metrics);
         var output = new CaptureOutput(config, context.Offsets, _batches.Writer, context.Time, context.TaskNumber)
         {

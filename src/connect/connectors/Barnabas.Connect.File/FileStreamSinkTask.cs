@@ -16,6 +16,7 @@ public sealed partial class FileStreamSinkTask : SinkTask
     private const int WriteBytes = 64 * 1024;
     private const int MaxRetainedBytes = 4 * 1024 * 1024;
 
+    private SinkTaskContext? _context;
     private string? _name;
     private AppendedFile? _file;
     private Stream? _console;
@@ -28,6 +29,7 @@ public sealed partial class FileStreamSinkTask : SinkTask
     /// <inheritdoc/>
     public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
+        _context = context;
         _name = FileStreamSinkConnector.Definition.Parse(configs).FindString(FileStreamSinkConnector.FileKey);
         if (_name is null && Console.IsOutputRedirected)
             LogPipeRisk(context.Logger);
@@ -49,6 +51,7 @@ public sealed partial class FileStreamSinkTask : SinkTask
     /// <inheritdoc/>
     public override Task PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
+        _context!.ReportDelivered();
         WriteLines();
         for (var next = FirstUnencoded(records); next < records.Count; )
         {

@@ -120,7 +120,11 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
         if (_hasSought)
             return;
         _firstOffset ??= record.Offset;
-        if (!_log.Progress.Covers(record.Offset) && (record.Value is not null || !_config.IgnoresTombstones))
+        if (record.Value is null && _config.IgnoresTombstones)
+        {
+            services.Context.Skip(record, "The record is a tombstone, and behavior.on.null.values is ignore.");
+        }
+        else if (!_log.Progress.Covers(record.Offset))
         {
             try
             {
@@ -201,6 +205,7 @@ internal sealed class PartitionWriter(TopicPartition partition, TaskServices ser
             services.Metrics.Records.Add(batch.RecordCount);
             services.Metrics.Files.Add(batch.Files.Count);
             services.Metrics.Commits.Add(1);
+            services.Context.Ledger?.DeliverBefore(partition, _position);
             services.Context.IsCommitRequested = true;
             published.AddRange(batch.Files.Select(file => file.Schema).OfType<InferredSchema>());
             EndConflict();

@@ -24,6 +24,18 @@ internal sealed record RotationPolicy(int FlushSize, long IntervalMs, long Sched
         return new BatchStart(timestamp, period, Math.Min(scheduledAt, deadline));
     }
 
+    /// <summary>Describes the events that commit the open files, for the task's status.</summary>
+    public string Describe()
+    {
+        var size = FormattableString.Invariant($"{FlushSize} records in one partition (flush.size)");
+        var interval = IntervalMs > 0 ? FormattableString.Invariant($", or a span of {IntervalMs} ms (rotate.interval.ms)") : "";
+        var schedule =
+            ScheduleMs > 0 ? FormattableString.Invariant($", or the rotation every {ScheduleMs} ms (rotate.schedule.interval.ms)")
+            : IntervalMs > 0 ? ""
+            : ". To write files on a schedule too, set rotate.schedule.interval.ms";
+        return size + interval + schedule;
+    }
+
     /// <summary>Whether a record belongs in the next batch. Late records stay in the open batch, so that they do not cause tiny files.</summary>
     public bool EndsBefore(BatchStart batch, long timestamp, long period) =>
         IntervalMs > 0 && (timestamp - batch.FirstTimestamp >= IntervalMs || period > batch.Period);

@@ -51,6 +51,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
         var hive = config.OpenHive?.Invoke(_store, context);
         _services = new TaskServices(config, context, _store, format, Usage, new BufferLimit(Usage, config.MemoryBytes, context.Logger), takeover, hive);
         context.RetryDelay = config.RetryBackoff;
+        context.BufferWaitsFor(config.Rotation.Describe());
         return Task.CompletedTask;
     }
 
@@ -75,7 +76,7 @@ internal sealed class StorageSinkTask(SinkFlavor flavor, IFileStore? store = nul
                 return;
             }
             // The worker polls, and puts the same records again. The writers skip those that they have handled.
-            (_services.Context.DurableRecords, _services.Context.RetryDelay) = (0, TimeSpan.Zero);
+            (_services.Context.IsPutIncomplete, _services.Context.RetryDelay) = (true, TimeSpan.Zero);
         }
         catch (IOException error)
         {

@@ -11,6 +11,7 @@ namespace Barnabas.Connect.Tests.Support;
 internal sealed class JdbcSink : IErrantRecordReporter, IAsyncDisposable
 {
     private readonly JdbcSinkTask _task = new();
+    private SinkTaskContext _context = null!;
     private long _offset;
 
     /// <summary>The offset and reason of each errant record.</summary>
@@ -23,7 +24,7 @@ internal sealed class JdbcSink : IErrantRecordReporter, IAsyncDisposable
     public static async Task<JdbcSink> StartAsync(string url, bool isTolerant, params (string Key, string Value)[] configs)
     {
         var sink = new JdbcSink();
-        var context = new SinkTaskContext
+        var context = sink._context = new SinkTaskContext
         {
             ConnectorName = "sink",
             TaskNumber = 0,
@@ -81,7 +82,7 @@ internal sealed class JdbcSink : IErrantRecordReporter, IAsyncDisposable
 
     public Task PutAsync(string topic, params Struct[] rows) => PutAsync([.. rows.Select(row => Record(topic, row))]);
 
-    public Task PutAsync(IReadOnlyList<SinkRecord> records) => _task.PutAsync(records, TestContext.Current.CancellationToken);
+    public Task PutAsync(IReadOnlyList<SinkRecord> records) => _task.PutOrRetryAsync(_context, records);
 
     Task IErrantRecordReporter.ReportAsync(SinkRecord record, Exception error)
     {

@@ -12,6 +12,7 @@ internal sealed class ConnectorQueries(
     PluginCatalog plugins,
     IConfigStore configs,
     IStatusStore statuses,
+    LocalCounts counts,
     SecretResolver secrets,
     ClientOverridePolicy overrides,
     HerderOptions options
@@ -37,7 +38,9 @@ internal sealed class ConnectorQueries(
         if (!configs.State.Connectors.TryGetValue(name, out var config) || statuses.Get(name) is not { } status)
             return null;
         var info = InfoOf(name, config.Configs);
-        var tasks = statuses.TasksOf(name).ToDictionary(task => task.Key, task => secrets.Display(config.Configs, task.Value));
+        var tasks = statuses
+            .TasksOf(name)
+            .ToDictionary(task => task.Key, task => secrets.Display(config.Configs, counts.Refresh(new(name, task.Key), task.Value)));
         return (info, new ConnectorStatus(name, secrets.Display(config.Configs, status), tasks, info.IsSource));
     }
 
@@ -49,7 +52,7 @@ internal sealed class ConnectorQueries(
 
     public Status StatusOf(ConnectorTaskId task) =>
         statuses.Get(task) is { } status && configs.State.Connectors.TryGetValue(task.Connector, out var config)
-            ? secrets.Display(config.Configs, status)
+            ? secrets.Display(config.Configs, counts.Refresh(task, status))
             : throw new RestException(404, $"No status found for task {task}");
 
     public IReadOnlyList<IReadOnlyDictionary<string, string>> TaskConfigs(string name)

@@ -126,7 +126,7 @@ internal sealed class ConnectorRequests(
             Tasks = status.Tasks.ToDictionary(task => task.Key, task => Planned(task.Value, request.IncludeTasks)),
         };
 
-        // An Apache Kafka worker that forwards this response rejects unknown fields, so it has no waits_for or progress.
+        // An Apache Kafka worker that forwards this response rejects unknown fields, so it has no waits_for, progress or records.
         Status Planned(Status current, bool isIncluded) =>
             isIncluded && (!request.OnlyFailed || current.State == RunState.Failed)
                 ? current with
@@ -135,11 +135,13 @@ internal sealed class ConnectorRequests(
                     Trace = null,
                     Waiting = null,
                     Progress = null,
+                    Records = null,
                 }
                 : current with
                 {
                     Waiting = null,
                     Progress = null,
+                    Records = null,
                 };
     }
 

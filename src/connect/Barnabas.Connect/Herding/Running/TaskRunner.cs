@@ -17,6 +17,7 @@ internal sealed class TaskRunner(
     SecretResolver secrets,
     ZombieFencing fencing,
     Action<ConnectorTaskId, string> onTopic,
+    LocalCounts localCounts,
     TimeProvider time,
     ILogger logger
 )
@@ -57,7 +58,9 @@ internal sealed class TaskRunner(
                 run.OnState(id, RunState.Running, null, stall);
             var task = await creation;
             (task as WorkerSourceTask)?.Rejected = action.Rejected;
+            localCounts.Add(id, task.Records);
             await run.AttachAsync(task);
+            localCounts.RemoveIfClosed(id);
         }
         catch (Exception error)
         {
@@ -78,6 +81,7 @@ internal sealed class TaskRunner(
             HerderLogMessages.WorkFailed(logger, error.Message, error);
         }
 
+        localCounts.RemoveIfClosed(instance.Id);
         loop.Post(machine => machine.Tasks.OnStopped(instance));
     }
 
@@ -88,6 +92,7 @@ internal sealed class TaskRunner(
         private readonly Lock _gate = new();
         private TargetState _target = initialTarget;
         private WorkerTask? _task;
+        private RecordCounts? _counts;
 
         public RestartPolicy? Policy { get; set; }
 
@@ -124,22 +129,31 @@ internal sealed class TaskRunner(
 
         public void OnState(ConnectorTaskId task, RunState state, Exception? error, Waiting? waiting)
         {
+            var counts = _counts;
             if (state == RunState.Failed)
             {
                 var (trace, now, rejected) = (error?.ToString() ?? "", time.GetUtcNow(), (_task as WorkerSourceTask)?.Rejected);
                 var duplicates = _task is AbstractWorkerSourceTask { RestartWouldDuplicate: true };
                 if (duplicates)
                     trace += "\nThe task does not restart automatically, because it would send earlier records again. Correct the cause, and then restart it.";
-                loop.Post(machine => machine.Tasks.OnFailed(instance, trace, duplicates ? null : Policy, now, rejected));
+                loop.Post(machine => machine.Tasks.OnFailed(instance, trace, duplicates ? null : Policy, now, rejected, counts));
             }
             else if (state is RunState.Running or RunState.Paused)
             {
-                loop.Post(machine => machine.Tasks.OnActive(instance, state, waiting));
+                loop.Post(machine => machine.Tasks.OnActive(instance, state, waiting, counts));
             }
         }
 
         public void OnTopic(ConnectorTaskId task, string topic) => onTopic(task, topic);
 
         void ITaskListener.OnProgress(ConnectorTaskId task, string? progress) => loop.Post(machine => machine.Tasks.OnProgress(instance, progress));
+
+        // Counts that precede a state are posted with it, so that they cause no separate write.
+        void ITaskListener.OnCounts(ConnectorTaskId task, RecordCounts counts, bool precedesState)
+        {
+            _counts = counts;
+            if (!precedesState)
+                loop.Post(machine => machine.Tasks.OnCounts(instance, counts));
+        }
     }
 }

@@ -27,16 +27,29 @@ internal sealed class StatusLedger(string workerId, Func<IReadOnlyDictionary<str
     public bool Contains(StatusKey key) => _owned.ContainsKey(key);
 
     /// <summary>Writes the status of a connector or task that this worker owns, if it has changed.</summary>
-    public void Report(ClusterView view, StatusKey key, RunState state, string? trace = null, Waiting? waiting = null, string? progress = null)
+    public void Report(
+        ClusterView view,
+        StatusKey key,
+        RunState state,
+        string? trace = null,
+        Waiting? waiting = null,
+        string? progress = null,
+        RecordCounts? counts = null
+    )
     {
         if (waiting is { IsWarning: true })
             (trace, waiting) = (trace ?? waiting.Reason, null);
         else if (waiting is { IsPartial: true })
             trace ??= waiting.Reason;
-        if (_owned.TryGetValue(key, out var last) && (last.State, last.Trace, last.Waiting, last.Progress) == (state, trace, waiting, progress))
+        if (
+            _owned.TryGetValue(key, out var last)
+            && (last.State, last.Trace, last.Waiting, last.Progress, last.Records) == (state, trace, waiting, progress, counts)
+        )
             return;
         _writtenSinceAudit.Add(key);
-        actions.Add(new WriteStatus(key, _owned[key] = Create(view, key, state) with { Trace = trace, Waiting = waiting, Progress = progress }));
+        actions.Add(
+            new WriteStatus(key, _owned[key] = Create(view, key, state) with { Trace = trace, Waiting = waiting, Progress = progress, Records = counts })
+        );
     }
 
     /// <summary>Stops rewriting a missing or overwritten status, until this worker reports that status again.</summary>
@@ -91,6 +104,7 @@ internal sealed class StatusLedger(string workerId, Func<IReadOnlyDictionary<str
         status with
         {
             State = RunState.Unassigned,
+            Records = null,
             Generation = view.Assignment.Generation,
             Waiting = new Waiting($"Worker {status.WorkerId} left the group. Its work is reassigned after scheduled.rebalance.max.delay.ms.", view.Now),
         };

@@ -42,17 +42,31 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
     }
 
     /// <summary>Records that a task is running or paused.</summary>
-    public void OnActive(TaskInstance instance, RunState state, Waiting? waiting)
+    public void OnActive(TaskInstance instance, RunState state, Waiting? waiting, RecordCounts? counts = null)
     {
         if (Find(instance) is { Phase: Phase.Active } entry)
-            entry.Report = new Report(state, null, waiting);
+            entry.Report = new Report(state, null, waiting, counts);
+    }
+
+    /// <summary>Records newer counts of a task that has reported its state.</summary>
+    public void OnCounts(TaskInstance instance, RecordCounts counts)
+    {
+        if (Find(instance) is { Phase: Phase.Active, Report: { } report } entry)
+            entry.Report = report with { Counts = counts };
     }
 
     /// <summary>Records a task's progress, which its status shows while it is running.</summary>
     public void OnProgress(TaskInstance instance, string? progress) => Find(instance)?.Progress = progress;
 
     /// <summary>Records that a task has failed, during its setup or later. The task is restarted after a backoff unless the restart policy is null.</summary>
-    public void OnFailed(TaskInstance instance, string trace, RestartPolicy? policy, DateTimeOffset now, RejectedRecord? rejected = null)
+    public void OnFailed(
+        TaskInstance instance,
+        string trace,
+        RestartPolicy? policy,
+        DateTimeOffset now,
+        RejectedRecord? rejected = null,
+        RecordCounts? counts = null
+    )
     {
         if (Find(instance) is not { Phase: Phase.Active } entry)
             return;
@@ -64,7 +78,7 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
             trace += restart.Note;
             actions.Add(new LogRestartScheduled($"Task {instance.Id}", restart.Time - now, restart.Attempt));
         }
-        entry.Report = new Report(RunState.Failed, trace, null);
+        entry.Report = new Report(RunState.Failed, trace, null, counts);
     }
 
     public void OnStopped(TaskInstance instance) => Find(instance)?.Phase = Phase.Idle;
@@ -144,7 +158,15 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
         if (entry.Target != config.Target && (config.Target == TargetState.Paused || !IsAwaitingNewTasks(config)))
             actions.Add(new SetTaskTarget(entry.Instance, entry.Target = config.Target));
         if (entry.Report is { } report)
-            statuses.Report(view, new StatusKey(task), report.State, report.Trace, report.Waiting, report.State == RunState.Running ? entry.Progress : null);
+            statuses.Report(
+                view,
+                new StatusKey(task),
+                report.State,
+                report.Trace,
+                report.Waiting,
+                report.State == RunState.Running ? entry.Progress : null,
+                report.Counts
+            );
         if (entry.RestartAt is { } restartAt && !(NextRestart < restartAt))
             NextRestart = restartAt;
     }
@@ -175,7 +197,7 @@ internal sealed class TaskSupervisor(StatusLedger statuses, List<HerderAction> a
         }
     }
 
-    private sealed record Report(RunState State, string? Trace, Waiting? Waiting);
+    private sealed record Report(RunState State, string? Trace, Waiting? Waiting, RecordCounts? Counts);
 
     /// <param name="Instance">The current or last run.</param>
     /// <param name="Configs">The configurations of all tasks of the connector at the start. The store creates a new list whenever they are published.</param>

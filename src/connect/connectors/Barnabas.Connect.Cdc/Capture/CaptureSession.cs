@@ -98,7 +98,7 @@ internal sealed class CaptureSession(CdcConfig config, IDatabase database, Captu
         if (!resumesSnapshot && !output.HasWritten && config.Choice("snapshot.mode") == "always")
             (copiesRows, _coverage) = (true, new TableCoverage(config.FiltersHash, database.PartsVersion, null));
         copiesRows |= resumesSnapshot;
-        Writer = new EventWriter(config, offset, output.Headers, time);
+        Writer = new EventWriter(config, offset, output.Headers, time) { Skip = status.Skip };
         _tables = new CapturedTables(config, database, status, _coverage);
         _incremental = new IncrementalSnapshot(config, database, status, offset) { OnFinished = _tables.OnCopied };
         if (copiesRows)

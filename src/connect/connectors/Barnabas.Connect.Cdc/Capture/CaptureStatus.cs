@@ -23,6 +23,9 @@ internal sealed class CaptureStatus(TimeProvider time, ILogger logger)
 
     public Action<string?> ReportsProgress { get; init; } = _ => { };
 
+    /// <summary>Counts a change that gets no event.</summary>
+    public Action<string> Skip { get; init; } = _ => { };
+
     public ILogger Logger => logger;
 
     public TimeProvider Time => time;

@@ -46,6 +46,9 @@ internal sealed class EventWriter
     /// <summary>The records that have not been taken yet.</summary>
     public List<SourceRecord> Records { get; private set; } = [];
 
+    /// <summary>Counts a change that a setting omits.</summary>
+    public Action<string> Skip { get; init; } = _ => { };
+
     public bool WritesTransactions { get; }
 
     public bool IsInTransaction => _transaction is not null;
@@ -93,7 +96,11 @@ internal sealed class EventWriter
     {
         var (table, operation, before, after, source) = change;
         if (_config.SkippedOperations.Contains(operation, StringComparison.Ordinal))
+        {
+            if (isNew)
+                Skip("The operation of a change is listed in skipped.operations.");
             return;
+        }
         var firstRecord = Records.Count;
         if (operation == "u" && before is not null && table.ChangesKey(before, after!))
         {
@@ -107,6 +114,10 @@ internal sealed class EventWriter
         else if (!_skipsUnchanged || before is null || table.ChangesValue(before, after!))
         {
             WriteEvent(table, operation, before, after, source, _headers);
+        }
+        else if (isNew)
+        {
+            Skip("An update changes no captured column, and skip.messages.without.change is true.");
         }
         if (!isNew)
             Records.RemoveRange(firstRecord, Records.Count - firstRecord);

@@ -374,6 +374,7 @@ internal sealed class BinlogDecoder(BinlogTables tables, CdcConfig config, Captu
             );
         }
         status.Warn($"{problem} Skipped these changes because of {setting}.");
+        status.Skip($"The changes of a binlog event cannot be captured, and {setting} allows skipping them.");
     }
 
     private Struct Source(string schema, string? table, int row) =>

@@ -139,6 +139,7 @@ internal sealed class BinlogTables(MySqlDatabase database, CdcConfig config, Cap
         if (!(Definitions.IsShortLived(name) || SchemaChangeCopies.OriginalsOf(name).Any()) || IsListedByName(name))
             return $"Failed to establish the columns of {name}: the binlog has no column names, and the table has since been altered or dropped. {Prevention}";
         status.SetWarning("scratch", $"Skipped the rows of {name}, a temporary table or copy whose columns cannot be established. {Prevention}");
+        status.Skip($"The columns of {name}, a temporary table or copy, cannot be established.");
         return null;
     }
 

@@ -1,4 +1,5 @@
 using Barnabas.Connect.Data;
+using Barnabas.Connect.ErrorHandling;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.Http.Requests;
 using Barnabas.Connect.Records;
@@ -14,9 +15,6 @@ namespace Barnabas.Connect.Http.Sink;
 public sealed class HttpSinkTask : SinkTask
 {
     private const int MaxProbes = 10;
-
-    // The records of the current batch that were sent, reported or ignored. A repeated put skips them.
-    private readonly HashSet<(string Topic, int Partition, long Offset)> _done = [];
 
     // The remaining requests of the current batch, the next one on top. A repeated put continues with them.
     private readonly Stack<Part> _parts = [];
@@ -50,37 +48,30 @@ public sealed class HttpSinkTask : SinkTask
     public override async Task PutAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
         (_records, _putStartedAt) = (records, _context!.Time.GetTimestamp());
-        var isComplete = false;
-        try
+        if (_parts.Count > 0)
         {
-            isComplete = await SendRecordsAsync(cancellationToken);
-        }
-        finally
-        {
-            if (!isComplete)
-                _context.DurableRecords = records.TakeWhile(IsDone).Count();
+            // A repeated put lacks the records that were acknowledged, and those of closed partitions.
+            var remaining = records.Select(IdOf).ToHashSet();
+            foreach (var part in _parts)
+                part.Items.RemoveAll(item => !remaining.Contains(IdOf(item.Record)));
         }
 
-        if (!isComplete)
-        {
-            _context.RetryDelay = TimeSpan.Zero;
-            return;
-        }
-
-        _done.Clear();
-        (_records, _followsSuccess) = ([], false);
+        if (await SendRecordsAsync(cancellationToken))
+            (_records, _followsSuccess) = ([], false);
+        else
+            (_context.IsPutIncomplete, _context.RetryDelay) = (true, TimeSpan.Zero);
     }
 
     /// <inheritdoc/>
     public override Task CloseAsync(IReadOnlyCollection<TopicPartition> partitions)
     {
-        _done.RemoveWhere(record => partitions.Contains(new TopicPartition(record.Topic, record.Partition)));
-        if (_done.Count == 0)
-            _followsSuccess = false;
-
-        // The next put lacks the records of these partitions, which changes the indexes of the others.
+        // The records of these partitions may be consumed again, and must then be sent in their turn.
         if (partitions.Count > 0)
+        {
             _parts.Clear();
+            _followsSuccess = false;
+        }
+
         return Task.CompletedTask;
     }
 
@@ -93,7 +84,7 @@ public sealed class HttpSinkTask : SinkTask
 
     private static (string Topic, int Partition, long Offset) IdOf(SinkRecord record) => (record.OriginalTopic, record.OriginalPartition, record.Offset);
 
-    private bool IsDone(SinkRecord record) => _done.Count > 0 && _done.Contains(IdOf(record));
+    private bool IsDone(SinkRecord record) => _context!.IsAcknowledged(record);
 
     // Returns false if the time slice ended before the last record.
     private async Task<bool> SendRecordsAsync(CancellationToken cancellationToken)
@@ -109,9 +100,11 @@ public sealed class HttpSinkTask : SinkTask
             var item = Prepare(index, out var error);
             if (error is not null)
                 await ReportAsync(_records[index], error);
+            else if (item is null)
+                _context!.Skip(_records[index], "The record is a tombstone, and behavior.on.null.values is ignore.");
             if (item is null)
             {
-                _done.Add(IdOf(_records[index]));
+                _context!.Acknowledge(_records[index]);
                 if (error is not null && IsTimeSliceOver)
                     return false;
                 continue;
@@ -137,6 +130,8 @@ public sealed class HttpSinkTask : SinkTask
     {
         while (_parts.TryPop(out var part))
         {
+            if (part.Items.Count == 0)
+                continue;
             await (part.Error is null ? SendAsync(part, cancellationToken) : ProbeAsync(part, part.Error, cancellationToken));
             if (_parts.Count > 0 && IsTimeSliceOver)
                 return false;
@@ -160,7 +155,7 @@ public sealed class HttpSinkTask : SinkTask
         try
         {
             var url = SinkUrl.For(_config!.Values.GetString(HttpSinkConfig.UrlKey), record, record.Value is null ? HttpMethod.Delete : _method);
-            return new Item(index, record, url, record.Value is null ? null : _body!.ValueOf(record));
+            return new Item(record, url, record.Value is null ? null : _body!.ValueOf(record));
         }
         catch (DataException cause)
         {
@@ -182,7 +177,7 @@ public sealed class HttpSinkTask : SinkTask
         }
 
         var cause = _config!.CauseOf(failure.Status);
-        var reason = $"{Redirects.DisplayUrl(items[0].Url)} did not accept {items.Count} record(s): {failure.Message}";
+        var reason = $"{Redirects.DisplayUrl(items[0].Url)} did not accept {items.Count} record(s): {failure.Message} ({Describe(items)})";
         var waits = cause == FailureCause.Endpoint && _endpoint!.WaitsFor(failure);
         if (waits || (failure.IsRetriable && _attempt < _endpoint!.Retries && (!part.IsRetried || cause == FailureCause.Endpoint)))
         {
@@ -219,7 +214,9 @@ public sealed class HttpSinkTask : SinkTask
     {
         var suspect = part.Items[0];
         var probes = Enumerable
-            .Range(suspect.Index + 1, _records.Count - suspect.Index - 1)
+            .Range(0, _records.Count)
+            .SkipWhile(index => IdOf(_records[index]) != IdOf(suspect.Record))
+            .Skip(1)
             .Where(index => !IsDone(_records[index]))
             .Select(index => Prepare(index, out _))
             .OfType<Item>()
@@ -243,12 +240,19 @@ public sealed class HttpSinkTask : SinkTask
             if (_config!.CauseOf(failure.Status) == FailureCause.Endpoint)
                 throw NotTolerated(error);
             await ReportAsync(suspect.Record, error);
-            if (probe.Index == probes[0].Index)
+            if (part.FailedProbes == 0)
                 Accept([probe]);
             return;
         }
 
-        // A restart would put the same records again, so for the last one, the success just before it has to suffice.
+        if (probes.Count == 0 && !_followsSuccess && !_config!.Values.IsGiven("max.retries"))
+        {
+            _parts.Push(part with { Error = null, IsRetried = true });
+            (_context!.IsReadAheadRequested, _context.RetryDelay) = (true, _endpoint!.Delays.After(++_waits, null));
+            throw new RetriableException($"{error.Message} (only a later record can show whether this one is the cause)", error);
+        }
+
+        // For the last record of a batch, the success just before it suffices.
         if (probes.Count > 0 || !_followsSuccess)
             throw NotTolerated(error);
         await ReportAsync(suspect.Record, error);
@@ -274,7 +278,7 @@ public sealed class HttpSinkTask : SinkTask
     private void Accept(List<Item> items)
     {
         foreach (var item in items)
-            _done.Add(IdOf(item.Record));
+            _context!.Acknowledge(item.Record);
         (_attempt, _waits, _followsSuccess) = (0, 0, true);
     }
 
@@ -284,17 +288,22 @@ public sealed class HttpSinkTask : SinkTask
             throw error;
         HttpLogMessages.RecordReported(_context.Logger, record.Topic, error.Message);
         await _context.Errants.ReportAsync(record, error);
-        _done.Add(IdOf(record));
+        _context.Acknowledge(record);
         _followsSuccess = false;
     }
 
     private static ConnectException NotTolerated(ConnectException error) =>
         new($"{error.Message} (errors.tolerance does not apply, because nothing shows that a record is the cause; see skip.on.status.codes)", error);
 
-    private static string Named(SinkRecord record) => $"The record at {record.OriginalTopic}-{record.OriginalPartition}@{record.Offset}";
+    private static string Named(SinkRecord record) => $"The record at {LocationOf(record)}";
 
-    // A record with its index in the put, ready to be sent. A null value is sent as a DELETE.
-    private sealed record Item(int Index, SinkRecord Record, Uri Url, byte[]? Value);
+    private static string Describe(List<Item> items) =>
+        items.Count == 1 ? $"the record at {LocationOf(items[0].Record)}" : $"the first record is at {LocationOf(items[0].Record)}";
+
+    private static string LocationOf(SinkRecord record) => ConsumedRecord.FormatLocation(record.OriginalTopic, record.OriginalPartition, record.Offset);
+
+    // A record that is ready to be sent. A null value is sent as a DELETE.
+    private sealed record Item(SinkRecord Record, Uri Url, byte[]? Value);
 
     // The records of one request. IsRetried: they belong to a batch that has used up its retries. Error: its only record failed, and probes follow.
     private sealed record Part(List<Item> Items, bool IsRetried, ConnectException? Error = null, int FailedProbes = 0);

@@ -20,6 +20,7 @@ internal sealed class EntityPoll
     private readonly ILogger _logger;
     private readonly Dictionary<string, object?> _partition;
     private readonly SourcePartitions _partitions;
+    private readonly Action<string> _skip;
     private readonly string _topic;
     private readonly HttpMethod _method;
     private readonly TimeSpan _interval;
@@ -43,7 +44,7 @@ internal sealed class EntityPoll
         _entity = entity;
         _offset = offset;
         _slots = slots;
-        (_time, _logger, _partitions) = (context.Time, context.Logger, context.Partitions);
+        (_time, _logger, _partitions, _skip) = (context.Time, context.Logger, context.Partitions, context.Skip);
         _partition = PartitionOf(entity);
         _topic = new UrlTemplate(config.Values.GetString("topic.name.pattern")).Fill(entity, "", isUrl: false);
         _method = HttpMethod.Parse(config.Values.GetString("http.request.method").ToUpperInvariant());
@@ -82,6 +83,7 @@ internal sealed class EntityPoll
                 throw new ConnectException($"{url} could not be read: {error.Message}", error);
             _partitions.Pause(_partition, $"{url} could not be read: {error.Message}");
             HttpLogMessages.AnswerIgnored(_logger, url, error.Message);
+            _skip($"A request to {url} {(error is DataException ? "returned an invalid response" : "failed")}, and behavior.on.error is IGNORE.");
             return [];
         }
     }

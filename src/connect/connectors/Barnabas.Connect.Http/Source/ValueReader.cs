@@ -67,7 +67,10 @@ internal sealed partial class ValueReader(HttpSourceConfig config)
             catch (DataException error) when (config.ToleratesErrors)
             {
                 defects.Add(
-                    new ExtractedRecord(null, null, null, element.GetRawText()) { Defect = $"Record {index + 1} of the response is invalid: {error.Message}" }
+                    new ExtractedRecord(Schema.String, element.GetRawText(), null, element.GetRawText())
+                    {
+                        Defect = $"Record {index + 1} of the response is invalid: {error.Message}",
+                    }
                 );
             }
         }

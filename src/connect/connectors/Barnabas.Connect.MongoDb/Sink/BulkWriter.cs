@@ -2,6 +2,7 @@ using Barnabas.Connect.Data;
 using Barnabas.Connect.Errors;
 using Barnabas.Connect.MongoDb.Connections;
 using Barnabas.Connect.MongoDb.Documents;
+using Barnabas.Connect.Records;
 using Barnabas.Connect.Sdk;
 using MongoDB.Bson;
 using MongoDB.Driver;
@@ -268,15 +269,18 @@ internal sealed class BulkWriter(MongoConnection connection, SinkTaskContext con
         if (failed.Count == 0)
             return;
         var reports = new List<Task>();
+        SinkRecord? reported = null;
         foreach (var write in failed)
         {
             if (!write.Config.ToleratesErrors)
                 throw Failure(write);
             if (write.Config.LogsErrors)
                 MongoLogMessages.RecordSkipped(context.Logger, Failure(write).Message);
-            if ((context.Reporter ?? context.Errants) is { } reporter)
+
+            // A change event can have several writes.
+            if (!ReferenceEquals(write.Record, reported) && (context.Reporter ?? context.Errants) is { } reporter)
                 reports.Add(reporter.ReportAsync(write.Record, Failure(write)));
-            write.IsDone = true;
+            (reported, write.IsDone) = (write.Record, true);
         }
 
         MongoLogMessages.RecordsSkipped(context.Logger, failed.Count, failed[0].Place);

@@ -23,7 +23,8 @@ internal sealed class MongoSinkTask : SinkTask
     private List<PendingWrite> _pending = [];
     private CancellationTokenSource _cancellation = new();
     private Task? _inFlight;
-    private bool _isFailing;
+
+    internal override bool CanPreCommitAfterFailure => true;
 
     public override Task StartAsync(SinkTaskContext context, IReadOnlyDictionary<string, string> configs, CancellationToken cancellationToken)
     {
@@ -31,6 +32,7 @@ internal sealed class MongoSinkTask : SinkTask
         _connection = new MongoConnection(_config.Connection, context.Time, context.Logger);
         _writer = new BulkWriter(_connection, context);
         context.RetryDelay = RetryDelay;
+        context.BufferWaitsFor("MongoDB to acknowledge them");
         return Task.CompletedTask;
     }
 
@@ -38,18 +40,15 @@ internal sealed class MongoSinkTask : SinkTask
     {
         var writes = new List<PendingWrite>(records.Count);
         foreach (var record in records)
+        {
+            var count = writes.Count;
             _config!.ForTopic(record.Topic).AddWrites(record, writes);
-        try
-        {
-            await CompletePendingAsync(cancellationToken);
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            // After a cancelled put, the worker would skip the final commit and redeliver everything since the last one. These records stay uncommitted.
-            _pending = [.. _pending, .. writes];
-            return;
+            if (writes.Count == count)
+                _context!.Skip(record, "The record is a tombstone, or a change event that changes no document (change.data.capture.handler).");
         }
 
+        await CompletePendingAsync(cancellationToken);
+        _context!.ReportDelivered();
         _pending = writes;
         _inFlight = writes.Count == 0 ? null : _writer!.WriteAsync(writes, _cancellation.Token);
     }
@@ -103,12 +102,6 @@ internal sealed class MongoSinkTask : SinkTask
         {
             _inFlight = null;
             throw;
-        }
-        catch (ConnectException error) when (!_isFailing)
-        {
-            // Commits the records before the invalid one, and fails in the next put. Otherwise each restart of the task would write them again.
-            _isFailing = _context!.IsCommitRequested = true;
-            throw new RetriableException(error.Message, error);
         }
     }
 

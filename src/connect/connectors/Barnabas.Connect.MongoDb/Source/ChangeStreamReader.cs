@@ -42,6 +42,9 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
         TokenOnly,
     }
 
+    /// <summary>Counts an event that is not returned.</summary>
+    public Action<string> Skip { get; init; } = _ => { };
+
     /// <summary>The position after the events that were returned; null until the first response.</summary>
     public BsonDocument? Token { get; private set; } = token;
 
@@ -129,6 +132,7 @@ internal sealed class ChangeStreamReader(MongoConnection connection, SourceConfi
         if (_mode == Mode.TokenOnly && events is [var skipped, ..])
         {
             MongoLogMessages.LargeEventSkipped(logger, JsonFormatter.Format(skipped, JsonFormat.Relaxed));
+            Skip("A change event exceeds 16 MB and cannot be split, and errors are tolerated.");
             (Token, _mode, _singleEventsLeft, events) = (skipped[BsonDocuments.Id].AsBsonDocument, Mode.SingleEvents, 1, []);
             await CloseAsync();
         }

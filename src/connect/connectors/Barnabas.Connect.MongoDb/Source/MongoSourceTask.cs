@@ -44,7 +44,7 @@ internal sealed class MongoSourceTask : SourceTask
         _connection = new MongoConnection(_config.Connection, context.Time, context.Logger);
         _watchdog = new FailoverWatchdog(_connection, context.Time, usesReadPreference: true);
         _commits = new CommitPointMonitor(_connection, context.Time, context.Logger);
-        _stream = new ChangeStreamReader(_connection, _config, _sent?.Token, context.Logger);
+        _stream = new ChangeStreamReader(_connection, _config, _sent?.Token, context.Logger) { Skip = context.Skip };
         if (_config.StartupMode == "copy_existing" && _sent is not { Copy: null })
             _copier = new CollectionCopier(_connection, _config, _sent?.Copy);
         else if (offset?.ContainsKey("copy") == true)
@@ -193,7 +193,10 @@ internal sealed class MongoSourceTask : SourceTask
     {
         try
         {
-            return _config.Formatter.Format(change, _partition, offset);
+            var record = _config.Formatter.Format(change, _partition, offset);
+            if (record is null && change.Field("operationType") is not BsonString { Value: "invalidate" } && change.ElementCount > 1)
+                _context.Skip("A change event has no document, and publish.full.document.only is true.");
+            return record;
         }
         catch (DataException error)
         {
@@ -204,7 +207,11 @@ internal sealed class MongoSourceTask : SourceTask
             var topic = _config.Values.GetErrorSetting("errors.deadletterqueue.topic.name");
             if (topic.Length == 0 || _config.Values.LogsErrors())
                 MongoLogMessages.RecordSkipped(_context.Logger, reason);
-            return topic.Length == 0 ? null : WithOffset(_config.Formatter.FormatDeadLetter(change, topic), offset);
+            const string Summary = "A change event does not fit the output format. For the event and the error, set errors.log.enable=true and see the log.";
+            if (topic.Length > 0)
+                return WithOffset(_config.Formatter.FormatDeadLetter(change, topic) with { DeadLetterReason = Summary }, offset);
+            _context.Skip(Summary);
+            return null;
         }
     }
 

@@ -15,8 +15,8 @@ public sealed class MqttSinkTask : SinkTask
     private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
 
-    // The completed records of a failed put, which a retry skips.
-    private readonly HashSet<(string Topic, int Partition, long Offset)> _done = [];
+    // The partitions of which the server has acknowledged or rejected a record.
+    private readonly HashSet<(string Topic, int Partition)> _startedPartitions = [];
     private SinkTaskContext? _context;
     private MqttOptions? _options;
     private MessageWriter? _writer;
@@ -54,7 +54,6 @@ public sealed class MqttSinkTask : SinkTask
             if (_failures!.NeedsProbe)
                 await ProbeAsync(records, either.Token);
             await PublishAsync(records, () => limit.CancelAfter(_timeout), either.Token);
-            _done.Clear();
             _failures.BatchEnded();
         }
         catch (MqttException error)
@@ -106,10 +105,13 @@ public sealed class MqttSinkTask : SinkTask
     }
 
     // Publishes another message to find out whether the server accepts any. Repeating the last acknowledged one cannot change the order. A later
-    // record is not marked as done, so it is published again in its turn.
+    // record is not acknowledged, so it is published again in its turn.
     private async Task ProbeAsync(IReadOnlyList<SinkRecord> records, CancellationToken cancellationToken)
     {
-        List<SinkRecord> candidates = [.. records.Where(record => !_done.Contains(IdOf(record))).Skip(1)];
+        List<SinkRecord> candidates = [.. records.Skip(1)];
+
+        // Without an acknowledged message, the suspect stays undecided until a later record is accepted.
+        _context!.IsReadAheadRequested = _lastAcknowledged is null;
         if ((_lastAcknowledged ?? (candidates.Count > 0 ? candidates[_failedProbes % candidates.Count] : null)) is not { } probe)
             return;
         var isAcknowledged = false;
@@ -146,8 +148,6 @@ public sealed class MqttSinkTask : SinkTask
         {
             foreach (var record in records)
             {
-                if (_done.Contains(IdOf(record)))
-                    continue;
                 MqttApplicationMessage message;
                 try
                 {
@@ -155,6 +155,9 @@ public sealed class MqttSinkTask : SinkTask
                 }
                 catch (DataException error)
                 {
+                    // If this fails the task, a restart must not publish the earlier records again.
+                    while (_context!.Errants is null && inFlight.Count > 0)
+                        await SettleAsync(inFlight, settled);
                     await RefuseAsync(record, error.Message, error);
                     continue;
                 }
@@ -162,6 +165,10 @@ public sealed class MqttSinkTask : SinkTask
                 if (inFlight.Count == most)
                     await SettleAsync(inFlight, settled);
                 inFlight.Enqueue((record, SendAsync(_connection.Client, message, cancellationToken)));
+
+                // A restarted task begins at the record that the server has rejected. The records behind it would be published at every restart.
+                while (inFlight.Count > 0 && !_startedPartitions.Contains((record.OriginalTopic, record.OriginalPartition)))
+                    await SettleAsync(inFlight, settled);
             }
 
             while (inFlight.Count > 0)
@@ -176,7 +183,7 @@ public sealed class MqttSinkTask : SinkTask
                 await ((Task)Task.WhenAll(inFlight.Select(sent => sent.Response))).Ended();
                 foreach (var (record, response) in inFlight)
                     if (response.IsCompletedSuccessfully && response.Result.IsSuccess)
-                        _done.Add(IdOf(record));
+                        _context!.Acknowledge(record);
             }
         }
     }
@@ -219,7 +226,8 @@ public sealed class MqttSinkTask : SinkTask
             _lastAcknowledged = record;
         else
             await RefuseAsync(record, rejection, null);
-        _done.Add(IdOf(record));
+        _context!.Acknowledge(record);
+        _startedPartitions.Add((record.OriginalTopic, record.OriginalPartition));
         if (_connection is null)
             throw new MqttException("the connection was closed because the server rejected a message");
     }
@@ -251,6 +259,6 @@ public sealed class MqttSinkTask : SinkTask
         if (_context!.Errants is null)
             throw error;
         await _context.Errants.ReportAsync(record, error);
-        _done.Add(IdOf(record));
+        _context.Acknowledge(record);
     }
 }

@@ -6,7 +6,7 @@ using MQTTnet.Protocol;
 namespace Barnabas.Connect.Mqtt.Source;
 
 /// <summary>The messages that a task's sessions have received and the task has not polled yet. Thread-safe, with one reader.</summary>
-internal sealed class MessageBuffer(ILogger logger)
+internal sealed class MessageBuffer(ILogger logger, Action<string> skip)
 {
     // QoS 0 has no flow control.
     private const long MaxBytes = 64 * 1024 * 1024;
@@ -26,6 +26,7 @@ internal sealed class MessageBuffer(ILogger logger)
             if (!_isDropping)
                 MqttLogMessages.Dropping(logger, MaxBytes);
             _isDropping = true;
+            skip("A message with QoS 0 arrived while the task's buffer was full. With mqtt.qos=1, the MQTT server queues such messages.");
             return;
         }
 

@@ -37,7 +37,7 @@ public sealed class MqttSourceTask : SourceTask
         _topic = values.GetString(MqttSourceConnector.TopicKey);
         _maxMessageBytes = options.MaxMessageBytes;
         _isTolerant = configs.GetValueOrDefault("errors.tolerance") == "all";
-        _buffer = new MessageBuffer(_logger);
+        _buffer = new MessageBuffer(_logger, context.Skip);
         var isClean = values.GetBoolean(MqttSourceConnector.CleanKey);
         IReadOnlyList<MqttSession> sessions = [new MqttSession(options.ClientId, values.GetList(MqttSourceConnector.FiltersKey), [])];
 
@@ -118,14 +118,13 @@ public sealed class MqttSourceTask : SourceTask
             }
 
             _buffer.RemoveFirst();
+            var record = RecordOf(message, timestamp);
             if (isTooLarge)
             {
                 MqttLogMessages.TooLargeSkipped(_logger!, message.Content.Topic, message.Length, _maxMessageBytes);
-                message.Done();
-                continue;
+                record = record with { Defect = $"The message has {message.Length} bytes, which is larger than mqtt.max.message.bytes={_maxMessageBytes}." };
             }
 
-            var record = RecordOf(message, timestamp);
             _inFlight[record] = message;
             records.Add(record);
         }

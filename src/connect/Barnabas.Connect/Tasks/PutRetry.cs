@@ -1,0 +1,45 @@
+using Barnabas.Connect.Records;
+
+namespace Barnabas.Connect.Tasks;
+
+/// <summary>Decides when a sink's unfinished put is repeated, and how many records the task may read ahead meanwhile. No I/O; used by the task's loop.</summary>
+internal sealed class PutRetry(TimeProvider time)
+{
+    // Above the default of max.poll.records, so that a full poll can be followed by another.
+    private const int MaxRecords = 5_000;
+    private const long MaxBytes = 32 * 1024 * 1024;
+
+    // A destination that rejects every record must not get the growing batch in a tight loop.
+    private static readonly TimeSpan ReadAheadDelay = TimeSpan.FromSeconds(1);
+
+    private long? _endedAt;
+    private bool _readsAhead;
+    private bool _hasProgressed;
+    private bool _hasNewRecords;
+
+    /// <summary>Whether the last put ended without accepting its whole batch.</summary>
+    public bool IsPending => _endedAt is not null;
+
+    public void OnFinished() => _endedAt = null;
+
+    /// <param name="readsAhead">Whether the sink has requested later records.</param>
+    /// <param name="hasProgressed">Whether the put has acknowledged a record.</param>
+    public void OnUnfinished(bool readsAhead, bool hasProgressed) =>
+        (_endedAt, _readsAhead, _hasProgressed, _hasNewRecords) = (time.GetTimestamp(), readsAhead, hasProgressed, false);
+
+    public void OnRecords() => _hasNewRecords = true;
+
+    /// <summary>The number of records that the next poll may add to the batch.</summary>
+    public int CapacityOf(IReadOnlyList<SinkRecord> batch) =>
+        !IsPending ? int.MaxValue
+        : _readsAhead && batch.Sum(record => (long)record.SizeInBytes) < MaxBytes ? Math.Max(0, MaxRecords - batch.Count)
+        : 0;
+
+    /// <summary>The time until the next put; zero or negative if it is due.</summary>
+    public TimeSpan Remaining(TimeSpan retryDelay)
+    {
+        if (_endedAt is not { } endedAt || (_hasNewRecords && _hasProgressed))
+            return TimeSpan.Zero;
+        return (_hasNewRecords && ReadAheadDelay < retryDelay ? ReadAheadDelay : retryDelay) - time.GetElapsedTime(endedAt);
+    }
+}

@@ -1,0 +1,44 @@
+using Barnabas.Client.Admin;
+using Barnabas.Client.Producer;
+using Barnabas.Connect.Config;
+using Barnabas.Connect.ErrorHandling;
+using Barnabas.Connect.Secrets;
+using Barnabas.Connect.Tasks;
+
+namespace Barnabas.Connect.Worker;
+
+/// <summary>Creates the dead letter queues of source and sink tasks.</summary>
+internal static class DeadLetterQueues
+{
+    /// <summary>Returns null if the connector names no dead letter topic. The queue gets its own producer unless one is passed.</summary>
+    public static DeadLetterQueue? Create(
+        ConnectorTaskId id,
+        ConfigValues values,
+        ConnectorClients clients,
+        SecretMask mask,
+        Producer<byte[]?, byte[]?>? producer = null
+    )
+    {
+        var name = values.GetString("errors.deadletterqueue.topic.name").Trim();
+        if (name.Length == 0)
+            return null;
+        var topic = new NewTopic
+        {
+            Name = name,
+            PartitionCount = 1,
+            ReplicationFactor = values.GetShort("errors.deadletterqueue.topic.replication.factor"),
+        };
+        var admin = clients.AdminOptionsOf($"connector-dlq-adminclient-{id}");
+        return new DeadLetterQueue(
+            topic,
+            values.GetBoolean("errors.deadletterqueue.context.headers.enable"),
+            id,
+            producer ?? clients.CreateProducer($"connector-dlq-producer-{id}", transactionalId: null),
+            () => new AdminClient(admin, clients.Environment),
+            clients.Environment.LoggerFactory.CreateLogger("Barnabas.Connect")
+        )
+        {
+            Mask = mask,
+        };
+    }
+}
